@@ -90,6 +90,29 @@ enum class Outcome : std::uint8_t {
   X(range_stream_filtered, unimplemented, "RangeStream does not support revision filters", refused)                 \
   X(reply_too_large, resource_exhausted, "grpc: trying to send message larger than max", refused)                   \
   X(undecodable, internal, "grpc: error unmarshalling request: the message is not valid protobuf", refused)         \
+  X(not_capable, failed_precondition, "etcdserver: not capable", refused)                                           \
+  X(root_user_missing, failed_precondition, "etcdserver: root user does not exist", refused)                        \
+  X(root_role_missing, failed_precondition, "etcdserver: root user does not have root role", refused)               \
+  X(user_exists, failed_precondition, "etcdserver: user name already exists", refused)                              \
+  X(user_empty, invalid_argument, "etcdserver: user name is empty", refused)                                        \
+  X(user_not_found, failed_precondition, "etcdserver: user name not found", refused)                                \
+  X(role_exists, failed_precondition, "etcdserver: role name already exists", refused)                              \
+  X(role_not_found, failed_precondition, "etcdserver: role name not found", refused)                                \
+  X(role_empty, invalid_argument, "etcdserver: role name is empty", refused)                                        \
+  X(name_too_long, invalid_argument, "metastore: the name of a user or role has at most 500 bytes", refused)        \
+  X(auth_failed, invalid_argument, "etcdserver: authentication failed, invalid user ID or password", refused)       \
+  X(permission_not_given, invalid_argument, "etcdserver: permission not given", refused)                            \
+  X(permission_denied, permission_denied, "etcdserver: permission denied", refused)                                 \
+  X(role_not_granted, failed_precondition, "etcdserver: role is not granted to the user", refused)                  \
+  X(permission_not_granted, failed_precondition, "etcdserver: permission is not granted to the role", refused)      \
+  X(auth_not_enabled, failed_precondition, "etcdserver: authentication is not enabled", refused)                    \
+  X(invalid_auth_token, unauthenticated, "etcdserver: invalid auth token", refused)                                 \
+  X(invalid_auth_management, invalid_argument, "etcdserver: invalid auth management", refused)                      \
+  X(auth_old_revision, invalid_argument, "etcdserver: revision of auth store is old", refused)                      \
+  X(no_password_user, unknown, "auth: authentication failed, password was given for no password user", refused)     \
+  X(password_too_long, unknown, "bcrypt: password length exceeds 72 bytes", refused)                                \
+  X(password_has_zero, invalid_argument, "metastore: a password cannot contain a zero byte", refused)               \
+  X(verify_only, unknown, "auth: token signing attempted with verify-only key", refused)                            \
   X(unknown_service, not_found, "unknown service", refused)
 
 enum class ErrorCode : std::uint8_t {

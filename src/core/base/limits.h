@@ -101,6 +101,10 @@ namespace metastore {
     "keys and positions of all watchers; beyond it new watchers are canceled")                                         \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
   X(watch_response_bytes, 262'144, "bytes", "history read for lagging watchers in one step; revisions are not split")  \
+  X(tokens_max, 100'000, "tokens", "known to one member; beyond it the least recently used one is forgotten")          \
+  X(passwords_pending_max, 2'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")      \
+  X(password_cache_ms, 60'000, "milliseconds", "a successful password check is remembered this long; 0: never")        \
+  X(admission_bytes_max, 16'777'216, "bytes", "stream requests that wait for a token to be known; then: refused")      \
   X(connections_max, 10'000, "connections", "client connections of one member")                                        \
   X(peer_frame_bytes_max, 8'388'608, "bytes", "one message to a peer; larger if request_bytes_max requires it")        \
   X(peer_receive_bytes_max, 50'331'648, "bytes", "unfinished frames of all peers; beyond it: disconnected")            \

@@ -1,8 +1,8 @@
 base_lib = static_library('base',
-  'assert.cc', 'bytes.cc', 'crc32c.cc', 'encoder.cc', 'error.cc', 'prng.cc', 'sha1.cc', 'urls.cc', 'utf8.cc',
+  'assert.cc', 'base64.cc', 'bytes.cc', 'crc32c.cc', 'encoder.cc', 'error.cc', 'prng.cc', 'sha1.cc', 'urls.cc', 'utf8.cc',
   include_directories: root_inc)
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc)
 if part != 'threads'
-  test('base', executable('base_test', 'base_test.cc', 'sha1_test.cc', 'urls_test.cc',
+  test('base', executable('base_test', 'base64_test.cc', 'base_test.cc', 'sha1_test.cc', 'urls_test.cc',
     dependencies: [base_dep, doctest_dep]), suite: 'unit')
 endif

@@ -1,0 +1,22 @@
+// Base64 (RFC 4648), for bytes in JSON, password hashes and tokens.
+#ifndef METASTORE_CORE_BASE_BASE64_H_
+#define METASTORE_CORE_BASE_BASE64_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/bytes.h"
+
+namespace metastore {
+
+/// With the standard alphabet and padding.
+std::string encode_base64(BytesView bytes);
+/// With the alphabet for URLs, and without padding.
+std::string encode_base64_url(BytesView bytes);
+/// Takes both alphabets, with or without padding. None if `text` is anything else.
+std::optional<std::string> decode_base64(std::string_view text);
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_BASE_BASE64_H_
