@@ -113,6 +113,11 @@ enum class Outcome : std::uint8_t {
   X(password_too_long, unknown, "bcrypt: password length exceeds 72 bytes", refused)                                \
   X(password_has_zero, invalid_argument, "metastore: a password cannot contain a zero byte", refused)               \
   X(verify_only, unknown, "auth: token signing attempted with verify-only key", refused)                            \
+  X(session_expired, unknown, "mutex: session is expired", refused)                                                 \
+  X(session_not_found, unknown, "etcdserver: requested lease not found", refused)                                   \
+  X(election_not_leader, unknown, "election: not leader", refused)                                                  \
+  X(election_no_leader, unknown, "election: no leader", refused)                                                    \
+  X(leader_key_missing, unknown, "\"leader\" field must be provided", refused)                                      \
   X(unknown_service, not_found, "unknown service", refused)
 
 enum class ErrorCode : std::uint8_t {

@@ -48,6 +48,10 @@ namespace metastore {
     "a compaction waits this long for snapshots that still read what it frees")                                        \
   X(snapshot_held_bytes_max, 268'435'456, "bytes",                                                                     \
     "compacted, but still read by snapshots; beyond it the snapshots are given up")                                    \
+  X(backups_max, 4, "calls", "Snapshot calls under way; beyond it: too many requests")                                 \
+  X(backup_slice_bytes, 262'144, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")     \
+  X(backup_rest_us, 4'000, "microseconds", "pause between two such slices while entries are applied")                  \
+  X(backup_erases_max, 2'000'000, "rows", "compacted, but kept for Snapshot calls; beyond it the calls are ended")     \
   X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
   X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \
@@ -105,6 +109,7 @@ namespace metastore {
   X(passwords_pending_max, 2'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")      \
   X(password_cache_ms, 60'000, "milliseconds", "a successful password check is remembered this long; 0: never")        \
   X(admission_bytes_max, 16'777'216, "bytes", "stream requests that wait for a token to be known; then: refused")      \
+  X(lock_calls_bytes_max, 67'108'864, "bytes", "open calls of Lock and Election; beyond it: too many requests")        \
   X(connections_max, 10'000, "connections", "client connections of one member")                                        \
   X(peer_frame_bytes_max, 8'388'608, "bytes", "one message to a peer; larger if request_bytes_max requires it")        \
   X(peer_receive_bytes_max, 50'331'648, "bytes", "unfinished frames of all peers; beyond it: disconnected")            \
