@@ -3,8 +3,11 @@
 #ifndef METASTORE_API_CALL_CONTEXT_H_
 #define METASTORE_API_CALL_CONTEXT_H_
 
+#include <string_view>
+
 #include "api/client_version.h"
 #include "core/base/time.h"
+#include "core/host/port/credentials.h"
 
 namespace metastore::api {
 
@@ -12,8 +15,15 @@ struct CallContext {
   Instant deadline = Instant::never();
   bool require_leader = false;  ///< Metadata "hasleader: true": fail with "no leader" if there is none.
   ClientVersion client_version;
+  port::Credentials credentials;
   bool operator==(const CallContext&) const = default;
 };
+
+/// The token in the value of a header, which may begin with "Bearer ".
+inline std::string_view bare_token(std::string_view value) {
+  constexpr std::string_view scheme = "Bearer ";
+  return value.starts_with(scheme) ? value.substr(scheme.size()) : value;
+}
 
 }  // namespace metastore::api
 

@@ -68,5 +68,24 @@ TEST_CASE("the number of client versions that are counted is limited") {
   CHECK(counts.versions().back().unary == 1'000 - 32);
 }
 
+TEST_CASE("each call reaches the inbox with the credentials of its own caller") {
+  testing::TestMember member;
+  testing::TestClient client(member);
+  client.socket.common_name = "ann";
+  const std::string_view path = "/etcdserverpb.KV/Put";
+  client.http2.call(path, Bytes(), std::nullopt, {{"token", "a"}, {"authorization", "b"}});
+  client.exchange();
+  client.http2.call(path, Bytes(), std::nullopt, {{"authorization", "b"}, {"token", "c"}});
+  client.exchange();
+  client.http2.open("/etcdserverpb.Watch/Watch", std::nullopt, {{"authorization", "Bearer d"}});
+  member.answer(RequestId(1), Bytes());
+  client.exchange();
+  client.http2.call(path, Bytes(), std::nullopt);
+  client.exchange();
+  member.exchange(member.connect(), "GET /health HTTP/1.0\r\n\r\n");
+  CHECK(member.inbox.callers ==
+        std::vector<port::Credentials>{{"a", "ann"}, {"c", "ann"}, {"d", "ann"}, {"", "ann"}, {.is_member = true}});
+}
+
 }  // namespace
 }  // namespace metastore::api

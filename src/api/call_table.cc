@@ -30,7 +30,7 @@ void CallTable::begin_stream(const CallStart& start) {
   streams_.emplace(start.id, take_unary(start.id));
 }
 
-bool CallTable::submit(RequestId id, Bytes request) {
+bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& credentials) {
   Call& call = unary(id);
   if (call.sink == nullptr) {
     take_unary(id);
@@ -46,7 +46,7 @@ bool CallTable::submit(RequestId id, Bytes request) {
   }
   call.request_bytes = request.size();
   const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
-  inbox_.post(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at});
+  inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
   return true;
 }
 
@@ -57,16 +57,17 @@ void CallTable::answer_refused() {
 RequestId CallTable::probe(Bytes range_request, port::CallSink& sink) {
   const RequestId id = ids_.take();
   add({.id = id, .method = kv::Method::range, .context = {}, .sink = sink, .tag = {}}, false);
-  inbox_.post(ClientRequest{id, kv::Method::range, std::move(range_request), Instant::never()});
+  inbox_.post_call(ClientRequest{id, kv::Method::range, std::move(range_request), Instant::never()},
+                   {.is_member = true});
   return id;
 }
 
-void CallTable::open_stream(RequestId id) {
+void CallTable::open_stream(RequestId id, const port::Credentials& credentials) {
   const auto found = streams_.find(id);
   if (found == streams_.end()) return;
   Call& call = found->second;
   call.is_open = true;
-  inbox_.post(StreamOpened{id, call.method, call.deadline, call.require_leader});
+  inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader}, credentials);
 }
 
 void CallTable::send_request(StreamRequest request) {

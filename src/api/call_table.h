@@ -19,6 +19,7 @@
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "core/host/port/call_sink.h"
+#include "core/host/port/credentials.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/member_facts.h"
@@ -32,7 +33,7 @@ namespace metastore::api {
 struct CallStart {
   RequestId id;
   kv::Method method = kv::Method::range;
-  CallContext context;
+  const CallContext& context;
   port::CallSink& sink;
   port::CallTag tag;
 };
@@ -53,7 +54,7 @@ class CallTable {
   void begin(const CallStart& start, std::uint64_t request_bytes);
   /// Hands the request to the replica. False if it is refused: the call ends in the next answer_refused(), because the
   /// client may have canceled it in the bytes that brought it.
-  bool submit(RequestId id, Bytes request);
+  bool submit(RequestId id, Bytes request, const port::Credentials& credentials);
   void answer_refused();
 
   /// A read by the member itself. It is not counted among the clients' calls.
@@ -61,7 +62,7 @@ class CallTable {
 
   void begin_stream(const CallStart& start);
   /// These do nothing once the stream has ended.
-  void open_stream(RequestId id);
+  void open_stream(RequestId id, const port::Credentials& credentials);
   void send_request(StreamRequest request);
   void end_requests(const StreamRequestsEnded& end);
   /// The client has taken a part of an answer.

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "api/grpc_calls.h"
@@ -58,6 +59,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   std::uint64_t number() const { return number_; }
   Admission admission() const { return admission_; }
+  std::string_view common_name() const { return connection_->common_name(); }
 
   /// There is something to write.
   void flush_soon();

@@ -11,10 +11,18 @@
 namespace metastore::api {
 namespace {
 
+std::uint64_t request_bytes(const CallReceived& call) {
+  return call.message.size() + call.context.credentials.token.size();
+}
+
 std::uint64_t request_bytes(const CallEvent& event) {
-  const auto* call = std::get_if<CallReceived>(&event);
-  const auto* request = std::get_if<StreamRequest>(&event);
-  return call != nullptr ? call->message.size() : request != nullptr ? request->message.size() : 0;
+  const Overloaded visitor{
+      [](const CallReceived& call) { return request_bytes(call); },
+      [](const CallOpened& call) -> std::uint64_t { return call.context.credentials.token.size(); },
+      [](const StreamRequest& request) -> std::uint64_t { return request.message.size(); },
+      [](const auto&) -> std::uint64_t { return 0; },
+  };
+  return std::visit(visitor, event);
 }
 
 port::CallTag tag_of(StreamId stream) { return port::CallTag(stream.value()); }
@@ -69,13 +77,16 @@ void GrpcCalls::submit(CallEvent& event) {
   const Overloaded visitor{
       [this](CallReceived& call) {
         if (holds_requests()) {
-          held_request_bytes_ += call.message.size();
+          held_request_bytes_ += request_bytes(call);
           held_.push_back(std::move(call));
         } else {
           submit_call(std::move(call));
         }
       },
-      [this](const CallOpened& call) { calls_.open_stream(call.id); },
+      [this](CallOpened& call) {
+        call.context.credentials.common_name = connection_.common_name();
+        calls_.open_stream(call.id, call.context.credentials);
+      },
       [this](StreamRequest& request) { calls_.send_request(std::move(request)); },
       [this](const StreamRequestsEnded& end) { calls_.end_requests(end); },
       [](const auto&) { UNREACHABLE(); },
@@ -84,8 +95,9 @@ void GrpcCalls::submit(CallEvent& event) {
 }
 
 void GrpcCalls::submit_call(CallReceived call) {
+  call.context.credentials.common_name = connection_.common_name();
   // A refused call is answered when the connection is flushed.
-  if (!calls_.submit(call.id, std::move(call.message))) connection_.flush_soon();
+  if (!calls_.submit(call.id, std::move(call.message), call.context.credentials)) connection_.flush_soon();
 }
 
 void GrpcCalls::submit_waiting() {
@@ -104,7 +116,7 @@ bool GrpcCalls::holds_requests() const {
 
 void GrpcCalls::release_held() {
   while (!held_.empty() && (is_closed_ || http2_.waiting_bytes() <= limits_.connection_reply_bytes_max)) {
-    held_request_bytes_ -= held_.front().message.size();
+    held_request_bytes_ -= request_bytes(held_.front());
     submit_call(std::move(held_.front()));
     held_.pop_front();
   }

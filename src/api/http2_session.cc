@@ -249,18 +249,19 @@ void Http2Session::receive(BytesView bytes, Instant now, std::vector<CallEvent>&
 }
 
 void Http2Session::on_headers(Stream& stream) {
-  const auto head = stream.headers.parse(now_);
+  auto head = stream.headers.parse(now_);
   stream.headers.clear();
   if (!head) return refuse(stream, head.error());
-  stream.head = head.value();
+  stream.head = std::move(head).value();
   stream.reader.accept_gzip(stream.head.is_gzip);
   // A unary call still lacks its message. The client of a stream may be silent from here on.
-  if (!stream.is_stream()) return;
+  if (!stream.is_stream()) return count_received(stream);
   unfinished_.remove(stream.unfinished);
   raise_priority(session_.get(), stream.number);
   stream.id = ids_.take();
   ++calls_open_;
-  events_->push_back(CallOpened{stream.id, StreamId(stream.number), stream.head.method, stream.head.context});
+  events_->push_back(
+      CallOpened{stream.id, StreamId(stream.number), stream.head.method, std::move(stream.head.context)});
 }
 
 void Http2Session::on_body(Stream& stream, BytesView bytes) {
@@ -302,7 +303,7 @@ void Http2Session::on_request_end(Stream& stream) {
     stream.id = ids_.take();
     ++calls_open_;
     events_->push_back(CallReceived{stream.id, StreamId(stream.number), stream.head.method, std::move(*stream.message),
-                                    stream.head.context});
+                                    std::move(stream.head.context)});
     stream.message.reset();
     count_received(stream);
   }
@@ -314,6 +315,7 @@ void Http2Session::on_stream_close(Stream& stream) {
   cancel_call(stream, *events_);
   std::erase(draining_, &stream);
   static_cast<CallState&>(stream) = CallState();
+  stream.head.context.credentials.token.shrink_to_fit();
   stream.headers.clear();
   stream.reader.clear();
   stream.body.clear();
@@ -322,7 +324,8 @@ void Http2Session::on_stream_close(Stream& stream) {
 }
 
 void Http2Session::count_received(Stream& stream) {
-  const std::uint64_t bytes = stream.reader.held_bytes() + (stream.message ? stream.message->size() : 0);
+  const std::uint64_t bytes = stream.reader.held_bytes() + (stream.message ? stream.message->size() : 0) +
+                              stream.head.context.credentials.token.size();
   received_bytes_ += bytes - std::exchange(stream.received_bytes, bytes);
 }
 

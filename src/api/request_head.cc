@@ -23,7 +23,7 @@ bool is_grpc(std::string_view content_type) {
 
 void RequestHead::clear() {
   header_bytes_ = 0;
-  for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_}) {
+  for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_, &token_}) {
     text->clear();
     if (text->capacity() > text_bytes_kept) *text = std::string();
   }
@@ -44,6 +44,8 @@ void RequestHead::add(std::string_view name, std::string_view value) {
     timeout_.assign(value);
   } else if (name == "grpc-encoding") {
     encoding_.assign(value);
+  } else if (name == "token" || (name == "authorization" && token_.empty())) {
+    token_.assign(bare_token(value));
   } else if (name == "hasleader") {
     context_.require_leader = value == "true";
   } else if (name == "client-api-version") {
@@ -67,6 +69,7 @@ Result<CallHead, GrpcStatus> RequestHead::parse(Instant now) const {
                       "Received a HEADERS frame with :method " + quoted(method_) + " which should be POST", 405};
   }
   CallHead head{.context = context_};
+  head.context.credentials.token = token_;
   if (!timeout_.empty()) {
     const auto timeout = parse_timeout(timeout_);
     if (!timeout) return GrpcStatus{StatusCode::internal, "malformed grpc-timeout: " + timeout.error(), 400};

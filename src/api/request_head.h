@@ -39,7 +39,8 @@ class RequestHead {
   std::string content_type_;
   std::string encoding_;
   std::string timeout_;
-  CallContext context_;  ///< Without the deadline.
+  std::string token_;
+  CallContext context_;  ///< Without the deadline and the credentials.
   bool is_version_text_ = true;
 };
 

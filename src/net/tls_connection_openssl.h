@@ -32,6 +32,8 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::string_view remote_address() const override { return raw_->remote_address(); }
+  bool is_encrypted() const override { return true; }
+  std::string_view common_name() const override { return common_name_; }
 
   ssl_st* ssl() const { return ssl_.get(); }
   /// Its user gets on_closed soon.
@@ -50,6 +52,7 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   port::Loop& loop_;
   const std::unique_ptr<port::Connection> raw_;
   const SslPointer ssl_;
+  const std::string common_name_ = verified_common_name(ssl_.get());
   const std::function<void(TlsConnection&)> on_end_;
   port::ConnectionUser* user_ = nullptr;
   bool is_paused_ = false;

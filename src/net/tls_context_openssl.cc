@@ -278,6 +278,11 @@ std::string host_of(std::string_view address) {
 
 }  // namespace
 
+std::string verified_common_name(ssl_st* ssl) {
+  X509* certificate = SSL_get0_peer_certificate(ssl);
+  return certificate != nullptr && SSL_get_verify_result(ssl) == X509_V_OK ? common_name(*certificate) : "";
+}
+
 std::string describe_refusal(long verdict) {
   switch (verdict) {
     case X509_V_ERR_CERT_REJECTED:

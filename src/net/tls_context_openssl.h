@@ -29,6 +29,9 @@ using SslPointer = std::unique_ptr<ssl_st, SslDeleter>;
 /// Why OpenSSL has not accepted a certificate, in Go's words, which people search logs for. `verdict`: X509_V_ERR_*.
 std::string describe_refusal(long verdict);
 
+/// The common name in the other side's certificate. Empty unless the handshake has verified one.
+std::string verified_common_name(ssl_st* ssl);
+
 class TlsContext {
  public:
   /// The content of the files that the settings name.

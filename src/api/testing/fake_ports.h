@@ -74,6 +74,7 @@ class ManualLoop final : public port::Loop {
 struct FakeSocket {
   port::ConnectionUser* user = nullptr;
   std::string written;
+  std::string common_name;
   int writes = 0;
   bool writing = false;
   bool paused = false;
@@ -102,6 +103,8 @@ class FakeConnection final : public port::Connection {
   void pause_reading(bool paused) override { socket_.paused = paused; }
   void shut_down() override { socket_.shut_down = true; }
   std::string_view remote_address() const override { return "127.0.0.1:1"; }
+  bool is_encrypted() const override { return !socket_.common_name.empty(); }
+  std::string_view common_name() const override { return socket_.common_name; }
 
  private:
   FakeSocket& socket_;
@@ -116,9 +119,14 @@ class FakeInbox final : public port::Inbox {
       stream_events.push_back(std::move(event));
     }
   }
+  void post_call(Event event, const port::Credentials& credentials) override {
+    callers.push_back(credentials);
+    post(std::move(event));
+  }
   void storage_failed(const port::StorageError&) override { UNREACHABLE(); }
   std::vector<ClientRequest> requests;
   std::vector<Event> stream_events;
+  std::vector<port::Credentials> callers;
 };
 
 class FakeFacts final : public port::MemberFacts {

@@ -3,9 +3,11 @@
 #ifndef METASTORE_CORE_HOST_PORT_EXECUTORS_H_
 #define METASTORE_CORE_HOST_PORT_EXECUTORS_H_
 
+#include <utility>
 #include <vector>
 
 #include "core/base/trace.h"
+#include "core/host/port/credentials.h"
 #include "core/host/port/files.h"
 #include "core/replica/effects.h"
 #include "core/replica/input.h"
@@ -18,6 +20,8 @@ class Inbox {
  public:
   virtual ~Inbox() = default;
   virtual void post(Event event) = 0;
+  /// Takes a ClientRequest or a StreamOpened, with the credentials of its caller.
+  virtual void post_call(Event event, const Credentials&) { post(std::move(event)); }
   /// Storage cannot be trusted any more. The member stops now, and no further event is stepped (law 4).
   virtual void storage_failed(const StorageError& error) = 0;
 };

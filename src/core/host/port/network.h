@@ -43,6 +43,9 @@ class Connection {
   virtual void shut_down() = 0;
   /// For log lines: "127.0.0.1:52812".
   virtual std::string_view remote_address() const = 0;
+  virtual bool is_encrypted() const { return false; }
+  /// Of the other side's verified TLS certificate. Empty without one.
+  virtual std::string_view common_name() const { return {}; }
 };
 
 class Acceptor {
