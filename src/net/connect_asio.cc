@@ -1,10 +1,13 @@
 #include <algorithm>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/post.hpp>
 #include <chrono>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/urls.h"
 #include "net/network_asio.h"
 
 namespace metastore::net {
@@ -24,10 +27,12 @@ constexpr std::chrono::milliseconds ipv6_delay{50};
 /// soon as that one has failed, and the first connection is taken. `connector_` is null once the attempt has ended.
 class Connecting : public std::enable_shared_from_this<Connecting> {
  public:
-  Connecting(LoopAsio& loop, std::shared_ptr<NameLookup> lookup, int port, port::Connector& connector)
+  Connecting(LoopAsio& loop, std::shared_ptr<NameLookup> lookup, int port, std::string local_address,
+             port::Connector& connector)
       : loop_(loop),
         lookup_(std::move(lookup)),
         port_(static_cast<unsigned short>(port)),
+        local_address_(std::move(local_address)),
         pause_(loop.context()),
         connector_(&connector) {}
 
@@ -102,9 +107,22 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
     const tcp::endpoint endpoint(address, port_);
     const auto socket = std::make_shared<tcp::socket>(loop_.context());
     open_.emplace(endpoint, socket);
-    socket->async_connect(endpoint, [self = shared_from_this(), endpoint](const error_code& error) {
+    const auto answer = [self = shared_from_this(), endpoint](const error_code& error) {
       if (self->connector_ != nullptr) self->on_answer(endpoint, error);
-    });
+    };
+    const error_code error = bind_locally(*socket, endpoint);
+    if (error) return boost::asio::post(loop_.context(), [answer, error] { answer(error); });
+    socket->async_connect(endpoint, answer);
+  }
+
+  error_code bind_locally(tcp::socket& socket, const tcp::endpoint& remote) const {
+    error_code error;
+    if (local_address_.empty()) return error;
+    const tcp::endpoint local(boost::asio::ip::make_address(local_address_, error), 0);
+    if (error || local.protocol() != remote.protocol()) return error;
+    socket.open(local.protocol(), error);
+    if (!error) socket.bind(local, error);
+    return error;
   }
 
   void on_answer(const tcp::endpoint& endpoint, const error_code& error) {
@@ -128,6 +146,7 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
   LoopAsio& loop_;
   const std::shared_ptr<NameLookup> lookup_;
   const unsigned short port_;
+  const std::string local_address_;
   boost::asio::steady_timer pause_;
   bool is_pausing_ = false;
   bool has_waited_for_ipv6_ = false;
@@ -148,11 +167,34 @@ class ConnectAttemptAsio final : public port::ConnectAttempt {
   std::shared_ptr<Connecting> connecting_;
 };
 
+class UnixAttempt final : public port::ConnectAttempt {
+ public:
+  UnixAttempt(LoopAsio& loop, std::string path, port::Connector& connector)
+      : path_(std::move(path)), socket_(std::make_shared<AnyStream::socket>(loop.context())) {
+    const auto answer = [this, &loop, &connector, alive = std::weak_ptr(socket_)](const error_code& error) {
+      if (alive.expired()) return;
+      if (!error) return connector.on_connected(std::make_unique<ConnectionAsio>(loop, std::move(*socket_)));
+      using Kind = port::ConnectError::Kind;
+      const bool is_gone =
+          error == boost::asio::error::connection_refused || error == boost::system::errc::no_such_file_or_directory;
+      connector.on_connect_failed({is_gone ? Kind::refused : Kind::unreachable, path_ + ": " + error.message()});
+    };
+    socket_->async_connect(boost::asio::local::stream_protocol::endpoint(path_), answer);
+  }
+  std::string waits_for() const override { return path_; }
+
+ private:
+  const std::string path_;
+  const std::shared_ptr<AnyStream::socket> socket_;
+};
+
 }  // namespace
 
 std::unique_ptr<port::ConnectAttempt> NetworkAsio::connect(std::string_view host, int port,
                                                            port::Connector& connector) {
-  auto connecting = std::make_shared<Connecting>(loop_, names_.look_up(std::string(host)), port, connector);
+  if (port == unix_socket_port) return std::make_unique<UnixAttempt>(loop_, std::string(host), connector);
+  auto connecting =
+      std::make_shared<Connecting>(loop_, names_.look_up(std::string(host)), port, options_.local_address, connector);
   connecting->start();
   return std::make_unique<ConnectAttemptAsio>(std::move(connecting));
 }

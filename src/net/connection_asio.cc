@@ -3,11 +3,13 @@
 #include <sys/socket.h>
 
 #include <boost/asio/write.hpp>
+#include <cstring>
 #include <span>
 #include <string>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/urls.h"
 #include "net/network_asio.h"
 
 namespace metastore::net {
@@ -43,13 +45,21 @@ void set_options(int socket) {
   setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms_max, sizeof unacknowledged_ms_max);
 }
 
-std::string address_of(const tcp::socket& socket) {
+std::string address_of(const AnyStream::socket& socket) {
   error_code error;
-  const tcp::endpoint remote = socket.remote_endpoint(error);
-  return error ? "(gone)" : describe(remote);
+  const AnyStream::endpoint remote = socket.remote_endpoint(error);
+  if (error) return "(gone)";
+  return remote.protocol().family() == AF_UNIX ? std::string(unix_socket_address) : describe(as_tcp(remote));
 }
 
 }  // namespace
+
+tcp::endpoint as_tcp(const AnyStream::endpoint& endpoint) {
+  tcp::endpoint converted;
+  ASSERT(endpoint.size() <= converted.capacity());
+  std::memcpy(converted.data(), endpoint.data(), endpoint.size());
+  return converted;
+}
 
 std::string describe(const tcp::endpoint& endpoint) {
   boost::asio::ip::address address = endpoint.address();
@@ -57,16 +67,15 @@ std::string describe(const tcp::endpoint& endpoint) {
   if (address.is_v6() && address.to_v6().is_v4_mapped()) {
     address = boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
   }
-  const std::string host = address.to_string();
-  return (address.is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(endpoint.port());
+  return address_text(address.to_string(), endpoint.port());
 }
 
 /// The socket and its pending operations. Once `user_` is null, no callback is called.
 class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
  public:
-  Stream(LoopAsio& loop, tcp::socket socket)
+  Stream(LoopAsio& loop, AnyStream::socket socket)
       : loop_(loop), socket_(std::move(socket)), remote_address_(address_of(socket_)) {
-    set_options(socket_.native_handle());
+    if (remote_address_ != unix_socket_address) set_options(socket_.native_handle());
     error_code ignored;  // A broken connection fails at its first read.
     socket_.non_blocking(true, ignored);
   }
@@ -108,7 +117,7 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
     if (reading_ || paused_ || user_ == nullptr) return;
     reading_ = true;
     // Waiting needs no buffer: idle connections hold none, and busy ones share one large buffer.
-    socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code& error) {
+    socket_.async_wait(AnyStream::socket::wait_read, [self = shared_from_this()](const error_code& error) {
       self->reading_ = false;
       self->on_readable(error);
     });
@@ -135,7 +144,7 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
 
   void end() {
     error_code ignored;  // A broken connection ends by its read.
-    socket_.shutdown(tcp::socket::shutdown_send, ignored);
+    socket_.shutdown(AnyStream::socket::shutdown_send, ignored);
   }
 
   void on_ended() {
@@ -147,7 +156,7 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
   }
 
   LoopAsio& loop_;
-  tcp::socket socket_;
+  AnyStream::socket socket_;
   std::string remote_address_;
   port::ConnectionUser* user_ = nullptr;
   std::string outgoing_;
@@ -157,7 +166,7 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
   bool ending_ = false;
 };
 
-ConnectionAsio::ConnectionAsio(LoopAsio& loop, tcp::socket socket)
+ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket)
     : stream_(std::make_shared<Stream>(loop, std::move(socket))) {}
 ConnectionAsio::~ConnectionAsio() { stream_->silence_and_close(); }
 void ConnectionAsio::set_user(port::ConnectionUser& user) { stream_->set_user(user); }

@@ -54,6 +54,16 @@ class LoopAsio final : public port::Loop {
   Instant armed_at_ = Instant::never();  ///< When the timer fires; it may be earlier than the first deadline.
 };
 
+/// Makes LoopAsio::run() return.
+class StopLoop final : public port::Task {
+ public:
+  explicit StopLoop(LoopAsio& loop) : loop_(loop) {}
+  void run() override { loop_.stop(); }
+
+ private:
+  LoopAsio& loop_;
+};
+
 }  // namespace metastore::net
 
 #endif  // METASTORE_NET_LOOP_ASIO_H_

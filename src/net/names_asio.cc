@@ -33,6 +33,7 @@ constexpr int addresses_max = 32;
 constexpr int dns_class_internet = 1;
 constexpr int dns_type_a = 1;
 constexpr int dns_type_aaaa = 28;
+constexpr int dns_type_srv = 33;
 
 address_v6 address_of(const void* sixteen_bytes, unsigned long scope) {
   address_v6::bytes_type bytes;
@@ -96,6 +97,17 @@ struct NameLookup::Callbacks {
     }
   }
 
+  static void on_services(void* lookup, int status, int, unsigned char* message, int size) {
+    auto& self = *static_cast<NameLookup*>(lookup);
+    ares_srv_reply* found = nullptr;
+    if (!self.is_answer(status) || ares_parse_srv_reply(message, size, &found) != ARES_SUCCESS) return;
+    for (const ares_srv_reply* record = found; record != nullptr; record = record->next) {
+      // The root as the target says that the domain does not have the service.
+      if (record->host[0] != '\0') self.services_.push_back({record->host, record->port});
+    }
+    ares_free_data(found);
+  }
+
   static void on_ipv6(void* lookup, int status, int, unsigned char* message, int size) {
     auto& self = *static_cast<NameLookup*>(lookup);
     std::array<ares_addr6ttl, addresses_max> found;
@@ -108,8 +120,8 @@ struct NameLookup::Callbacks {
   }
 };
 
-NameLookup::NameLookup(LoopAsio& loop, std::string name)
-    : loop_(loop), name_(std::move(name)), timeout_(loop.context()), change_(loop.context()) {
+NameLookup::NameLookup(LoopAsio& loop, std::string name, For wanted)
+    : loop_(loop), name_(std::move(name)), wanted_(wanted), timeout_(loop.context()), change_(loop.context()) {
   change_.expires_at(std::chrono::steady_clock::time_point::max());
 }
 
@@ -155,7 +167,7 @@ void NameLookup::stop() {
 
 void NameLookup::end() {
   ended_at_ = loop_.now();
-  if (addresses_.empty() && error_.empty()) {
+  if (!has_found() && error_.empty()) {
     error_ = is_server_lost_ ? "no name server has an answer for " + name_ : "no such host: " + name_;
   }
   stop();
@@ -170,6 +182,10 @@ void NameLookup::on_change(std::function<void()> told) {
 }
 
 void NameLookup::ask(const std::string& name) {
+  if (wanted_ == For::services) {
+    answers_due_ = 1;
+    return ares_query(channel_, name.c_str(), dns_class_internet, dns_type_srv, &Callbacks::on_services, this);
+  }
   answers_due_ = 2;
   // Two separate queries, because some servers never answer the one for IPv6.
   ares_query(channel_, name.c_str(), dns_class_internet, dns_type_aaaa, &Callbacks::on_ipv6, this);
@@ -184,7 +200,7 @@ bool NameLookup::is_answer(int status) {
 }
 
 void NameLookup::settle() {
-  while (answers_due_ == 0 && addresses_.empty() && next_name_ < names_.size()) ask(names_[next_name_++]);
+  while (answers_due_ == 0 && !has_found() && next_name_ < names_.size()) ask(names_[next_name_++]);
   if (answers_due_ == 0) return end();
   if (std::exchange(addresses_told_, addresses_.size()) != addresses_.size()) change_.cancel();
   wait_for_timeout();

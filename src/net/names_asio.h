@@ -20,10 +20,19 @@ struct ares_channeldata;
 
 namespace metastore::net {
 
-/// The addresses of one name. IPv4 and IPv6 addresses come in separate answers, and either may be late or missing.
+/// An SRV record (RFC 2782), without its priority and weight.
+struct ServiceRecord {
+  std::string host;
+  int port = 0;
+};
+
+/// The addresses of one name, or its SRV records. IPv4 and IPv6 addresses come in separate answers, and either may be
+/// late or missing.
 class NameLookup : public std::enable_shared_from_this<NameLookup> {
  public:
-  NameLookup(LoopAsio& loop, std::string name);
+  enum class For : bool { addresses, services };
+
+  NameLookup(LoopAsio& loop, std::string name, For wanted = For::addresses);
   ~NameLookup();
   NameLookup(const NameLookup&) = delete;
   NameLookup& operator=(const NameLookup&) = delete;
@@ -35,6 +44,7 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
   const std::string& name() const { return name_; }
   /// Those known so far. Within one answer's arrival, IPv6 comes first.
   const std::vector<boost::asio::ip::address>& addresses() const { return addresses_; }
+  const std::vector<ServiceRecord>& services() const { return services_; }
   /// No more addresses will arrive.
   bool has_ended() const { return has_ended_; }
   /// Why there is no address; empty if there is one.
@@ -49,6 +59,7 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
   struct Callbacks;
   friend struct Callbacks;
 
+  bool has_found() const { return !addresses_.empty() || !services_.empty(); }
   void ask(const std::string& name);
   /// Notes that one of the two queries has ended. True if it returned a reply.
   bool is_answer(int status);
@@ -63,6 +74,7 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
 
   LoopAsio& loop_;
   const std::string name_;
+  const For wanted_;
   ares_channeldata* channel_ = nullptr;
   std::map<int, std::shared_ptr<Socket>> sockets_;  ///< Sockets of c-ares, by descriptor.
   boost::asio::steady_timer timeout_;               ///< The next timeout of c-ares.
@@ -72,6 +84,7 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
   int answers_due_ = 0;
   bool is_server_lost_ = false;  ///< One of the queries was not answered at all.
   std::vector<boost::asio::ip::address> addresses_;
+  std::vector<ServiceRecord> services_;
   std::size_t addresses_told_ = 0;
   std::string error_;
   bool has_ended_ = false;

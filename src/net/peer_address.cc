@@ -1,29 +1,18 @@
 #include "net/peer_address.h"
 
-#include <charconv>
+#include "core/base/urls.h"
 
 namespace metastore::net {
 
 std::optional<PeerAddress> parse_peer_url(std::string_view url) {
-  const bool is_encrypted = url.starts_with("https://");
-  if (!is_encrypted && !url.starts_with("http://")) return std::nullopt;
-  url.remove_prefix(url.find("//") + 2);
-  const std::size_t colon = url.rfind(':');
-  if (colon == std::string_view::npos) return std::nullopt;
-  std::string_view host = url.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const std::string_view digits = url.substr(colon + 1);
-  PeerAddress address{std::string(host), 0, is_encrypted};
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), address.port);
-  const bool is_number = error == std::errc() && end == digits.data() + digits.size();
-  if (host.empty() || !is_number || address.port <= 0 || address.port > 65'535) return std::nullopt;
-  return address;
+  const Result<Url, std::string> parsed = parse_url(url);
+  if (!parsed || parsed.value().port == 0) return std::nullopt;
+  return PeerAddress{parsed.value().host, parsed.value().port, parsed.value().is_encrypted()};
 }
 
 std::string to_url(const PeerAddress& address) {
-  const bool is_ipv6 = address.host.find(':') != std::string::npos;
-  return (address.is_encrypted ? "https://" : "http://") + (is_ipv6 ? "[" + address.host + "]" : address.host) + ":" +
-         std::to_string(address.port);
+  const std::string scheme = address.port == unix_socket_port ? "unix" : "http";
+  return to_string(Url{scheme + (address.is_encrypted ? "s" : ""), address.host, address.port});
 }
 
 }  // namespace metastore::net

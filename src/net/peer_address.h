@@ -1,5 +1,5 @@
-// Host and port of a peer, parsed from its URL in the member table, and the networks that lead there. Only http and
-// https URLs with a port are known.
+// Host and port of a peer, parsed from its URL in the member table, and the networks that lead there. The host of a
+// unix socket is its path.
 #ifndef METASTORE_NET_PEER_ADDRESS_H_
 #define METASTORE_NET_PEER_ADDRESS_H_
 
@@ -14,7 +14,7 @@ namespace metastore::net {
 struct PeerAddress {
   std::string host;  ///< Without the brackets of an IPv6 address.
   int port = 0;
-  bool is_encrypted = false;  ///< https
+  bool is_encrypted = false;  ///< https or unixs
   bool operator==(const PeerAddress&) const = default;
 };
 

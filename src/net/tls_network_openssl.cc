@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/urls.h"
+
 namespace metastore::net {
 namespace {
 
@@ -107,7 +109,7 @@ class TlsNetwork::Pending final : public TlsHandshake::User {
 class TlsNetwork::Attempt final : public port::ConnectAttempt, private port::Connector {
  public:
   Attempt(TlsNetwork& network, std::string_view host, int port, port::Connector& connector)
-      : network_(network), host_(host), connector_(connector) {
+      : network_(network), host_(certified_host(host, port)), connector_(connector) {
     raw_ = network_.ports_.network.connect(host, port, *this);
   }
   ~Attempt() override {

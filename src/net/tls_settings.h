@@ -22,7 +22,9 @@ struct TlsSettings {
   std::vector<std::string> hosts;          ///< The same, for the names and addresses in its certificate.
   std::vector<std::string> cipher_suites;  ///< Go's names, for TLS 1.2. Empty: OpenSSL's choice.
   std::string version_min = "TLS1.2";
-  std::string version_max;  ///< Empty: the newest.
+  std::string version_max;    ///< Empty: the newest.
+  std::string server_name;    ///< What the certificates of servers must name. Empty: the host that is called.
+  bool offers_http2 = false;  ///< To servers, by ALPN.
 
   bool has_certificate() const { return !certificate_file.empty() || !generated.empty(); }
   bool operator==(const TlsSettings&) const = default;

@@ -9,6 +9,8 @@ namespace metastore {
 namespace {
 
 constexpr std::string_view spaces = " \t\r\n";
+/// Source: unix(7), sun_path without its final zero.
+constexpr std::size_t socket_path_bytes_max = 107;
 
 bool is_ipv4(std::string_view host) {
   for (int part = 0; part < 4; ++part) {
@@ -35,9 +37,19 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(spaces) - first + 1);
 }
 
-std::string to_string(const Url& url) {
-  const bool is_ipv6 = url.host.find(':') != std::string::npos;
-  return url.scheme + "://" + (is_ipv6 ? "[" + url.host + "]" : url.host) + ":" + std::to_string(url.port);
+std::string to_string(const Url& url) { return url.scheme + "://" + address_text(url.host, url.port); }
+
+std::string address_text(std::string_view host, int port) {
+  std::string text(host);
+  if (port == unix_socket_port) return text;
+  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  return (is_ipv6 ? "[" + text + "]" : text) + ":" + std::to_string(port);
+}
+
+std::string certified_host(std::string_view host, int port) {
+  if (port != unix_socket_port) return std::string(host);
+  const Result<Url, std::string> named = parse_url("http://" + std::string(host.substr(host.rfind('/') + 1)));
+  return named ? named.value().host : "localhost";
 }
 
 bool is_address(std::string_view host) {
@@ -52,11 +64,20 @@ Result<Url, std::string> parse_url(std::string_view text) {
   const auto wrong = [&](std::string_view what) { return "'" + std::string(text) + "' " + std::string(what); };
   if (text.find_first_of("\"'") != std::string_view::npos) return wrong("has a quotation mark; leave it out");
   if (text.find_first_of(spaces) != std::string_view::npos) return wrong("has a space; put commas between URLs");
+  if (text.starts_with("unix:/") || text.starts_with("unixs:/")) {
+    const std::string_view scheme = text.substr(0, text.find(':'));
+    std::string_view path = text.substr(scheme.size() + 1);
+    if (path.starts_with("//")) path.remove_prefix(2);
+    if (path.empty() || path.find('\0') != std::string_view::npos) return wrong("has no path; write unix:///PATH");
+    if (path.size() > socket_path_bytes_max)
+      return wrong("has a path of more than 107 bytes, which no socket can have");
+    return Url{std::string(scheme), std::string(path), unix_socket_port};
+  }
   const std::size_t scheme_end = text.find("://");
   if (scheme_end == std::string_view::npos) return wrong("is no URL; write http://HOST:PORT");
   Url url;
   url.scheme = text.substr(0, scheme_end);
-  if (url.scheme != "http" && url.scheme != "https") return wrong("has a scheme that is neither http nor https");
+  if (url.scheme != "http" && url.scheme != "https") return wrong("has a scheme other than http, https, unix or unixs");
 
   std::string_view rest = text.substr(scheme_end + 3);
   if (rest.find_first_of("/?#") != std::string_view::npos) return wrong("has text after its port; remove it");

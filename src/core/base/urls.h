@@ -1,4 +1,4 @@
-// The URLs of members and clients: a scheme, a host and a port, without a path (etcd: Flags).
+// The URLs of members and clients: a scheme, a host and a port, or the path of a unix socket (etcd: Flags).
 #ifndef METASTORE_CORE_BASE_URLS_H_
 #define METASTORE_CORE_BASE_URLS_H_
 
@@ -10,14 +10,26 @@
 
 namespace metastore {
 
+/// In place of a port: the host is the path of a unix socket. port::Network takes such addresses too.
+inline constexpr int unix_socket_port = -1;
+/// The remote address of a connection through a unix socket.
+inline constexpr std::string_view unix_socket_address = "unix socket";
+
 struct Url {
-  std::string scheme;  ///< "http" or "https".
+  std::string scheme;  ///< "http", "https", "unix" or "unixs".
   std::string host;    ///< Without the brackets of an IPv6 address.
   int port = 0;
+
+  bool is_unix() const { return port == unix_socket_port; }
+  bool is_encrypted() const { return scheme.ends_with('s'); }
   bool operator==(const Url&) const = default;
 };
 
 std::string to_string(const Url& url);
+/// "127.0.0.1:2379", "[::1]:2379", or the path of a unix socket.
+std::string address_text(std::string_view host, int port);
+/// The host that a server's certificate must name. For a unix socket called HOST:PORT it is HOST, for others localhost.
+std::string certified_host(std::string_view host, int port);
 
 /// Without surrounding spaces and line ends.
 std::string_view trimmed(std::string_view text);

@@ -5,6 +5,15 @@
 namespace metastore {
 namespace {
 
+TEST_CASE("the URL of a unix socket has a path") {
+  CHECK(parse_url("unix://localhost:2380").value() == Url{"unix", "localhost:2380", unix_socket_port});
+  CHECK(to_string(parse_url("unixs:/run/a.sock").value()) == "unixs:///run/a.sock");
+  CHECK(parse_url("unix://" + std::string(107, 'a')).ok());
+  CHECK(!parse_url("unix://" + std::string(108, 'a')).ok());
+  CHECK(certified_host("/run/node1:2380", unix_socket_port) == "node1");
+  CHECK(certified_host("/run/a.sock", unix_socket_port) == "localhost");
+}
+
 TEST_CASE("a URL is a scheme, a host and a port, and prints as it was read") {
   for (const char* text :
        {"http://localhost:2379", "https://10.0.0.1:1", "http://[::1]:0", "http://db-1.example.org:65535"}) {
@@ -20,7 +29,8 @@ TEST_CASE("a malformed URL is quoted with the reason") {
   const std::pair<const char*, const char*> rows[] = {
       {"localhost:2379", "is no URL; write http://HOST:PORT"},
       {"", "is no URL; write http://HOST:PORT"},
-      {"ftp://a:1", "has a scheme that is neither http nor https"},
+      {"ftp://a:1", "has a scheme other than http, https, unix or unixs"},
+      {"unix://", "has no path; write unix:///PATH"},
       {"http://a:1/x", "has text after its port; remove it"},
       {"http://a:1/", "has text after its port; remove it"},
       {"http://a:1?x", "has text after its port; remove it"},
