@@ -15,17 +15,17 @@
 #include "net/descriptors_posix.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
-#include "net/peer_inquiry.h"
-#include "net/self_signed_openssl.h"
 #include "net/signals_asio.h"
 #include "net/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "server/bootstrap.h"
+#include "server/config_file_posix.h"
 #include "server/configuration.h"
 #include "server/flags.h"
 #include "server/init_system_posix.h"
 #include "server/log_posix.h"
 #include "server/member.h"
+#include "server/networks_asio.h"
 #include "server/process_posix.h"
 #include "storage/engine_lmdb.h"
 #include "storage/files_posix.h"
@@ -34,9 +34,6 @@
 
 namespace metastore::server {
 namespace {
-
-/// Threads for handshakes, of clients and of peers each.
-constexpr int handshake_workers = 2;
 
 int leave(const Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
@@ -87,36 +84,6 @@ class Ending final : public port::Supervisor, public port::Task {
   int status_ = 0;
 };
 
-/// TLS for clients and for peers. Null where nothing needs it.
-struct Encryption {
-  std::unique_ptr<net::TlsNetwork> clients;
-  std::unique_ptr<net::TlsNetwork> peers;
-};
-
-/// Encrypts what goes through `network`, as `plan` says. Errors: a sentence that names the file.
-Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, const std::vector<Url>& urls,
-                                                              const std::string& directory, std::uint64_t years,
-                                                              net::LoopAsio& loop, const net::TlsPorts& ports,
-                                                              std::string_view refusal) {
-  const bool is_needed = plan.settings.has_certificate() ||
-                         std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.scheme == "https"; });
-  if (!is_needed) return std::unique_ptr<net::TlsNetwork>();
-  if (plan.makes_certificate) {
-    std::vector<std::string> hosts;
-    for (const Url& url : urls) hosts.push_back(url.host);
-    if (directory.empty()) {
-      plan.settings.generated = net::make_self_signed(hosts, years);
-    } else if (const auto found = net::find_self_signed(directory, hosts, years, plan.settings.generated); !found) {
-      return found.error();
-    }
-  }
-  auto contexts = net::TlsContexts::open(plan.settings);
-  if (!contexts) return contexts.error();
-  std::vector<std::unique_ptr<port::Worker>> workers;
-  for (int i = 0; i < handshake_workers; ++i) workers.push_back(std::make_unique<net::WorkerAsio>(loop));
-  return std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
-}
-
 /// Two URLs of one address, with and without TLS, become one.
 std::vector<ListenAddress> addresses_of(const std::vector<Url>& urls, net::TlsNetwork* encryption) {
   std::vector<ListenAddress> addresses;
@@ -127,7 +94,7 @@ std::vector<ListenAddress> addresses_of(const std::vector<Url>& urls, net::TlsNe
     if (known != addresses.end()) {
       known->encrypted = &encryption->mixed();
     } else {
-      addresses.push_back({url.host, url.port, url.scheme == "https" ? encryption : nullptr});
+      addresses.push_back({url.host, url.port, url.is_encrypted() ? encryption : nullptr});
     }
   }
   return addresses;
@@ -160,21 +127,6 @@ MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap
   options.initial_peers_cluster = bootstrap.initial_peers_cluster;
   options.new_cluster = std::move(bootstrap.new_cluster);
   return options;
-}
-
-/// Asks the other members, if there are any, who belongs to the cluster. Runs the loop until they have answered.
-std::optional<net::Roster> ask_others(net::LoopAsio& loop, const net::PeerNetworks& networks,
-                                      std::optional<net::PeerInquiry::Subject> subject) {
-  if (!subject.has_value()) return std::nullopt;
-  struct Stop final : port::Task {
-    explicit Stop(net::LoopAsio& stopped) : loop(stopped) {}
-    void run() override { loop.stop(); }
-    net::LoopAsio& loop;
-  };
-  Stop stop(loop);
-  const net::PeerInquiry inquiry(loop, networks, *std::move(subject), stop);
-  loop.run();
-  return inquiry.roster();
 }
 
 /// The data directory and its engines.
@@ -221,8 +173,12 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   std::signal(SIGTERM, leave_at_once);
   std::signal(SIGINT, leave_at_once);
   net::LoopAsio loop;
-  LogPosix log(loop, configuration.log_level, configuration.logs_to_stdout ? STDOUT_FILENO : STDERR_FILENO);
-  net::NetworkAsio network(loop);
+  LogPosix log(loop, configuration.log);
+  if (const auto opened = log.open(); !opened) return cannot_start(opened.error());
+  if (const auto locked = configuration.locks_memory ? lock_memory() : Done{}; !locked) {
+    log.trace({{TraceLevel::warn, "failed to lock memory", {{"error", locked.error()}}}});
+  }
+  net::NetworkAsio network(loop, {}, {.reuses_port = configuration.reuses_port});
   const ProcessPosix process;
   InitSystem init_system(loop, log, environment);
   Ending ending(loop, log, init_system);
@@ -243,21 +199,14 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   if (directory != nullptr) has_data = storage::holds_member(*directory->files);
   if (!has_data) return cannot_start(has_data.error().message);
   const net::TlsPorts tls_ports{loop, network, log};
-  const std::string fixtures = directory == nullptr ? "" : configuration.data_dir + "/fixtures/";
-  std::vector<Url> client_urls = configuration.listen_client_urls;
-  client_urls.insert(client_urls.end(), configuration.listen_metrics_urls.begin(),
-                     configuration.listen_metrics_urls.end());
-  auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
-                            configuration.self_signed_years, loop, tls_ports, "rejected connection on client endpoint");
-  if (!client_tls) return cannot_start(client_tls.error());
-  auto peer_tls =
-      encrypt(configuration.peer_tls, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
-              configuration.self_signed_years, loop, tls_ports, "rejected connection on peer endpoint");
-  if (!peer_tls) return cannot_start(peer_tls.error());
-  const Encryption encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
+  const auto discovered = has_data.value() ? configuration : discover(configuration, loop, tls_ports);
+  if (!discovered) return cannot_start(discovered.error());
+  const auto encrypted = encryption_of(discovered.value(), loop, tls_ports);
+  if (!encrypted) return cannot_start(encrypted.error());
+  const Encryption& encryption = encrypted.value();
   ports.peer_tls = encryption.peers.get();
-  auto roster = ask_others(loop, {network, ports.peer_tls}, inquiry(configuration, has_data.value()));
-  auto bootstrap = plan_bootstrap(configuration, has_data.value(), roster);
+  auto roster = ask_others(loop, {network, ports.peer_tls}, inquiry(discovered.value(), has_data.value()));
+  auto bootstrap = plan_bootstrap(discovered.value(), has_data.value(), roster);
   if (!bootstrap) return cannot_start(bootstrap.error());
   auto member =
       LocalMember::boot(options_of(configuration, std::move(bootstrap).value(), encryption), std::move(ports));
@@ -295,7 +244,8 @@ int main(int argc, char** argv) {
   }
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
-  const auto flags = parse_flags(arguments, environment);
+  auto flags = parse_flags(arguments, environment);
+  if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   const auto configuration = configure(flags.value());
   if (!configuration) return leave(configuration.error());

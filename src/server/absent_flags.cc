@@ -6,20 +6,12 @@
 namespace metastore::server {
 namespace {
 
-constexpr std::string_view no_discovery = "this build has no discovery; name the members in --initial-cluster";
-
 constexpr AbsentFlag ignored(std::string_view flag, std::string_view idle) { return {.flag = flag, .idle = idle}; }
 constexpr AbsentFlag ignored_boolean(std::string_view flag, std::string_view idle) {
   return {.flag = flag, .idle = idle, .is_boolean = true};
 }
-constexpr AbsentFlag discovery(std::string_view flag, std::string_view idle = {}) {
-  return {.flag = flag, .idle = idle, .absence = Absence::bootstrap, .why = no_discovery};
-}
 
 constexpr std::array absent_rows = {
-    AbsentFlag{.flag = "config-file",
-               .absence = Absence::refused,
-               .why = "this build reads no configuration file; set flags or ETCD_ variables instead"},
     AbsentFlag{.flag = "wal-dir", .absence = Absence::bootstrap, .why = "this build keeps the log in --data-dir"},
     AbsentFlag{.flag = "host-whitelist",
                .idle = "*",
@@ -29,54 +21,23 @@ constexpr std::array absent_rows = {
                .idle = "simple",
                .absence = Absence::refused,
                .why = "this build knows no tokens but 'simple' ones"},
-    // The last one, "discovery", is a flag of etcd 3.5 with the same purpose.
-    discovery("discovery-token"),
-    discovery("discovery-endpoints"),
-    discovery("discovery-srv"),
-    discovery("discovery-srv-name"),
-    discovery("discovery-fallback", "exit"),
-    discovery("discovery"),
-    // These have an effect only together with one of the above.
-    ignored("discovery-dial-timeout", "2s"),
-    ignored("discovery-request-timeout", "5s"),
-    ignored("discovery-keepalive-time", "2s"),
-    ignored("discovery-keepalive-timeout", "6s"),
-    ignored_boolean("discovery-insecure-transport", "true"),
-    ignored_boolean("discovery-insecure-skip-tls-verify", "false"),
-    ignored("discovery-cert", ""),
-    ignored("discovery-key", ""),
-    ignored("discovery-cacert", ""),
-    ignored("discovery-user", ""),
-    ignored("discovery-password", ""),
+    AbsentFlag{.flag = "discovery",
+               .absence = Absence::bootstrap,
+               .why = "discovery by etcd's v2 API has ended; use --discovery-token and --discovery-endpoints"},
     // Ignoring this is safe: data is synced anyway.
     ignored_boolean("unsafe-no-fsync", "false"),
     ignored("auth-token-ttl", "300"),
     ignored("backend-batch-limit", "0"),
-    ignored("backend-bbolt-freelist-type", "map"),
     ignored("bcrypt-cost", "10"),
     ignored("bootstrap-defrag-threshold-megabytes", "0"),
     ignored("compact-hash-check-time", "1m0s"),
     ignored("compaction-sleep-interval", "10ms"),
     ignored("corrupt-check-time", "0s"),
     ignored("cors", "*"),
-    ignored("distributed-tracing-address", "localhost:4317"),
-    ignored("distributed-tracing-instance-id", ""),
-    ignored("distributed-tracing-sampling-rate", "0"),
-    ignored("distributed-tracing-service-name", "etcd"),
-    ignored("downgrade-check-time", "5s"),
-    ignored_boolean("enable-distributed-tracing", "false"),
     ignored_boolean("enable-grpc-gateway", "false"),
-    ignored_boolean("enable-log-rotation", "false"),
-    ignored_boolean("enable-pprof", "false"),
     ignored("feature-gates", ""),
     ignored_boolean("initial-election-tick-advance", "true"),
-    ignored("log-rotation-config-json", ""),
     ignored("max-snapshots", "5"),
-    ignored_boolean("memory-mlock", "false"),
-    ignored("raft-read-timeout", "5s"),
-    ignored("raft-write-timeout", "5s"),
-    ignored_boolean("socket-reuse-address", "false"),
-    ignored_boolean("socket-reuse-port", "false"),
     ignored("v2-deprecation", ""),
     ignored("warning-apply-duration", "100ms"),
     ignored("warning-unary-request-duration", "300ms"),

@@ -141,6 +141,9 @@ Result<Bootstrap, std::string> plan_bootstrap(const Configuration& configuration
 
 std::optional<TraceLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
                                        const Members& members) {
+  if (configuration.discovery.is_wanted()) {
+    return TraceLine{TraceLevel::info, "skipped discovery, since the member is already initialized", {}};
+  }
   if (!configuration.has_bootstrap_flags) return std::nullopt;
   const Member* const member = members.find(self);
   std::string difference = configuration.bootstrap_mistake;

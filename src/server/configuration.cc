@@ -7,6 +7,7 @@
 
 #include "core/base/utf8.h"
 #include "core/replica/config.h"
+#include "server/config_file.h"
 #include "server/initial_cluster.h"
 
 namespace metastore::server {
@@ -19,6 +20,8 @@ constexpr std::uint64_t election_timeout_max = 50'000;
 constexpr std::uint64_t request_bytes_max_max = 512 << 20;
 constexpr std::uint64_t streams_max = 4'294'967'295;
 constexpr Duration watch_progress_interval_min = Duration::milliseconds(100);
+constexpr Duration peer_silence_min = Duration::seconds(5);
+constexpr Duration peer_silence_max = Duration::seconds(86'400);
 
 Verdict check_timing(const Flags& flags) {
   const std::string heartbeat = std::to_string(flags.heartbeat_interval) + "ms";
@@ -49,6 +52,10 @@ Verdict check_limits(const Flags& flags) {
       {"--grpc-keepalive-interval", flags.grpc_keepalive_interval},
       {"--grpc-keepalive-timeout", flags.grpc_keepalive_timeout},
       {"--watch-progress-notify-interval", flags.watch_progress_notify_interval},
+      {"--discovery-dial-timeout", flags.discovery_dial_timeout},
+      {"--discovery-request-timeout", flags.discovery_request_timeout},
+      {"--discovery-keepalive-time", flags.discovery_keepalive_time},
+      {"--discovery-keepalive-timeout", flags.discovery_keepalive_timeout},
       {"--backend-batch-interval", flags.backend_batch_interval}};
   for (const auto& [flag, duration] : durations) {
     if (duration < Duration()) return std::string(flag) + " must not be negative";
@@ -61,11 +68,13 @@ Verdict check_engine(const Flags& flags) {
   return "--engine must be 'lmdb' or 'memory' (set to '" + flags.engine + "')";
 }
 
-Verdict check_log(const Flags& flags) {
-  if (flags.logger != "zap") return "--logger must be 'zap' (set to '" + flags.logger + "')";
-  if (flags.log_format != "json" && flags.log_format != "console") {
-    return "--log-format must be 'json' (set to '" + flags.log_format + "')";
+Verdict check_choices(const Flags& flags) {
+  if (flags.backend_bbolt_freelist_type != "map" && flags.backend_bbolt_freelist_type != "array") {
+    return "--backend-bbolt-freelist-type must be 'map' or 'array' (set to '" + flags.backend_bbolt_freelist_type +
+           "')";
   }
+  if (flags.distributed_tracing_sampling_rate > 1'000'000)
+    return std::string("--distributed-tracing-sampling-rate must be at most 1000000");
   if (flags.metrics != "basic" && flags.metrics != "extensive") {
     return "--metrics must be 'basic' or 'extensive' (set to '" + flags.metrics + "')";
   }
@@ -73,13 +82,26 @@ Verdict check_log(const Flags& flags) {
 }
 
 /// Settings that are ignored while the member serves.
-std::vector<std::string> warnings_of(const Flags& flags) {
+std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
   std::vector<std::string> warnings = flags.warnings;
-  if (flags.log_format != "json") warnings.push_back("--log-format=" + flags.log_format + " is ignored: it is json");
-  const std::string& outputs = flags.log_outputs;
-  if (outputs != "default" && outputs != "stderr" && outputs != "stdout") {
-    warnings.push_back("--log-outputs=" + outputs + " is ignored: log lines go to standard error");
+  for (const AbsentSetting& setting : flags.absent) {
+    if (setting.flag->absence != Absence::ignored || setting.asks_for_nothing()) continue;
+    warnings.push_back(setting.spelled + " is ignored: this build has nothing like it");
   }
+  const Flags defaults;
+  const auto ignore = [&](auto Flags::* field, const std::string& flag) {
+    if (flags.*field != defaults.*field) warnings.push_back(flag + " is ignored: this build has nothing like it");
+  };
+  ignore(&Flags::backend_bbolt_freelist_type, "--backend-bbolt-freelist-type");
+  ignore(&Flags::enable_pprof, "--enable-pprof");
+  ignore(&Flags::downgrade_check_time, "--downgrade-check-time");
+  ignore(&Flags::enable_distributed_tracing, "--enable-distributed-tracing");
+  ignore(&Flags::distributed_tracing_address, "--distributed-tracing-address");
+  ignore(&Flags::distributed_tracing_service_name, "--distributed-tracing-service-name");
+  ignore(&Flags::distributed_tracing_instance_id, "--distributed-tracing-instance-id");
+  ignore(&Flags::distributed_tracing_sampling_rate, "--distributed-tracing-sampling-rate");
+  if (log.rotation && log.files.empty())
+    warnings.emplace_back("--enable-log-rotation is ignored: --log-outputs names no file");
   return warnings;
 }
 
@@ -91,19 +113,10 @@ Verdict check_absent(const Flags& flags, Absence absence) {
   return Done{};
 }
 
-Result<TraceLevel, std::string> parse_level(const std::string& level) {
-  const std::map<std::string_view, TraceLevel> levels = {{"debug", TraceLevel::debug},  {"info", TraceLevel::info},
-                                                         {"warn", TraceLevel::warn},    {"error", TraceLevel::error},
-                                                         {"dpanic", TraceLevel::error}, {"panic", TraceLevel::error},
-                                                         {"fatal", TraceLevel::error}};
-  const auto found = levels.find(level);
-  if (found == levels.end()) return "--log-level must be debug, info, warn or error (set to '" + level + "')";
-  return found->second;
-}
-
 /// Whether listening at `url` includes listening at `other`, whatever their schemes are.
 bool covers(const Url& url, const Url& other) {
   if (url.port != other.port) return false;
+  if (url.is_unix()) return url.host == other.host;
   // Both wildcards stand for all addresses of both families.
   return url.host == other.host || url.host == "0.0.0.0" || url.host == "::" ||
          (url.host == "localhost" && (other.host == "127.0.0.1" || other.host == "::1"));
@@ -137,7 +150,7 @@ Result<std::vector<Url>, std::string> listen_urls_of(std::string_view flag, cons
   Result<std::vector<Url>, std::string> urls = urls_of(flag, list);
   if (!urls) return urls;
   for (const Url& url : urls.value()) {
-    if (!is_address(url.host)) {
+    if (!url.is_unix() && !is_address(url.host)) {
       return "--" + std::string(flag) + ": expected IP in URL for binding (" + to_string(url) +
              "); use an IP address or localhost";
     }
@@ -224,6 +237,9 @@ Result<Limits, std::string> limits_of(const Flags& flags) {
   limits.log_entries_kept = flags.snapshot_catchup_entries;
   limits.compact_records_a_step = flags.compaction_batch_limit;
   limits.wal_files_kept = flags.max_wals;
+  const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
+  limits.peer_silence_ms =
+      static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
   if (const Verdict verdict = set_limits(flags.limits, limits); !verdict) return verdict.error();
   return limits;
 }
@@ -241,7 +257,10 @@ Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
   configuration.advertise_peer_urls = texts_of(urls.value());
   // Comparing whole strings is a total order.
   std::sort(configuration.advertise_peer_urls.begin(), configuration.advertise_peer_urls.end());
-  configuration.cluster_token = flags.initial_cluster_token;
+  const auto discovery = discovery_plan_of(flags);
+  if (!discovery) return discovery.error();
+  configuration.discovery = discovery.value();
+  configuration.cluster_token = flags.discovery_token.empty() ? flags.initial_cluster_token : flags.discovery_token;
   configuration.starts_new_cluster = flags.initial_cluster_state == "new";
   auto members = initial_cluster_of(flags, configuration.advertise_peer_urls);
   if (!members) return members.error();
@@ -319,15 +338,15 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
   flags.name = trimmed(flags.name);
   for (const Verdict& verdict : {check_absent(flags, Absence::refused), check_timing(flags), check_limits(flags),
-                                 check_engine(flags), check_log(flags)}) {
+                                 check_engine(flags), check_choices(flags)}) {
     if (!verdict) return verdict.error();
   }
   if (flags.name.empty()) return std::string("--name must not be empty");
   if (flags.given.contains("listen-client-urls") && !flags.given.contains("advertise-client-urls")) {
     return std::string("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
-  const auto level = parse_level(flags.log_level);
-  if (!level) return level.error();
+  const auto log = log_plan_of(flags);
+  if (!log) return log.error();
   const auto advertise_client = urls_of("advertise-client-urls", flags.advertise_client_urls);
   if (!advertise_client) return advertise_client.error();
   const auto retention = retention_of(flags);
@@ -359,13 +378,14 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
       .quota_bytes = flags.quota_backend_bytes == 0 ? default_quota_bytes : flags.quota_backend_bytes,
       .limits = limits.value(),
       .has_extensive_metrics = flags.metrics == "extensive",
-      .log_level = level.value(),
-      .logs_to_stdout = flags.log_outputs == "stdout",
-      .warnings = warnings_of(flags),
+      .reuses_port = flags.socket_reuse_port,
+      .locks_memory = flags.memory_mlock,
+      .log = log.value(),
+      .warnings = warnings_of(flags, log.value()),
   };
   if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
-    configuration.bootstrap_mistake = verdict.error();
+    configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
   }
   return configuration;
 }
@@ -374,7 +394,7 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
 
 Result<Configuration, Exit> configure(const Flags& flags) {
   Result<Configuration, std::string> configuration = interpret(flags);
-  if (!configuration) return bad_configuration(configuration.error());
+  if (!configuration) return bad_configuration(with_lines(configuration.error(), flags));
   return std::move(configuration).value();
 }
 

@@ -11,10 +11,11 @@
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/base/trace.h"
 #include "core/base/urls.h"
 #include "core/replica/maintenance/auto_compaction.h"
+#include "server/discovery_flags.h"
 #include "server/flags.h"
+#include "server/log_flags.h"
 #include "server/tls_flags.h"
 
 namespace metastore::server {
@@ -39,6 +40,7 @@ struct Configuration {
   // From the bootstrap flags. Only the first start uses them; once there is data they are ignored, mistakes included.
   std::vector<std::string> advertise_peer_urls;  ///< Sorted.
   std::vector<InitialMember> initial_cluster;    ///< Sorted by name.
+  DiscoveryPlan discovery;                       ///< If it is wanted, its result replaces initial_cluster.
   std::string cluster_token;
   bool starts_new_cluster = true;
   bool has_bootstrap_flags = false;
@@ -59,8 +61,9 @@ struct Configuration {
   std::int64_t quota_bytes = 0;  ///< Negative: none.
   Limits limits;
   bool has_extensive_metrics = false;
-  TraceLevel log_level = TraceLevel::info;
-  bool logs_to_stdout = false;        ///< False: to standard error.
+  bool reuses_port = false;
+  bool locks_memory = false;
+  LogPlan log;
   std::vector<std::string> warnings;  ///< To be logged.
 };
 

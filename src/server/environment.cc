@@ -103,6 +103,7 @@ class Reader {
   bool is_meant(std::string_view flag, std::string_view prefix, std::string_view value) const {
     const bool is_former = prefix == etcd_prefix;
     if (value.empty() || flag == "help-limits") return false;
+    if (flag == "client-cert-allowed-cn") return true;
     if (flag == "engine") return !is_former || value == "lmdb" || value == "memory";
     if (flag == "limits") return !is_former || is_of_limits(value);
     if (flag == "cluster") return !is_former || is_former_cluster(value);

@@ -113,9 +113,13 @@ Complaint set(FlagDuration& field, std::string_view text) {
 
 constexpr std::array rows = {
 #define METASTORE_FLAG_ROW(type, field, flag, initial, help, is_own) \
-  FlagRow{flag,   initial,                                           \
-          help,   std::is_same_v<type, FlagBoolean>,                 \
-          is_own, [](Flags& flags, std::string_view text) { return set(flags.field, text); }},
+  FlagRow{flag,                                                      \
+          initial,                                                   \
+          help,                                                      \
+          std::is_same_v<type, FlagBoolean>,                         \
+          std::is_same_v<type, FlagDuration>,                        \
+          is_own,                                                    \
+          [](Flags& flags, std::string_view text) { return set(flags.field, text); }},
 #define METASTORE_ETCD_ROW(type, field, flag, initial, help) METASTORE_FLAG_ROW(type, field, flag, initial, help, false)
 #define METASTORE_OWN_ROW(type, field, flag, initial, help) METASTORE_FLAG_ROW(type, field, flag, initial, help, true)
     METASTORE_ETCD_FLAGS(METASTORE_ETCD_ROW) METASTORE_OWN_FLAGS(METASTORE_OWN_ROW)
@@ -243,13 +247,9 @@ Result<Flags, Exit> parse_flags(std::span<const std::string_view> arguments,
   if (const Status<Exit> status = read_arguments(arguments, flags); !status) return status.error();
   if (flags.version) return Exit{0, version_text(), {}};
   if (flags.help_limits) return Exit{0, limits_text(), {}};
-  if (const Status<std::string> status = read_environment(environment, flags); !status) {
-    return bad_configuration(status.error());
-  }
-  for (const AbsentSetting& setting : flags.absent) {
-    if (setting.flag->absence != Absence::ignored || setting.asks_for_nothing()) continue;
-    flags.warnings.push_back(setting.spelled + " is ignored: this build has nothing like it");
-  }
+  // The configuration file is the first flag that is read. With one, mistakes in other variables do not count.
+  const Status<std::string> status = read_environment(environment, flags);
+  if (!status && flags.config_file.empty()) return bad_configuration(status.error());
   return flags;
 }
 

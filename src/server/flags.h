@@ -4,7 +4,9 @@
 #ifndef METASTORE_SERVER_FLAGS_H_
 #define METASTORE_SERVER_FLAGS_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -26,6 +28,8 @@ using FlagDuration = Duration;
 
 /// etcd's flags: type, field, flag, default as typed, help.
 #define METASTORE_ETCD_FLAGS(X)                                                                                       \
+  X(FlagText, config_file, "config-file", "",                                                                         \
+    "YAML or JSON file with the settings; all other flags and variables are then ignored.")                           \
   X(FlagText, name, "name", "default", "Human-readable name of this member.")                                         \
   X(FlagText, data_dir, "data-dir", "${name}.metastore", "Directory of this member's data; created with mode 0700.")  \
   X(FlagText, listen_client_urls, "listen-client-urls", "http://localhost:2379",                                      \
@@ -108,10 +112,56 @@ using FlagDuration = Duration;
   X(FlagText, tls_min_version, "tls-min-version", "TLS1.2", "Oldest version of TLS: TLS1.2 or TLS1.3.")               \
   X(FlagText, tls_max_version, "tls-max-version", "", "Newest version of TLS; the default is the newest there is.")   \
   X(FlagText, logger, "logger", "zap", "Format of log lines; only 'zap'.")                                            \
-  X(FlagText, log_format, "log-format", "json", "Encoding of log lines; always 'json'.")                              \
+  X(FlagText, log_format, "log-format", "json", "Encoding of log lines: 'json' or 'console'.")                        \
   X(FlagText, log_outputs, "log-outputs", "default",                                                                  \
-    "Where to write log lines: 'stdout' or 'stderr'; the default is 'stderr'.")                                       \
+    "Where to write log lines: 'stderr' (the default), 'stdout', 'systemd/journal' or files, separated by commas.")   \
   X(FlagText, log_level, "log-level", "info", "Lowest level to log: debug, info, warn or error.")                     \
+  X(FlagBoolean, enable_log_rotation, "enable-log-rotation", "false", "Rotate the files of --log-outputs.")           \
+  X(FlagText, log_rotation_config_json, "log-rotation-config-json", "{}",                                             \
+    "Rotation: maxsize in MiB (100), maxage in days, maxbackups (0: no limit), localtime, compress.")                 \
+  X(FlagBoolean, socket_reuse_port, "socket-reuse-port", "false", "Let other processes listen on the same ports.")    \
+  X(FlagBoolean, socket_reuse_address, "socket-reuse-address", "false",                                               \
+    "Listen despite connections in TIME_WAIT; always so, as in etcd.")                                                \
+  X(FlagDuration, raft_read_timeout, "raft-read-timeout", "5s",                                                       \
+    "A connection between members that is silent for this long is closed; at least 5s.")                              \
+  X(FlagDuration, raft_write_timeout, "raft-write-timeout", "5s", "Like --raft-read-timeout; the longer one counts.") \
+  X(FlagBoolean, memory_mlock, "memory-mlock", "false", "Lock the memory, so that it is never swapped out.")          \
+  X(FlagText, discovery_srv, "discovery-srv", "", "Domain whose SRV records name the members of a new cluster.")      \
+  X(FlagText, discovery_srv_name, "discovery-srv-name", "", "Suffix of the service name in those records.")           \
+  X(FlagText, discovery_token, "discovery-token", "",                                                                 \
+    "Name under which the members of a new cluster register at --discovery-endpoints.")                               \
+  X(FlagText, discovery_endpoints, "discovery-endpoints", "", "Client URLs of the cluster where they register.")      \
+  X(FlagText, discovery_fallback, "discovery-fallback", "exit",                                                       \
+    "'exit' or 'proxy'; a failed discovery ends the process with both, as in etcd.")                                  \
+  X(FlagDuration, discovery_dial_timeout, "discovery-dial-timeout", "2s", "Time to connect to a discovery endpoint.") \
+  X(FlagDuration, discovery_request_timeout, "discovery-request-timeout", "5s",                                       \
+    "Time for a request to a discovery endpoint.")                                                                    \
+  X(FlagDuration, discovery_keepalive_time, "discovery-keepalive-time", "2s",                                         \
+    "A discovery endpoint that is silent for this long is probed.")                                                   \
+  X(FlagDuration, discovery_keepalive_timeout, "discovery-keepalive-timeout", "6s",                                   \
+    "Time for the answer to that probe.")                                                                             \
+  X(FlagBoolean, discovery_insecure_transport, "discovery-insecure-transport", "true",                                \
+    "False: use TLS for discovery endpoints without a scheme.")                                                       \
+  X(FlagBoolean, discovery_insecure_skip_tls_verify, "discovery-insecure-skip-tls-verify", "false",                   \
+    "Accept any certificate of a discovery endpoint.")                                                                \
+  X(FlagText, discovery_cert, "discovery-cert", "", "Certificate that discovery endpoints see.")                      \
+  X(FlagText, discovery_key, "discovery-key", "", "Key of --discovery-cert.")                                         \
+  X(FlagText, discovery_cacert, "discovery-cacert", "", "Authorities whose discovery endpoints are accepted.")        \
+  X(FlagText, discovery_user, "discovery-user", "", "NAME or NAME:PASSWORD at the discovery endpoints.")              \
+  X(FlagText, discovery_password, "discovery-password", "", "Password of --discovery-user.")                          \
+  X(FlagText, backend_bbolt_freelist_type, "backend-bbolt-freelist-type", "map", "Has no effect: there is no bbolt.") \
+  X(FlagBoolean, enable_pprof, "enable-pprof", "false", "Has no effect: the server is not written in Go.")            \
+  X(FlagDuration, downgrade_check_time, "downgrade-check-time", "5s", "Has no effect: there are no downgrades.")      \
+  X(FlagBoolean, enable_distributed_tracing, "enable-distributed-tracing", "false",                                   \
+    "Has no effect: there is no tracing.")                                                                            \
+  X(FlagText, distributed_tracing_address, "distributed-tracing-address", "localhost:4317",                           \
+    "Has no effect: there is no tracing.")                                                                            \
+  X(FlagText, distributed_tracing_service_name, "distributed-tracing-service-name", "etcd",                           \
+    "Has no effect: there is no tracing.")                                                                            \
+  X(FlagText, distributed_tracing_instance_id, "distributed-tracing-instance-id", "",                                 \
+    "Has no effect: there is no tracing.")                                                                            \
+  X(FlagNumber, distributed_tracing_sampling_rate, "distributed-tracing-sampling-rate", "0",                          \
+    "Has no effect: there is no tracing.")                                                                            \
   X(FlagBoolean, version, "version", "false", "Print the version and exit.")
 
 /// Flags that etcd does not have. The short form is --cluster and the flags that need it.
@@ -123,6 +173,8 @@ using FlagDuration = Duration;
     "Short form of --listen-client-urls: HOST:PORT, or :PORT for all addresses.")                                    \
   X(FlagNumber, port, "port", "0", "Short form: also serve clients, /health and /version at this port.")             \
   X(FlagBoolean, join, "join", "false", "Short form of --initial-cluster-state=existing.")                           \
+  X(FlagText, client_cert_allowed_cn, "client-cert-allowed-cn", "",                                                  \
+    "Serve only clients with one of these common names.")                                                            \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
   X(FlagBoolean, help_limits, "help-limits", "false", "Print the limits with their units and reasons, and exit.")
@@ -136,9 +188,10 @@ struct Flags {
   METASTORE_FLAGS(METASTORE_FLAG_FIELD)
 #undef METASTORE_FLAG_FIELD
 
-  std::set<std::string_view> given;   ///< Flags that the command line or the environment set.
-  std::vector<AbsentSetting> absent;  ///< Absent flags that were set. Of repetitions only the last is here.
-  std::vector<std::string> warnings;  ///< To be logged: what was ignored.
+  std::set<std::string_view> given;               ///< Flags that the user has set.
+  std::vector<AbsentSetting> absent;              ///< Absent flags that were set. Of repetitions only the last is here.
+  std::vector<std::string> warnings;              ///< To be logged: what was ignored.
+  std::map<std::string_view, std::size_t> lines;  ///< Where --config-file sets a flag.
 };
 
 /// Empty if the value has the flag's type, else Go's error text.
@@ -149,6 +202,7 @@ struct FlagRow {
   std::string_view initial;
   std::string_view help;
   bool is_boolean = false;
+  bool is_duration = false;
   bool is_own = false;  ///< etcd does not have it.
   Complaint (*set)(Flags& flags, std::string_view text) = nullptr;
 };

@@ -196,7 +196,7 @@ TEST_CASE("flags change the configuration") {
   CHECK(configuration.limits.request_bytes_max == 100);
   CHECK(configuration.limits.connection_streams_max == 9);
   CHECK(configuration.limits.log_entries_kept == 3);
-  CHECK(configuration.log_level == TraceLevel::debug);
+  CHECK(configuration.log.level == TraceLevel::debug);
   CHECK(configure(parsed({"--data-dir=/x"})).value().data_dir == "/x");
   const Limits limits =
       configure(parsed({"--limits=wal_segment_bytes=4096,txn_ops_max=9", "--max-txn-ops=7"})).value().limits;
@@ -313,8 +313,14 @@ TEST_CASE("a bad configuration gives status 1 and a sentence that says what to c
       {{"--snapshot-count=0"}, "--snapshot-count must be >0"},
       {{"--compaction-batch-limit=0"}, "--compaction-batch-limit must be >0"},
       {{"--metrics=all"}, "--metrics must be 'basic' or 'extensive' (set to 'all')"},
-      {{"--log-format=xml"}, "--log-format must be 'json' (set to 'xml')"},
+      {{"--log-format=xml"}, "--log-format must be 'json' or 'console' (set to 'xml')"},
       {{"--logger=capnslog"}, "--logger must be 'zap' (set to 'capnslog')"},
+      {{"--enable-log-rotation", R"(--log-rotation-config-json={"maxsize": "big"})"},
+       "--log-rotation-config-json: invalid log rotation config: maxsize must be a whole number from 0"},
+      {{"--backend-bbolt-freelist-type=tree"},
+       "--backend-bbolt-freelist-type must be 'map' or 'array' (set to 'tree')"},
+      {{"--distributed-tracing-sampling-rate=1000001"}, "--distributed-tracing-sampling-rate must be at most 1000000"},
+      {{"--discovery-dial-timeout=-1s"}, "--discovery-dial-timeout must not be negative"},
       {{"--log-level=loud"}, "--log-level must be debug, info, warn or error (set to 'loud')"},
   };
   for (const Row& row : rows) {

@@ -15,7 +15,7 @@ constexpr const char* not_a_short_form = "cannot stand beside --cluster, which s
 /// Sorted URLs of each name.
 using UrlsByName = std::map<std::string, std::vector<std::string>>;
 
-Result<UrlsByName, std::string> parse(std::string_view list) {
+Result<std::vector<InitialMember>, std::string> parse(std::string_view list) {
   UrlsByName members;
   if (!is_utf8(list)) return std::string("--initial-cluster has bytes that are no UTF-8");
   for (const std::string_view part : parts_of(list)) {
@@ -40,7 +40,9 @@ Result<UrlsByName, std::string> parse(std::string_view list) {
              "; each member needs a peer URL of its own";
     }
   }
-  return members;
+  std::vector<InitialMember> result;
+  for (auto& [name, urls] : members) result.push_back({name, std::move(urls)});
+  return result;
 }
 
 /// Names another member that has one of this member's URLs, as half a sentence; empty if there is none.
@@ -116,12 +118,24 @@ Result<Flags, std::string> without_short_form(Flags flags) {
 
 Result<std::vector<InitialMember>, std::string> initial_cluster_of(const Flags& flags,
                                                                    const std::vector<std::string>& peer_urls) {
-  if (!flags.given.contains("initial-cluster")) return std::vector<InitialMember>{{flags.name, peer_urls}};
-  auto members = parse(flags.initial_cluster);
-  if (!members) return members.error();
-  std::vector<InitialMember> result;
-  for (auto& [name, urls] : members.value()) result.push_back({name, std::move(urls)});
-  return result;
+  const bool discovers = !flags.discovery_srv.empty() || !flags.discovery_token.empty();
+  if (discovers || !flags.given.contains("initial-cluster")) return std::vector<InitialMember>{{flags.name, peer_urls}};
+  return parse(flags.initial_cluster);
+}
+
+Result<Configuration, std::string> with_members(Configuration configuration, const std::string& members,
+                                                const std::string& self) {
+  const auto parsed = parse(members);
+  if (!parsed) return "discovery has found " + members + ", which is not valid as " + parsed.error();
+  const auto found = std::ranges::find(parsed.value(), self, &InitialMember::name);
+  if (found == parsed.value().end()) return "discovery has found " + members + ", without " + self + "; change --name";
+  configuration.name = self;
+  configuration.advertise_peer_urls = found->peer_urls;
+  configuration.initial_cluster = parsed.value();
+  // A forged record could name any host with a public certificate. So etcd demands the domain in it.
+  net::TlsSettings& tls = configuration.peer_tls.settings;
+  if (tls.authorities_file.empty()) tls.server_name = configuration.discovery.domain;
+  return configuration;
 }
 
 Status<std::string> check_self(const Configuration& configuration) {

@@ -23,6 +23,10 @@ Result<Flags, std::string> without_short_form(Flags flags);
 Result<std::vector<InitialMember>, std::string> initial_cluster_of(const Flags& flags,
                                                                    const std::vector<std::string>& peer_urls);
 
+/// The configuration of a first start at which discovery has found `members`, and this member among them as `self`.
+Result<Configuration, std::string> with_members(Configuration configuration, const std::string& members,
+                                                const std::string& self);
+
 /// Checks that this member is in its initial cluster, with the URLs that it advertises.
 Status<std::string> check_self(const Configuration& configuration);
 

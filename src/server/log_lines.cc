@@ -99,15 +99,37 @@ void append_value(std::string& out, const TraceField& field) {
   }
 }
 
+std::string caller_of(const TraceLine& line) {
+  return std::string(short_path(line.source.file)) + ":" + std::to_string(line.source.line);
+}
+
+void append_console_line(std::string& out, WallTime time, const TraceLine& line) {
+  append_time(out, time);
+  out.append("\t")
+      .append(level_name(line.level))
+      .append("\t")
+      .append(caller_of(line))
+      .append("\t")
+      .append(line.message);
+  for (const TraceField& field : line.fields) {
+    out += &field == &line.fields.front() ? "\t{" : ", ";
+    append_string(out, field.key);
+    out += ": ";
+    append_value(out, field);
+  }
+  out += line.fields.empty() ? "\n" : "}\n";
+}
+
 }  // namespace
 
-void append_log_line(std::string& out, WallTime time, const TraceLine& line) {
+void append_log_line(std::string& out, WallTime time, const TraceLine& line, LogFormat format) {
+  if (format == LogFormat::console) return append_console_line(out, time, line);
   out += "{\"level\":\"";
   out += level_name(line.level);
   out += "\",\"ts\":\"";
   append_time(out, time);
   out += "\",\"caller\":";
-  append_string(out, std::string(short_path(line.source.file)) + ":" + std::to_string(line.source.line));
+  append_string(out, caller_of(line));
   out += ",\"msg\":";
   append_string(out, line.message);
   for (const TraceField& field : line.fields) {

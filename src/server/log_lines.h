@@ -3,6 +3,7 @@
 #ifndef METASTORE_SERVER_LOG_LINES_H_
 #define METASTORE_SERVER_LOG_LINES_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -11,8 +12,13 @@
 
 namespace metastore::server {
 
+enum class LogFormat : std::uint8_t {
+  json,
+  console,  ///< Time, level, caller and message between tabs, then the fields as JSON.
+};
+
 /// Appends `line` with its newline. The time is written in UTC: "2026-01-02T15:04:05.000000Z".
-void append_log_line(std::string& out, WallTime time, const TraceLine& line);
+void append_log_line(std::string& out, WallTime time, const TraceLine& line, LogFormat format = LogFormat::json);
 
 /// Formats an id as etcd's log lines do: hexadecimal without leading zeros.
 std::string hexadecimal(std::uint64_t id);

@@ -2,12 +2,17 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include <filesystem>
+#include <fstream>
 #include <limits>
 #include <nlohmann/json.hpp>
 
 #include "server/log_posix.h"
+#include "storage/temp_directory_posix.h"
 
 namespace metastore::server {
 namespace {
@@ -99,7 +104,7 @@ TEST_CASE("the sink writes whole lines of its level and above") {
   int ends[2];
   REQUIRE(pipe(ends) == 0);
   StoppedClock clock;
-  LogPosix sink(clock, TraceLevel::warn, ends[1]);
+  LogPosix sink(clock, {.level = TraceLevel::warn, .descriptors = {ends[1]}});
   sink.trace({{TraceLevel::info, "quiet", {}}, {TraceLevel::warn, "loud", {}}, {TraceLevel::error, "louder", {}}});
   sink.trace({{TraceLevel::debug, "quiet", {}}});
   close(ends[1]);
@@ -112,6 +117,45 @@ TEST_CASE("the sink writes whole lines of its level and above") {
   const std::size_t first_end = text.find('\n');
   CHECK(nlohmann::json::parse(text.substr(0, first_end))["msg"] == "loud");
   CHECK(nlohmann::json::parse(text.substr(first_end))["msg"] == "louder");
+}
+
+TEST_CASE("a console line has tabs between its parts, and its fields as JSON") {
+  std::string text;
+  append_log_line(text, {}, {TraceLevel::warn, "hello", {{"a", "x\n"}, {"b", std::int64_t{2}}}, {"a/b/c.cc", 7}},
+                  LogFormat::console);
+  CHECK(text == "1970-01-01T00:00:00.000000Z\twarn\tb/c.cc:7\thello\t{\"a\": \"x\\n\", \"b\": 2}\n");
+}
+
+TEST_CASE("rotation loses no line, also within one millisecond") {
+  const storage::TempDirectory directory;
+  StoppedClock clock;
+  {
+    LogPosix sink(clock, {.files = {directory.path() + "/a.log"}, .rotation = LogRotation{.bytes_max = 500}});
+    REQUIRE(sink.open().ok());
+    for (int i = 0; i < 30; ++i) sink.trace({{TraceLevel::info, "line", {}}});
+  }
+  int lines = 0;
+  for (const auto& entry : std::filesystem::directory_iterator(directory.path())) {
+    CHECK(entry.file_size() <= 500);
+    std::ifstream file(entry.path());
+    for (std::string line; std::getline(file, line); ++lines) CHECK(nlohmann::json::parse(line)["msg"] == "line");
+  }
+  CHECK(lines == 30);
+}
+
+TEST_CASE("the journal gets each line with its priority") {
+  const storage::TempDirectory directory;
+  const std::string path = directory.path() + "/journal";
+  sockaddr_un address{AF_UNIX, {}};
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  const int journal = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+  REQUIRE(bind(journal, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
+  StoppedClock clock;
+  LogPosix(clock, {.journal_socket = path}).trace({{TraceLevel::warn, "loud", {}}});
+  std::string entry(4096, '\0');
+  CHECK(read(journal, entry.data(), entry.size()) > 0);
+  close(journal);
+  CHECK(entry.starts_with("PRIORITY=4\nSYSLOG_IDENTIFIER=metastore\nMESSAGE={\"level\":\"warn\""));
 }
 
 TEST_CASE("ids have the format of etcd") {

@@ -1,27 +1,37 @@
-// The log of a running member. It writes trace lines at or above its level to standard error or standard output. After
-// the start nothing else is written there. A line that cannot be written is lost, and the member continues.
+// The log of a running member. It writes trace lines at or above its level to standard error, standard output, files
+// and systemd's journal. A line that cannot be written is lost, and the member continues.
 #ifndef METASTORE_SERVER_LOG_POSIX_H_
 #define METASTORE_SERVER_LOG_POSIX_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
+#include "server/log_flags.h"
 
 namespace metastore::server {
 
+class LogFile;
+
 class LogPosix final : public port::TraceSink {
  public:
-  LogPosix(const port::Loop& loop, TraceLevel least, int descriptor)
-      : loop_(loop), least_(least), descriptor_(descriptor) {}
+  LogPosix(const port::Loop& loop, LogPlan plan);
+  ~LogPosix();
+  LogPosix(const LogPosix&) = delete;
+  LogPosix& operator=(const LogPosix&) = delete;
 
+  /// Opens the files of the plan. Errors: a sentence that names the file.
+  Status<std::string> open();
   void trace(const std::vector<TraceLine>& lines) override;
 
  private:
   const port::Loop& loop_;
-  TraceLevel least_;
-  int descriptor_;
+  const LogPlan plan_;
+  std::vector<std::unique_ptr<LogFile>> files_;
+  int journal_ = -1;
   std::string text_;  ///< The lines of one call; a member to reuse its memory.
 };
 

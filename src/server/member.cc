@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/urls.h"
 #include "core/base/version.h"
 #include "core/replica/members/forced_cluster.h"
 #include "server/log_lines.h"
@@ -195,18 +196,18 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
                     {"snapshot-catchup-entries", config.limits.log_entries_kept}}});
   lines.push_back(quota_line(config.quota_bytes));
   for (const ListenAddress& address : options.client_addresses) {
-    const std::string at = address.host + ":" + std::to_string(address.port);
+    const std::string at = address_text(address.host, address.port);
     const bool is_plain = address.encrypted == nullptr;
     lines.push_back({TraceLevel::info,
                      is_plain ? "serving client traffic without encryption" : "serving client traffic securely",
                      {{"address", at}}});
   }
   for (const ListenAddress& address : options.metrics_addresses) {
-    const std::string at = address.host + ":" + std::to_string(address.port);
+    const std::string at = address_text(address.host, address.port);
     lines.push_back({TraceLevel::info, "serving metrics and health", {{"address", at}}});
   }
   for (const ListenAddress& address : options.peer_addresses) {
-    const std::string at = address.host + ":" + std::to_string(address.port);
+    const std::string at = address_text(address.host, address.port);
     const bool is_plain = address.encrypted == nullptr;
     lines.push_back({TraceLevel::info,
                      is_plain ? "serving peer traffic without encryption" : "serving peer traffic securely",

@@ -7,14 +7,20 @@ if part != 'pure'
   git = find_program('git', required: false)
   build_version = vcs_tag(input: 'build_version.cc.in', output: 'build_version.cc', replace_string: '@GIT_SHA@',
     command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false'], fallback: 'unknown')
+  yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
     'absent_flags.cc', 'bootstrap.cc', 'configuration.cc', 'environment.cc', 'flags.cc', 'init_system_posix.cc',
-    'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', build_version,
-    include_directories: root_inc, dependencies: replica_dep)
+    'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', 'config_file.cc',
+    'config_file_posix.cc', 'discovery_flags.cc', 'log_file_posix.cc', 'log_flags.cc', 'yaml_settings.cc',
+    build_version,
+    include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
+  discovery_dep = declare_dependency(link_with: static_library('discovery',
+    'blocking_client_asio.cc', 'dns_discovery_asio.cc', 'token_discovery_asio.cc',
+    dependencies: [member_dep, net_dep, proto_dep], build_by_default: false))
   if part != 'threads'
     test('server', executable('server_test',
-      'bootstrap_test.cc', 'environment_test.cc', 'flags_test.cc', 'init_system_test.cc',
+      'bootstrap_test.cc', 'config_file_test.cc', 'environment_test.cc', 'flags_test.cc', 'init_system_test.cc',
       'initial_cluster_test.cc', 'log_lines_test.cc', 'metrics_page_test.cc', 'tls_flags_test.cc',
       dependencies: [server_dep, doctest_dep]), suite: 'unit')
   endif

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -94,6 +95,17 @@ void hold_freed_memory() {
   // If this is refused, the process is only slower.
   static_cast<void>(::mallopt(M_TRIM_THRESHOLD, freed_bytes_held));
   static_cast<void>(::mallopt(M_MMAP_THRESHOLD, mapped_bytes_min));
+}
+
+Status<std::string> lock_memory() {
+  // Under a finite limit, allocations would fail once they reach it. A limit of 0 makes mlockall(2) fail now instead,
+  // unless the process is exempt from limits.
+  rlimit limit{};
+  const bool is_unlimited = ::getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_max == RLIM_INFINITY;
+  limit.rlim_cur = is_unlimited ? RLIM_INFINITY : 0;
+  if (::setrlimit(RLIMIT_MEMLOCK, &limit) == 0 && ::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0)
+    return Done{};
+  return std::string("--memory-mlock needs 'ulimit -l unlimited' (systemd: LimitMEMLOCK=infinity) or CAP_IPC_LOCK");
 }
 
 }  // namespace metastore::server

@@ -3,6 +3,9 @@
 #ifndef METASTORE_SERVER_PROCESS_POSIX_H_
 #define METASTORE_SERVER_PROCESS_POSIX_H_
 
+#include <string>
+
+#include "core/base/result.h"
 #include "core/host/port/process.h"
 
 namespace metastore::server {
@@ -20,6 +23,9 @@ void open_standard_descriptors();
 /// to the system and fetch it again all the time, with a page fault for each page. Call it before anything is
 /// allocated.
 void hold_freed_memory();
+
+/// Keeps all memory from being swapped out, now and later. Errors: a sentence that says what to allow.
+Status<std::string> lock_memory();
 
 }  // namespace metastore::server
 

@@ -48,14 +48,15 @@ Result<TlsPlan, std::string> plan_of(const Flags& flags, std::string_view prefix
     if (!status) return status.error();
   }
   if (!settings.common_names.empty() && !settings.hosts.empty()) {
-    return "--" + own + "cert-allowed-cn and --" + own + "cert-allowed-hostname are mutually exclusive";
+    const std::string side = own.empty() ? "client-" : own;
+    return "--" + side + "cert-allowed-cn and --" + side + "cert-allowed-hostname are mutually exclusive";
   }
   const bool makes_certificate = is_automatic && !settings.has_certificate();
   return TlsPlan{std::move(settings), makes_certificate};
 }
 
-bool has_scheme(const std::vector<Url>& urls, std::string_view scheme) {
-  return std::any_of(urls.begin(), urls.end(), [scheme](const Url& url) { return url.scheme == scheme; });
+bool has_tls(const std::vector<Url>& urls) {
+  return std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_encrypted(); });
 }
 
 }  // namespace
@@ -70,7 +71,7 @@ Result<TlsPlan, std::string> client_tls_of(const Flags& flags) {
                   .revocations_file = flags.client_crl_file,
                   .generated = {},
                   .demands_certificate = flags.client_cert_auth || !flags.trusted_ca_file.empty(),
-                  .common_names = {},
+                  .common_names = list_of(flags.client_cert_allowed_cn),
                   .hosts = list_of(flags.client_cert_allowed_hostname),
                   .cipher_suites = {},
                   .version_max = {}},
@@ -104,7 +105,7 @@ Result<TlsPlan, std::string> peer_tls_of(const Flags& flags) {
 }
 
 Status<std::string> check_certificate(const TlsPlan& plan, const std::vector<Url>& urls, const std::string& needed) {
-  if (plan.makes_certificate || plan.settings.has_certificate() || !has_scheme(urls, "https")) return Done{};
+  if (plan.makes_certificate || plan.settings.has_certificate() || !has_tls(urls)) return Done{};
   return needed;
 }
 
@@ -118,7 +119,7 @@ std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<U
   };
   for (const auto& [prefix, plan, urls] : {Port{"--", client, client_urls}, Port{"--peer-", peer, peer_urls}}) {
     for (const Url& url : urls) {
-      if (url.scheme != "http") continue;
+      if (url.is_encrypted()) continue;
       const std::string at = " for " + to_string(url);
       if (plan.settings.has_certificate()) {
         warnings.push_back("scheme is HTTP while key and cert files are present; ignoring key and cert files" + at);
@@ -129,7 +130,7 @@ std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<U
       }
     }
   }
-  if (has_scheme(peer_urls, "https") && !peer.settings.demands_certificate) {
+  if (has_tls(peer_urls) && !peer.settings.demands_certificate) {
     warnings.push_back(
         "peer traffic is encrypted, but any program that reaches the peer port can pose as a member; "
         "--peer-trusted-ca-file prevents that");

@@ -15,13 +15,15 @@ import threading
 import time
 import unittest
 
-from servers import HOST, Server, free_ports
+from servers import HOST, Server, etcdctl, free_ports, ids
 
 INSIDE = "METASTORE_TEST_NETWORK"
 METASTORE = os.path.abspath(sys.argv[1])
 SILENT = b"c"
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
-TYPE_A = 1
+TYPE_A, TYPE_SRV = 1, 33
+# The SRV records of each name: targets and ports.
+SERVICES = {}
 
 
 def enter_network():
@@ -42,6 +44,10 @@ def raise_loopback():
         fcntl.ioctl(one, SIOCSIFFLAGS, struct.pack("16sh14x", b"lo", flags | IFF_UP))
 
 
+def labels(name):
+    return b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
+
+
 def serve_names():
     """Resolves every name to this machine, except those that are never answered."""
     server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -51,9 +57,12 @@ def serve_names():
         end = query.index(b"\0", 12)
         if query[13:14] == SILENT:
             continue
-        has_address = struct.unpack(">H", query[end + 1:end + 3])[0] == TYPE_A
-        answer = b"\xc0\x0c\0\x01\0\x01\0\0\0\x05\0\x04" + socket.inet_aton(HOST) if has_address else b""
-        server.sendto(query[:2] + b"\x81\x80\0\x01" + struct.pack(">H", has_address) + b"\0\0\0\0" +
+        kind, = struct.unpack(">H", query[end + 1:end + 3])
+        services = [struct.pack(">HHH", 0, 0, port) + labels(host)
+                    for host, port in SERVICES.get(query[12:end + 1], [])]
+        records = {TYPE_A: [socket.inet_aton(HOST)], TYPE_SRV: services}.get(kind, [])
+        answer = b"".join(b"\xc0\x0c" + struct.pack(">HHIH", kind, 1, 5, len(record)) + record for record in records)
+        server.sendto(query[:2] + b"\x81\x80\0\x01" + struct.pack(">H", len(records)) + b"\0\0\0\0" +
                       query[12:end + 5] + answer, client)
 
 
@@ -75,6 +84,30 @@ class Names(unittest.TestCase):
         began = time.monotonic()
         one.terminate()
         self.assertLess(time.monotonic() - began, 4)
+
+    def test_members_find_each_other_in_srv_records(self):
+        flags = ["--initial-cluster=", "--discovery-srv=x.test", "--discovery-srv-name=blue", "--peer-auto-tls",
+                 "--limits=state_hash_entries=2"]
+        ports = free_ports(7)
+        one, two, stranger = (Server(METASTORE, flags, name=name, ports=ports[i::3][:2])
+                              for i, name in enumerate("abz"))
+        for member in one, two, stranger:
+            self.addCleanup(member.__exit__)
+        self.assertEqual(1, stranger.start(wait=False).process.wait(timeout=30))
+        self.assertIn("error querying DNS SRV records", stranger.log())
+        # One member advertises its name, the other its address. The third never starts.
+        one.arguments.append(f"--initial-advertise-peer-urls=http://a.test:{one.peer_port}")
+        two.peer_scheme = "https"
+        SERVICES[labels("_etcd-server-blue._tcp.x.test")] = [("a.test", one.peer_port), ("c.test", ports[6])]
+        SERVICES[labels("_etcd-server-ssl-blue._tcp.x.test")] = [("b.test", two.peer_port)]
+        one.start(wait=False)
+        two.start()
+        for _ in range(4):
+            self.assertEqual((0, "OK\n", ""), etcdctl(one.endpoint, "put", "k", "v"))
+        self.assertEqual({"a", "b", f"c.test:{ports[6]}"}, set(ids(one)))
+        self.assertEqual(ids(one), ids(two))
+        self.assertEqual(1, stranger.start(wait=False).process.wait(timeout=30))
+        self.assertIn("cannot find local etcd member", stranger.log())
 
 
 if __name__ == "__main__":

@@ -64,7 +64,7 @@ class Start(unittest.TestCase):
                 (["--initial-cluster=gone=http://127.0.0.1:1"], "couldn't find local name"),
                 (["--initial-cluster=nonsense", "--initial-cluster-state=existing"], "not of the form name=url"),
                 (["--initial-cluster-token=other"], "not those that this cluster began with"),
-                (["--discovery-srv=example.com"], "--discovery-srv is set, but")):
+                (["--discovery-srv=example.com"], "multiple discovery or bootstrap flags")):
             self.assertEqual(0, member.terminate())
             os.truncate(member.log_path, 0)
             member.arguments = arguments

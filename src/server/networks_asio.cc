@@ -1,0 +1,87 @@
+#include "server/networks_asio.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "net/self_signed_openssl.h"
+#include "net/worker_asio.h"
+#include "server/discovery_asio.h"
+#include "server/initial_cluster.h"
+
+namespace metastore::server {
+namespace {
+
+/// Threads for handshakes, of clients and of peers each.
+constexpr int handshake_workers = 2;
+
+/// Encrypts what goes through `network`, as `plan` says. Errors: a sentence that names the file.
+Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, const std::vector<Url>& urls,
+                                                              const std::string& directory, std::uint64_t years,
+                                                              net::LoopAsio& loop, const net::TlsPorts& ports,
+                                                              std::string_view refusal) {
+  const bool is_needed = plan.makes_certificate || plan.settings.has_certificate() ||
+                         std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_encrypted(); });
+  if (!is_needed) return std::unique_ptr<net::TlsNetwork>();
+  if (plan.makes_certificate) {
+    std::vector<std::string> hosts;
+    for (const Url& url : urls) hosts.push_back(certified_host(url.host, url.port));
+    if (directory.empty()) {
+      plan.settings.generated = net::make_self_signed(hosts, years);
+    } else if (const auto found = net::find_self_signed(directory, hosts, years, plan.settings.generated); !found) {
+      return found.error();
+    }
+  }
+  auto contexts = net::TlsContexts::open(plan.settings);
+  if (!contexts) return contexts.error();
+  std::vector<std::unique_ptr<port::Worker>> workers;
+  for (int i = 0; i < handshake_workers; ++i) workers.push_back(std::make_unique<net::WorkerAsio>(loop));
+  return std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
+}
+
+}  // namespace
+
+Result<Encryption, std::string> encryption_of(const Configuration& configuration, net::LoopAsio& loop,
+                                              const net::TlsPorts& ports) {
+  const std::string fixtures = !configuration.keeps_state ? "" : configuration.data_dir + "/fixtures/";
+  std::vector<Url> client_urls = configuration.listen_client_urls;
+  client_urls.insert(client_urls.end(), configuration.listen_metrics_urls.begin(),
+                     configuration.listen_metrics_urls.end());
+  auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
+                            configuration.self_signed_years, loop, ports, "rejected connection on client endpoint");
+  if (!client_tls) return client_tls.error();
+  auto peer_tls =
+      encrypt(configuration.peer_tls, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
+              configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint");
+  if (!peer_tls) return peer_tls.error();
+  return Encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
+}
+
+Result<Configuration, std::string> discover(const Configuration& configuration, net::LoopAsio& loop,
+                                            const net::TlsPorts& ports) {
+  const DiscoveryPlan& plan = configuration.discovery;
+  if (!plan.is_wanted()) return configuration;
+  const auto tls = encrypt({plan.tls}, plan.endpoints, {}, 0, loop, ports, "rejected a discovery endpoint");
+  if (!tls) return tls.error();
+  const std::vector<std::string>& urls = configuration.advertise_peer_urls;
+  const auto found = plan.token.empty() ? discover_by_dns(loop, ports.trace, plan, urls)
+                                        : discover_by_token(loop, {ports.network, tls.value().get()}, ports.trace, plan,
+                                                            configuration.name, urls);
+  if (!found) return found.error();
+  ports.trace.trace(
+      {{TraceLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
+  return with_members(configuration, found.value().members, found.value().self);
+}
+
+std::optional<net::Roster> ask_others(net::LoopAsio& loop, const net::PeerNetworks& networks,
+                                      std::optional<net::PeerInquiry::Subject> subject) {
+  if (!subject.has_value()) return std::nullopt;
+  net::StopLoop stop(loop);
+  const net::PeerInquiry inquiry(loop, networks, *std::move(subject), stop);
+  loop.run();
+  return inquiry.roster();
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,38 @@
+// What a member does on the network before it starts: it sets up TLS, and finds the other members. Calls that wait run
+// the loop. Each error is a sentence that says what to change.
+#ifndef METASTORE_SERVER_NETWORKS_ASIO_H_
+#define METASTORE_SERVER_NETWORKS_ASIO_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/result.h"
+#include "net/loop_asio.h"
+#include "net/peer_inquiry.h"
+#include "net/tls_network_openssl.h"
+#include "server/configuration.h"
+
+namespace metastore::server {
+
+/// TLS for clients and for peers. Null where nothing needs it.
+struct Encryption {
+  std::unique_ptr<net::TlsNetwork> clients;
+  std::unique_ptr<net::TlsNetwork> peers;
+};
+
+Result<Encryption, std::string> encryption_of(const Configuration& configuration, net::LoopAsio& loop,
+                                              const net::TlsPorts& ports);
+
+/// The configuration for the bootstrap of a member without data: with the members that discovery finds, if it is
+/// wanted.
+Result<Configuration, std::string> discover(const Configuration& configuration, net::LoopAsio& loop,
+                                            const net::TlsPorts& ports);
+
+/// Asks the other members, if there are any, who belongs to the cluster.
+std::optional<net::Roster> ask_others(net::LoopAsio& loop, const net::PeerNetworks& networks,
+                                      std::optional<net::PeerInquiry::Subject> subject);
+
+}  // namespace metastore::server
+
+#endif  // METASTORE_SERVER_NETWORKS_ASIO_H_

@@ -1,0 +1,152 @@
+"""What flags do to a real process: the configuration file, unix sockets, log files, socket options and discovery.
+
+Usage: flags_test.py METASTORE"""
+
+import glob
+import gzip
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import time
+import unittest
+
+from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+
+METASTORE = os.path.abspath(sys.argv[1])
+
+
+class Members(unittest.TestCase):
+    def member(self, *arguments, **options):
+        member = Server(METASTORE, arguments, **options)
+        self.addCleanup(member.__exit__)
+        return member
+
+    def until(self, condition):
+        deadline = time.monotonic() + READY_SECONDS
+        while not condition():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.02)
+
+    def refused(self, member, sentence):
+        member.start(wait=False)
+        self.assertEqual(1, member.process.wait(timeout=READY_SECONDS))
+        self.assertIn(sentence, member.log())
+
+
+class Files(Members):
+    def test_a_configuration_file_replaces_the_flags(self):
+        member = self.member(environment={"ETCD_CONFIG_FILE": "etcd.yml"})
+        self.refused(member, "cannot read --config-file etcd.yml: No such file")
+        pathlib.Path(member.directory, "etcd.yml").write_text(
+            f"name: 'filed'\ndata-dir:\nlisten-client-urls: http://{member.endpoint}\n"
+            f"listen-peer-urls: {member.peer_url}\ndiscovery-fallback: 'proxy'\nlog-outputs: [stderr]\n",
+            encoding="utf-16", newline="\r\n")
+        self.assertEqual(["filed"], list(ids(member.start())))
+        self.assertIn("--name is ignored beside --config-file", member.log())
+
+    def test_each_output_gets_every_line(self):
+        member = self.member("--log-outputs=stdout,own.log", "--log-format=console").start()
+        member.terminate()
+        self.assertRegex(member.log(), r"Z\tinfo\t\S+\tready to serve client requests\n")
+        self.assertEqual(member.log(), pathlib.Path(member.directory, "own.log").read_text())
+        self.refused(self.member("--log-outputs=missing/own.log"), "cannot open the log file missing/own.log")
+
+    def test_a_full_log_is_compressed_and_only_surplus_backups_are_removed(self):
+        for limit in "maxbackups", "maxage":
+            member = self.member("--log-outputs=a.log", "--enable-log-rotation",
+                                 "--log-rotation-config-json=" + json.dumps({"maxsize": 1, limit: 1, "compress": True}))
+            folder = pathlib.Path(member.directory)
+            full = b"x" * (1 << 20)
+            for name in "a.log", "a-2001-01-01T00-00-00.000.log", "a-2002-01-01T00-00-00.000.log.gz", "a-notes.log":
+                (folder / name).write_bytes(full)
+            member.start()
+            backups = f"{folder}/a-2*"
+            self.until(lambda backups=backups: [name[-3:] for name in glob.glob(backups)] == [".gz"])
+            self.assertEqual(full, gzip.decompress(pathlib.Path(*glob.glob(backups)).read_bytes()))
+            self.assertIn("ready to serve client requests", (folder / "a.log").read_text())
+            self.assertTrue((folder / "a-notes.log").exists())
+
+
+class Sockets(Members):
+    def test_members_and_clients_talk_through_unix_sockets_also_after_a_kill(self):
+        cluster = Cluster(METASTORE, 2, ["--peer-auto-tls"])
+        first, second = cluster.members
+        urls = [f"unix://{first.directory}/peer", f"unixs://{second.directory}/peer"]
+        for member, url in zip(cluster.members, urls, strict=True):
+            member.initial_cluster = f"m1={urls[0]},m2={urls[1]}"
+            member.arguments += [f"--listen-peer-urls={url}", f"--initial-advertise-peer-urls={url}",
+                                 f"--listen-client-urls=http://{member.endpoint},unix://localhost:1"]
+        with cluster:
+            second.kill()
+            second.start()
+            path = f"{second.directory}/localhost:1"
+            self.assertEqual((0, "OK\n", ""), etcdctl(f"unix://{path}", "--command-timeout=15s", "put", "k", "v"))
+            self.assertEqual("k\nv\n", etcdctl(first.endpoint, "get", "k")[1])
+            # Neither a socket in use nor another file is replaced.
+            for taken in path, second.log_path:
+                self.refused(self.member(f"--listen-client-urls=unix://{taken}"), f"cannot listen on {taken}")
+            self.assertIn(b"etcdserver", subprocess.check_output(
+                ["curl", "-sS", "--noproxy", "*", "--unix-socket", path, "http://localhost/version"]))
+            self.assertEqual(0, second.terminate())
+            self.assertFalse(os.path.exists(path))
+
+    def test_a_port_is_shared_only_with_the_flag(self):
+        member = self.member()
+        with socket.create_server((HOST, member.peer_port), reuse_port=True):
+            self.refused(member, "Address already in use")
+            member.arguments.append("--socket-reuse-port")
+            member.start()
+
+
+class Machine(Members):
+    def test_memory_is_locked_or_the_log_says_why_not(self):
+        member = self.member("--memory-mlock").start()
+        self.assertNotEqual(member.resident("VmLck") > 0, "ulimit -l unlimited" in member.log())
+
+
+class Discovery(Members):
+    SIZE = "/_etcd/registry/t/_config/size"
+
+    def seeker(self, name, endpoints, *arguments):
+        return self.member("--initial-cluster=", "--discovery-token=t", f"--discovery-endpoints={endpoints}",
+                           *arguments, name=name)
+
+    def test_members_find_each_other_by_a_token(self):
+        registry = self.member("--auto-tls")
+        registry.arguments.append(f"--listen-client-urls=http://{registry.endpoint},https://{registry.endpoint}")
+        registry.start()
+        self.refused(self.seeker("a", registry.endpoint), "size key not found")
+        etcdctl(registry.endpoint, "put", self.SIZE, "two")
+        self.refused(self.seeker("a", registry.endpoint), "size key is bad")
+        etcdctl(registry.endpoint, "put", self.SIZE, "2")
+        first = self.seeker("a", f"unix://missing,http://{registry.endpoint}", "--discovery-keepalive-time=0")
+        first.start(wait=False)
+        self.until(lambda: "waiting for peers" in first.log())
+        registry.kill()
+        registry.start()
+        suspicious = self.seeker("b", registry.endpoint, "--discovery-insecure-transport=false").start(wait=False)
+        self.until(lambda: "x509: " in suspicious.log())
+        self.assertEqual(0, suspicious.terminate())
+        second = self.seeker("b", registry.endpoint, "--discovery-insecure-skip-tls-verify").start()
+        self.assertEqual({"a", "b"}, set(ids(second)))
+        self.assertIn(f"/members/{ids(second)['a']}\na={first.peer_url}\n",
+                      etcdctl(registry.endpoint, "get", "--prefix", "/")[1])
+        self.refused(self.seeker("c", registry.endpoint), "cluster is full")
+        registry.kill()
+        second.kill()
+        self.assertIn("skipped discovery", second.start().log())
+
+    def test_a_silent_endpoint_is_given_up_for_the_next(self):
+        registry = self.member().start()
+        etcdctl(registry.endpoint, "put", self.SIZE, "1")
+        port, = free_ports(1)
+        with socket.create_server((HOST, port)):
+            member = self.seeker("a", f"{HOST}:{port},{registry.endpoint}", "--discovery-request-timeout=500ms")
+            self.assertIn("no answer in time", member.start().log())
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
