@@ -109,8 +109,10 @@ class EngineSim final : public port::Engine {
   }
 
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
-    for (const auto& [key, value] : tables_[table]) {
-      if (const StorageStatus status = visitor.row(key, value); !status) return status;
+    const auto& rows = tables_[table];
+    auto row = rows.lower_bound(std::string(visitor.first_key()));
+    for (; row != rows.end() && visitor.wants_more(); ++row) {
+      if (const StorageStatus status = visitor.row(row->first, row->second); !status) return status;
     }
     return Done{};
   }

@@ -1,5 +1,5 @@
 // port::Engine in memory. Every write is atomic and durable at once. It is the reference for the LMDB engine, and
-// serves the simulator and tests that do not need the engine's file. Pure.
+// serves tests, and the Snapshot RPC of a member that keeps nothing. Pure.
 #ifndef METASTORE_STORAGE_ENGINE_MEMORY_H_
 #define METASTORE_STORAGE_ENGINE_MEMORY_H_
 
@@ -43,8 +43,9 @@ class EnginesMemory final : public port::Engines {
     }
 
     port::StorageStatus read(Table table, port::RowVisitor& visitor) override {
-      for (const auto& [key, value] : tables_[table]) {
-        if (const port::StorageStatus status = visitor.row(key, value); !status) return status;
+      const Rows& rows = tables_[table];
+      for (auto row = rows.lower_bound(visitor.first_key()); row != rows.end() && visitor.wants_more(); ++row) {
+        if (const port::StorageStatus status = visitor.row(row->first, row->second); !status) return status;
       }
       return Done{};
     }

@@ -86,6 +86,8 @@ class Cursor {
   }
   /// Returns MDB_NOTFOUND at the end.
   int next(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_NEXT); }
+  /// Moves to the first key that is not less than `key`.
+  int seek(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_SET_RANGE); }
   int last(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_LAST); }
 
  private:

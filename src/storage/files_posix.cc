@@ -10,12 +10,14 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "storage/remedy_posix.h"
 #include "storage/stopwatch_posix.h"
+#include "storage/wal_segment.h"
 
 namespace metastore::storage {
 
@@ -107,9 +109,6 @@ class PosixFile final : public port::File {
   const int descriptor_;
 };
 
-/// The empty path is the root.
-std::string relative(std::string_view path) { return path.empty() ? "." : std::string(path); }
-
 /// Creates `directory` and its parents. Each is made durable in its own parent.
 StorageStatus make_directories(const std::string& directory) {
   for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
@@ -154,12 +153,44 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const st
   return files;
 }
 
+StorageResult<std::unique_ptr<port::File>> PosixFiles::open_to_read(const std::string& path) {
+  const int descriptor = uninterrupted([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); });
+  if (descriptor < 0) return failed("open", path);
+  return std::unique_ptr<port::File>(new PosixFile(path, descriptor));
+}
+
+StorageResult<bool> PosixFiles::keep_log_in(const std::string& directory) {
+  if (directory.empty()) return true;
+  // A directory that cannot be examined counts as another one, and opening it says why.
+  std::error_code error;
+  if (exists(wal_directory)) {
+    const StorageResult<std::vector<Segment>> segments = list_segments(*this, wal_directory);
+    if (!segments) return segments.error();
+    if (!segments.value().empty()) return std::filesystem::equivalent(directory, full_path(wal_directory), error);
+  }
+  if (std::filesystem::equivalent(directory, directory_, error)) {
+    return StorageError{"--wal-dir and --data-dir are both " + directory + "; leave out --wal-dir"};
+  }
+  StorageResult<std::unique_ptr<PosixFiles>> log = open_exclusively(std::filesystem::absolute(directory, error));
+  if (!log) return log.error();
+  log_ = std::move(log).value();
+  return true;
+}
+
 PosixFiles::~PosixFiles() {
   if (lock_descriptor_ >= 0) ::close(lock_descriptor_);
   ::close(descriptor_);
 }
 
+std::string PosixFiles::relative(std::string_view path) const {
+  if (log_ != nullptr && path.starts_with(wal_directory)) return full_path(path);
+  return path.empty() ? "." : std::string(path);
+}
+
 std::string PosixFiles::full_path(std::string_view path) const {
+  if (log_ != nullptr && path.starts_with(wal_directory)) {
+    return log_->directory_ + std::string(path.substr(wal_directory.size()));
+  }
   return path.empty() ? directory_ : directory_ + "/" + std::string(path);
 }
 

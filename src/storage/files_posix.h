@@ -21,6 +21,13 @@ class PosixFiles final : public port::Files {
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_exclusively(const std::string& directory);
   /// For a tool that only reads. The directory must exist; another process may be using it.
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_existing(const std::string& directory);
+  /// One file outside any data directory.
+  static port::StorageResult<std::unique_ptr<port::File>> open_to_read(const std::string& path);
+
+  /// From now on, the paths of the log lead to `directory` (--wal-dir), which is created and locked like this one.
+  /// Does nothing if `directory` is empty. A log that is already in this directory stays in use: the result is false if
+  /// `directory` is ignored for that reason.
+  port::StorageResult<bool> keep_log_in(const std::string& directory);
 
   ~PosixFiles() override;
   PosixFiles(const PosixFiles&) = delete;
@@ -37,11 +44,14 @@ class PosixFiles final : public port::Files {
  private:
   PosixFiles(std::string directory, int descriptor) : directory_(std::move(directory)), descriptor_(descriptor) {}
 
+  /// `path` for the system calls: relative to this directory, or absolute.
+  std::string relative(std::string_view path) const;
   std::string full_path(std::string_view path) const;
 
   const std::string directory_;
   const int descriptor_;
   int lock_descriptor_ = -1;
+  std::unique_ptr<PosixFiles> log_;  ///< Null if the log is in this directory.
 };
 
 }  // namespace metastore::storage

@@ -20,16 +20,7 @@ using port::StorageStatus;
 namespace {
 
 constexpr std::string_view member_directory = "member";
-constexpr std::string_view wal_directory = "member/wal";
 constexpr std::string_view engine_directory = "member/db";
-constexpr std::string_view etcd_database = "member/snap/db";
-
-StorageStatus make_directories(port::Files& files) {
-  if (const StorageStatus status = files.create_directory(member_directory); !status) return status;
-  if (const StorageStatus status = files.sync_directory(""); !status) return status;
-  if (const StorageStatus status = files.create_directory(wal_directory); !status) return status;
-  return files.sync_directory(member_directory);
-}
 
 struct ReadLog {
   Wal::Position position;
@@ -173,6 +164,13 @@ StorageStatus check_fit(const std::optional<Image>& image, const raft::Recovered
 
 }  // namespace
 
+StorageStatus make_member_directories(port::Files& files) {
+  if (const StorageStatus status = files.create_directory(member_directory); !status) return status;
+  if (const StorageStatus status = files.sync_directory(""); !status) return status;
+  if (const StorageStatus status = files.create_directory(wal_directory); !status) return status;
+  return files.sync_directory(member_directory);
+}
+
 StorageResult<bool> holds_member(port::Files& files) {
   if (!files.exists(wal_directory)) return false;
   const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
@@ -184,9 +182,10 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
                                 const NewMember& new_member) {
   if (files.exists(etcd_database)) {
     return StorageError{"the data directory is etcd's own: it has " + std::string(etcd_database) +
-                        ", which metastore cannot serve; choose another data directory"};
+                        ", which metastore cannot serve; choose another data directory, and bring the data there with "
+                        "'metastore migrate --from ETCD_DATA_DIR --data-dir DIR'"};
   }
-  if (const StorageStatus status = make_directories(files); !status) return status.error();
+  if (const StorageStatus status = make_member_directories(files); !status) return status.error();
   const StorageResult<std::optional<Identity>> identity = read_identity(files);
   if (!identity) return identity.error();
   StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
@@ -197,7 +196,8 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
   recovery.identity = identity.value().value_or(Identity{new_member.data_id, 0});
   if (recovery.created) {
     if (recovery.identity.incarnation > 0) {
-      return StorageError{"this member has run before, but its log in " + std::string(wal_directory) + " is gone" +
+      return StorageError{"this member has an identity, but its log in " + std::string(wal_directory) +
+                          " is gone, or --wal-dir is missing or wrong, or a restore or migration was interrupted" +
                           remedy_for_damage};
     }
     if (const StorageStatus status = write_identity(files, recovery.identity); !status) return status.error();

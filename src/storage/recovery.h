@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/base/limits.h"
 #include "core/host/port/engine.h"
@@ -17,6 +18,8 @@
 #include "storage/wal_record.h"
 
 namespace metastore::storage {
+
+inline constexpr std::string_view etcd_database = "member/snap/db";
 
 /// How to create a member if the data directory contains none yet. Ignored otherwise.
 struct NewMember {
@@ -34,6 +37,9 @@ struct Recovery {
   std::unique_ptr<Wal> wal;
   std::unique_ptr<port::Engine> engine;
 };
+
+/// Makes the directories of the identity and of the log, durably.
+port::StorageStatus make_member_directories(port::Files& files);
 
 /// Whether the data directory contains a member. If not, recover() creates one.
 port::StorageResult<bool> holds_member(port::Files& files);

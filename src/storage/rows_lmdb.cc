@@ -23,11 +23,11 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
   if (handles_.of(table) == TableHandles::absent) return Done{};
   Cursor cursor;
   if (const int code = cursor.open(transaction_, handles_.of(table)); code != 0) return failed("read", path_, code);
-  MDB_val key{};
+  MDB_val key = to_value(visitor.first_key());
   MDB_val item{};
   std::string last;
   while (true) {
-    const int code = cursor.next(key, item);
+    const int code = last.empty() && key.mv_size > 0 ? cursor.seek(key, item) : cursor.next(key, item);
     if (code == MDB_NOTFOUND) return Done{};
     if (code != 0) return failed("read", path_, code);
     const BytesView row = to_view(key);
@@ -42,7 +42,7 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
       value = value_;
     }
     if (found.items > bound.items) return damaged(path_, "it has more rows than were written");
-    if (const StorageStatus status = visitor.row(row, value); !status) return status;
+    if (const StorageStatus status = visitor.row(row, value); !status || !visitor.wants_more()) return status;
   }
 }
 

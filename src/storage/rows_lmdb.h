@@ -19,7 +19,7 @@ class Rows {
 
   /// The number of items and the checksum in the file's format row.
   port::StorageResult<Summary> format() const;
-  /// Passes all rows of `table` to `visitor` and adds their items to `found`. `found` must not exceed `bound`, because
+  /// Passes the rows of `table` to `visitor` and adds their items to `found`. `found` must not exceed `bound`, because
   /// a damaged tree with a cycle has no end.
   port::StorageStatus read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor);
 

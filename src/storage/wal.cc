@@ -113,7 +113,7 @@ void Wal::take(const raft::LogWrite& write) {
     frames_.add(*write.mark);
     // The mark of a snapshot covers entries that were never in this log.
     last_index_ = std::max(last_index_, write.mark->index);
-    marked_in_ = segments_.back().sequence;
+    marked_in_ = segments_.empty() ? 0 : segments_.back().sequence;
   }
   if (write.hard_state) hard_state_ = *write.hard_state;
 }

@@ -106,7 +106,7 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
         if (is_disguised_hard_state(BytesView(bytes_).substr(record_offset_))) {
           return damaged(record_offset_, "a configuration change has no data", "no member writes that");
         }
-        torn_ = "a batch without its hard state";
+        torn_ = unfinished_batch;
       }
       finished_ = true;
       return std::optional<Record>();

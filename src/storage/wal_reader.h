@@ -28,6 +28,9 @@ struct ChainValue {
 
 using Record = std::variant<ChainValue, Metadata, raft::Entry, raft::HardState, raft::Mark>;
 
+/// WalTail::torn if only whole records follow. That is normal in etcd's logs, whose batches need no hard state.
+inline constexpr std::string_view unfinished_batch = "a batch without its hard state";
+
 /// Where the log can be continued; known when everything was read.
 struct WalTail {
   Segment segment;

@@ -13,6 +13,9 @@
 
 namespace metastore::storage {
 
+/// Where the log is within a data directory.
+inline constexpr std::string_view wal_directory = "member/wal";
+
 struct Segment {
   std::uint64_t sequence = 0;
   LogIndex first_index;

@@ -1,11 +1,11 @@
 #include "core/mvcc/hash_scan.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/mvcc/etcd_key.h"
 #include "core/mvcc/key_range.h"
 
 namespace metastore::mvcc {
@@ -13,28 +13,6 @@ namespace {
 
 /// Looking at a key or hashing a record costs about as much as hashing this many bytes, in addition to its own.
 constexpr std::uint64_t look_bytes = 256;
-
-/// The key under which etcd stores a change: main and sub revision, big-endian.
-class EtcdKey {
- public:
-  EtcdKey(RevisionPair revision, bool is_tombstone) : size_(is_tombstone ? 18 : 17) {
-    write(0, revision.main.value());
-    bytes_[8] = '_';
-    write(9, revision.sub);
-    bytes_[17] = 't';
-  }
-  BytesView view() const { return {bytes_.data(), size_}; }
-
- private:
-  void write(std::size_t at, std::int64_t number) {
-    for (int shift = 56; shift >= 0; shift -= 8) {
-      bytes_[at++] = static_cast<char>(static_cast<std::uint64_t>(number) >> shift);
-    }
-  }
-
-  std::array<char, 18> bytes_;
-  std::size_t size_;
-};
 
 /// In etcd, the message of a tombstone contains only the key.
 BytesView message_of(Record record) {

@@ -19,6 +19,10 @@ namespace metastore::port {
 class RowVisitor {
  public:
   virtual StorageStatus row(BytesView key, BytesView value) = 0;
+  /// The engine skips the rows before this key.
+  virtual BytesView first_key() const { return {}; }
+  /// The engine asks after each row, and stops without an error if this is false.
+  virtual bool wants_more() const { return true; }
 
  protected:
   ~RowVisitor() = default;

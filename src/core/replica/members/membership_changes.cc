@@ -30,11 +30,16 @@ raftpb::ConfChangeType type_of(Kind kind) {
   UNREACHABLE();
 }
 
+nlohmann::json to_json(const Member& member) {
+  nlohmann::json json;
+  json["id"] = member.id.value();
+  json["peerURLs"] = member.peer_urls;
+  if (!member.name.empty()) json["name"] = member.name;
+  return json;
+}
+
 std::string to_context(const MembershipChange& change) {
-  nlohmann::json context;
-  context["id"] = change.member.id.value();
-  context["peerURLs"] = change.member.peer_urls;
-  if (!change.member.name.empty()) context["name"] = change.member.name;
+  nlohmann::json context = to_json(change.member);
   if (change.kind == Kind::add_learner) context["isLearner"] = true;
   if (change.kind == Kind::promote) context["isPromote"] = true;
   return context.dump();
@@ -90,6 +95,13 @@ Bytes encode(const MembershipChange& change, std::uint64_t proposal_id) {
   message.set_node_id(change.member.id.value());
   if (change.kind != Kind::remove) message.set_context(to_context(change));
   return Bytes::copy_of(message.SerializeAsString());
+}
+
+std::string etcd_json(const Member& member) {
+  nlohmann::json json = to_json(member);
+  if (member.is_learner) json["isLearner"] = true;
+  if (!member.client_urls.empty()) json["clientURLs"] = member.client_urls;
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::optional<MembershipChange> decode_membership_change(BytesView entry) {

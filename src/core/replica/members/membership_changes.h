@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -19,6 +20,8 @@ namespace metastore {
 Bytes encode(const MembershipChange& change, std::uint64_t proposal_id);
 /// Decodes an entry that encode() or etcd wrote, and ignores an origin after it (kv/origin.h). None if it is damaged.
 std::optional<MembershipChange> decode_membership_change(BytesView entry);
+/// A member as etcd stores it in its database.
+std::string etcd_json(const Member& member);
 
 /// The change that a client requests. `asked_at`: the id of an added member depends on this time.
 /// Requires: the request's consistency is `configured`.
