@@ -15,6 +15,8 @@ constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n";
 
 constexpr std::string_view too_many_connections = "too many connections";
 constexpr std::string_view only_pages = "only pages of metrics and health are served here, over HTTP/1.1";
+constexpr std::string_view only_http = "only HTTP/1.1 is served here; gRPC is served at --listen-client-urls";
+constexpr std::string_view only_grpc = "only gRPC is served here; HTTP/1.1 is served at --listen-client-http-urls";
 
 /// One HTTP/2 frame. A connection with no more to write delays no other.
 constexpr std::uint64_t bulky_bytes = 16'384;
@@ -89,13 +91,14 @@ void ClientConnection::begin_protocol(std::string bytes) {
     auto& grpc = protocol_.emplace<GrpcCalls>(options_, gateway_.calls(), *this);
     if (is_refused) grpc.refuse_all(too_many_connections);
     if (admission_ == Admission::pages) grpc.refuse_all(only_pages);
+    if (admission_ == Admission::http) grpc.refuse_all(only_http);
     grpc.receive(bytes, heard_at_);
     return;
   }
-  const Pages which = admission_ == Admission::pages ? Pages::metrics_and_health : Pages::all;
   auto& pages =
-      protocol_.emplace<HttpPages>(options_, which, gateway_.facts(), gateway_.page_counts(), gateway_.calls(), *this);
+      protocol_.emplace<HttpPages>(options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(), *this);
   if (is_refused) pages.reject(503, too_many_connections);
+  if (admission_ == Admission::grpc) pages.reject(421, only_grpc);
   pages.receive(bytes, loop_.now());
 }
 
@@ -244,6 +247,8 @@ void ClientConnection::run() {
       now >= too_slow_at()) {
     return drop();
   }
+  // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.
+  if (const auto* pages = std::get_if<HttpPages>(&protocol_); pages != nullptr && !pages->is_idle()) heard_at_ = now;
   // Source: grpc-go's server keepalive.
   if (pinged_at_ && heard_at_ >= *pinged_at_) pinged_at_.reset();
   if (now >= silent_at()) {

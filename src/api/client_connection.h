@@ -24,13 +24,6 @@ namespace metastore::api {
 
 class Gateway;
 
-/// What a new connection gets.
-enum class Admission : std::uint8_t {
-  served,
-  pages,    ///< Only what --listen-metrics-urls serves: metrics and health.
-  refused,  ///< An answer that there are too many connections.
-};
-
 /// Bytes that have arrived and wait for their share of a turn.
 class UnreadBytes {
  public:
@@ -59,6 +52,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   std::uint64_t number() const { return number_; }
   Admission admission() const { return admission_; }
+  bool is_encrypted() const { return connection_->is_encrypted(); }
   std::string_view common_name() const { return connection_->common_name(); }
 
   /// There is something to write.

@@ -49,6 +49,9 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   }
   /// For listeners whose clients get only metrics and health.
   port::Acceptor& pages() { return pages_; }
+  /// For a member that serves the two protocols at different addresses.
+  port::Acceptor& grpc_only() { return grpc_only_; }
+  port::Acceptor& http_only() { return http_only_; }
 
   /// Accepts no new connections, and asks the clients to make no more calls.
   void begin_shutdown();
@@ -76,12 +79,13 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void flush_soon(ClientConnection& connection);
 
  private:
-  struct PagesAcceptor final : port::Acceptor {
-    explicit PagesAcceptor(Gateway& gateway_) : gateway(gateway_) {}
+  struct LimitedAcceptor final : port::Acceptor {
+    LimitedAcceptor(Gateway& gateway_, Admission admission_) : gateway(gateway_), admission(admission_) {}
     void on_accepted(std::unique_ptr<port::Connection> connection) override {
-      gateway.accept(std::move(connection), Admission::pages);
+      gateway.accept(std::move(connection), admission);
     }
     Gateway& gateway;
+    const Admission admission;
   };
 
   void run() override;
@@ -96,7 +100,9 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   const SessionOptions options_;
   port::Loop& loop_;
   const port::MemberFacts& facts_;
-  PagesAcceptor pages_{*this};
+  LimitedAcceptor pages_{*this, Admission::pages};
+  LimitedAcceptor grpc_only_{*this, Admission::grpc};
+  LimitedAcceptor http_only_{*this, Admission::http};
   PageCounts page_counts_;
   MemoryBudget budget_;
   CallTable calls_;

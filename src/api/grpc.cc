@@ -34,6 +34,11 @@ int hexadecimal_digit(char c) {
 
 }  // namespace
 
+GrpcStatus message_too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
+  return {StatusCode::resource_exhausted, "grpc: received message larger than max (" + std::to_string(bytes) + " vs. " +
+                                              std::to_string(bytes_max) + ")"};
+}
+
 void OutgoingBody::begin_message(std::uint64_t bytes) {
   ASSERT(is_complete());
   ASSERT(bytes <= 0xffffffff);
@@ -116,9 +121,7 @@ std::optional<GrpcStatus> MessageReader::check_prefix() {
     message_bytes_ = message_bytes_ << 8 | static_cast<unsigned char>(prefix_[i]);
   }
   if (message_bytes_ <= message_bytes_max_) return std::nullopt;
-  return GrpcStatus{StatusCode::resource_exhausted, "grpc: received message larger than max (" +
-                                                        std::to_string(message_bytes_) + " vs. " +
-                                                        std::to_string(message_bytes_max_) + ")"};
+  return message_too_large(message_bytes_, message_bytes_max_);
 }
 
 std::optional<GrpcStatus> MessageReader::read(BytesView bytes, std::vector<Bytes>& messages) {

@@ -26,6 +26,9 @@ struct GrpcStatus {
   bool operator==(const GrpcStatus&) const = default;
 };
 
+inline GrpcStatus status_of(ErrorCode error) { return {status_code(error), std::string(text(error))}; }
+GrpcStatus message_too_large(std::uint64_t bytes, std::uint64_t bytes_max);
+
 /// One byte that is 1 for a compressed message, and the length as four bytes, big-endian.
 constexpr std::size_t message_prefix_bytes = 5;
 using MessagePrefix = std::array<char, message_prefix_bytes>;

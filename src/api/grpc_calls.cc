@@ -128,9 +128,7 @@ void GrpcCalls::send(port::CallTag call, std::optional<std::uint64_t> message_by
 }
 
 void GrpcCalls::finish(port::CallTag call, std::optional<ErrorCode> error) {
-  GrpcStatus status{StatusCode::ok, {}};
-  if (error.has_value()) status = {status_code(*error), std::string(text(*error))};
-  http2_.finish(stream_of(call), status);
+  http2_.finish(stream_of(call), error.has_value() ? status_of(*error) : GrpcStatus{});
   connection_.flush_soon();
 }
 

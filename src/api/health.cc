@@ -10,29 +10,11 @@
 namespace metastore::api {
 namespace {
 
-constexpr std::string_view json = "application/json";
-
 bool contains(const std::vector<std::string_view>& values, std::string_view value) {
   return std::find(values.begin(), values.end(), value) != values.end();
 }
 
 }  // namespace
-
-std::string_view path_of(std::string_view target) { return target.substr(0, target.find('?')); }
-
-std::vector<std::string_view> parameters(std::string_view target, std::string_view name) {
-  std::vector<std::string_view> values;
-  std::string_view query = target.substr(path_of(target).size());
-  while (!query.empty()) {
-    query.remove_prefix(1);
-    std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(pair.size());
-    if (pair.substr(0, pair.find('=')) != name) continue;
-    pair.remove_prefix(std::min(pair.size(), name.size() + 1));
-    values.push_back(pair);
-  }
-  return values;
-}
 
 std::string_view HealthCheck::name(Check check) {
   switch (check) {
@@ -160,13 +142,15 @@ HttpResponse version_response(const port::Versions& versions) {
   const auto or_else = [](const std::string& version, std::string_view none) {
     return quoted(version.empty() ? none : std::string_view(version));
   };
-  return {200, json,
+  return {200, json_text,
           R"({"etcdserver":)" + quoted(versions.server) + R"(,"etcdcluster":)" +
               or_else(versions.cluster, "not_decided") + R"(,"storage":)" + or_else(versions.storage, "unknown") + "}"};
 }
 
 HttpResponse not_found() { return {404, plain_text, "404 page not found\n"}; }
 
-HttpResponse method_not_allowed() { return {405, plain_text, "Method Not Allowed\n", "GET, HEAD"}; }
+HttpResponse method_not_allowed() {
+  return {405, plain_text, "Method Not Allowed\n", header_line("Allow", "GET, HEAD")};
+}
 
 }  // namespace metastore::api

@@ -13,17 +13,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/http1_session.h"
+#include "api/http_message.h"
 #include "core/base/bytes.h"
 #include "core/host/port/member_facts.h"
 
 namespace metastore::api {
-
-/// "/health" of "/health?serializable=true".
-std::string_view path_of(std::string_view target);
-/// The values of all parameters `name` in the query of `target`; one without '=' has an empty value. Escapes are not
-/// decoded, because no name or value that is used here needs them.
-std::vector<std::string_view> parameters(std::string_view target, std::string_view name);
 
 /// Results of the health checks since the start.
 struct HealthCounts {

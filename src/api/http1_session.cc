@@ -9,6 +9,7 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -19,25 +20,8 @@ namespace {
 
 namespace http = boost::beast::http;
 
-struct Reason {
-  int status;
-  std::string_view text;
-};
-
-constexpr std::array reasons = {
-    Reason{100, "Continue"},
-    Reason{200, "OK"},
-    Reason{400, "Bad Request"},
-    Reason{404, "Not Found"},
-    Reason{405, "Method Not Allowed"},
-    Reason{413, "Request Entity Too Large"},
-    Reason{417, "Expectation Failed"},
-    Reason{431, "Request Header Fields Too Large"},
-    Reason{500, "Internal Server Error"},
-    Reason{501, "Not Implemented"},
-    Reason{503, "Service Unavailable"},
-    Reason{505, "HTTP Version Not Supported"},
-};
+/// The line before a chunk, or the trailers after the last one. Beast has no limit for them, and throws past 64 KiB.
+constexpr std::size_t chunk_head_bytes_max = 32'768;
 
 std::string_view view_of(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
@@ -52,20 +36,15 @@ std::string origin_form(std::string_view target) {
 
 }  // namespace
 
-std::string_view http_reason(int status) {
-  const auto found = std::find_if(reasons.begin(), reasons.end(), [&](const Reason& r) { return r.status == status; });
-  return found == reasons.end() ? std::string_view("Unknown") : found->text;
-}
-
 struct Http1Session::Parser {
   explicit Parser(const SessionOptions& options) {
     constexpr std::uint64_t any = std::numeric_limits<std::uint32_t>::max();
-    request.eager(true);
     request.header_limit(static_cast<std::uint32_t>(std::min(options.limits.header_bytes_max, any)));
-    request.body_limit(options.message_bytes_max());
+    request.body_limit(options.body_bytes_max());
   }
 
   http::request_parser<http::string_body> request;
+  std::uint64_t taken_bytes = 0;
   bool continue_sent = false;
 };
 
@@ -84,14 +63,19 @@ std::optional<HttpRequest> Http1Session::next() {
   boost::system::error_code error;
   std::size_t used = 0;
   while (used < in_.size() && !request.is_done() && !error) {
-    used += request.put(boost::asio::const_buffer(in_.data() + used, in_.size() - used), error);
+    const bool is_chunked = request.is_header_done() && request.chunked();
+    const std::size_t size = std::min(in_.size() - used, is_chunked ? chunk_head_bytes_max : in_.size());
+    used += request.put(boost::asio::const_buffer(in_.data() + used, size), error);
+    if (is_chunked && size == chunk_head_bytes_max && error == http::error::need_more) error = http::error::bad_chunk;
   }
   in_.erase(0, used);
+  if (in_.empty()) in_.shrink_to_fit();
+  parser_->taken_bytes += used;
   if (error && error != http::error::need_more) {
     if (error == http::error::header_limit) {
       reject(431, "the headers exceed " + std::to_string(options_.limits.header_bytes_max) + " bytes");
     } else if (error == http::error::body_limit) {
-      reject(413, "the body exceeds " + std::to_string(options_.message_bytes_max()) + " bytes");
+      reject(413, "the body exceeds " + std::to_string(options_.body_bytes_max()) + " bytes");
     } else if (error == http::error::bad_version) {
       reject(505, "this server supports HTTP/1.0, HTTP/1.1, and HTTP/2 with prior knowledge");
     } else {
@@ -114,9 +98,13 @@ std::optional<HttpRequest> Http1Session::next() {
     return std::nullopt;
   }
   request_open_ = true;
-  keep_alive_ = message.keep_alive() && message.version() == 11;
+  knows_chunks_ = message.version() == 11;
+  keep_alive_ = message.keep_alive() && knows_chunks_;
   HttpRequest complete{std::string(view_of(message.method_string())), origin_form(view_of(message.target())),
                        std::move(message.body())};
+  for (const auto& field : message) {
+    complete.headers.emplace_back(lower_case(view_of(field.name_string())), view_of(field.value()));
+  }
   head_only_ = complete.method == "HEAD";
   return complete;
 }
@@ -130,26 +118,74 @@ void Http1Session::reject(int status, std::string_view reason) {
 
 void Http1Session::respond(const HttpResponse& response) {
   ASSERT(request_open_);
-  request_open_ = false;
   append_response(response);
 }
 
-void Http1Session::append_response(const HttpResponse& response) {
-  const auto line = [this](std::string_view name, std::string_view value) {
-    out_.append(name).append(": ").append(value).append("\r\n");
-  };
+void Http1Session::append_head(const HttpResponse& response) {
   out_.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
   out_.append(http_reason(response.status)).append("\r\n");
-  line("Content-Type", response.content_type);
-  line("Content-Length", std::to_string(response.body.size()));
-  if (!response.allow.empty()) line("Allow", response.allow);
-  if (!keep_alive_) line("Connection", "close");
-  out_.append("\r\n");
-  if (!head_only_) out_.append(response.body);
-  if (!keep_alive_) {
-    ending_ = true;
-    in_.clear();
+  if (!response.content_type.empty()) out_ += header_line("Content-Type", response.content_type);
+  // Source: RFC 9110, 8.6.
+  if (framing_ == Framing::length && response.status != 204 && response.status != 304) {
+    out_ += header_line("Content-Length", std::to_string(response.body.size()));
   }
+  if (framing_ == Framing::chunks) out_ += "Transfer-Encoding: chunked\r\n";
+  out_.append(response.headers).append(std::exchange(headers_, {}));
+  if (!keep_alive_ && !is_web_socket()) out_ += "Connection: close\r\n";
+  out_ += "\r\n";
+}
+
+void Http1Session::append_response(const HttpResponse& response) {
+  ASSERT(!has_begun_response());
+  append_head(response);
+  if (!head_only_) out_.append(response.body);
+  end_response(true);
+}
+
+void Http1Session::begin_response(const HttpResponse& head) {
+  ASSERT(request_open_);
+  ASSERT(!head_only_);
+  framing_ = head.status == 101 ? Framing::web_socket : knows_chunks_ ? Framing::chunks : Framing::end_of_connection;
+  if (framing_ != Framing::chunks) keep_alive_ = false;
+  append_head(head);
+}
+
+void Http1Session::send(std::string_view part) {
+  if (part.empty()) return;
+  if (is_web_socket()) {
+    if (part.ends_with('\n')) part.remove_suffix(1);
+    web_socket_.send(part, out_);
+  } else if (framing_ == Framing::chunks) {
+    std::array<char, 16> size{};
+    out_.append(size.data(), std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr);
+    out_.append("\r\n").append(part).append("\r\n");
+  } else {
+    out_.append(part);
+  }
+}
+
+void Http1Session::end_response(bool is_complete) {
+  if (framing_ == Framing::chunks && is_complete) out_ += "0\r\n\r\n";
+  if (is_web_socket()) web_socket_.close(out_);
+  framing_ = Framing::length;
+  request_open_ = false;
+  if (keep_alive_ && is_complete) return;
+  ending_ = true;
+  in_.clear();
+  parser_.reset();
+}
+
+std::optional<std::string> Http1Session::take_messages() {
+  std::string messages;
+  BytesView unread = in_;
+  web_socket_.read(unread, messages, out_);
+  in_.erase(0, in_.size() - unread.size());
+  if (web_socket_.is_closed()) return std::nullopt;
+  return messages;
+}
+
+std::uint64_t Http1Session::held_bytes() const {
+  return waiting_bytes() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
 }
 
 void Http1Session::write_to(std::string& out) {

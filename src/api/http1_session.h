@@ -9,31 +9,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "api/http_message.h"
 #include "api/session_options.h"
+#include "api/web_socket.h"
 #include "core/base/bytes.h"
 
 namespace metastore::api {
-
-struct HttpRequest {
-  std::string method;  ///< "GET".
-  std::string target;  ///< Path and query, not decoded; without scheme and host.
-  std::string body;
-  bool operator==(const HttpRequest&) const = default;
-};
-
-inline constexpr std::string_view plain_text = "text/plain; charset=utf-8";
-
-struct HttpResponse {
-  int status = 200;
-  std::string_view content_type;  ///< A literal.
-  std::string body;
-  std::string_view allow = {};  ///< The allowed methods, for status 405. A literal.
-  bool operator==(const HttpResponse&) const = default;
-};
-
-/// "Not Found" for 404.
-std::string_view http_reason(int status);
 
 class Http1Session {
  public:
@@ -47,6 +30,19 @@ class Http1Session {
   std::optional<HttpRequest> next();
   /// Requires: next() has returned a request that is not answered.
   void respond(const HttpResponse& response);
+  /// Adds header lines to the open request's response, whatever it will be.
+  void add_headers(std::string lines) { headers_ = std::move(lines); }
+
+  /// Begins a response of unknown length, without its body. With status 101 the connection becomes a WebSocket.
+  void begin_response(const HttpResponse& head);
+  bool has_begun_response() const { return framing_ != Framing::length; }
+  /// Sends `part` as one chunk, or as one message without its line end.
+  void send(std::string_view part);
+  /// An incomplete response ends the connection without a last chunk, so that the client sees the failure.
+  void end_response(bool is_complete);
+  bool is_web_socket() const { return framing_ == Framing::web_socket; }
+  /// The messages that have arrived, each with a line end. None once the WebSocket is closed.
+  std::optional<std::string> take_messages();
 
   /// Answers without a request and ends the connection. Requires: no request is open.
   void reject(int status, std::string_view reason);
@@ -54,6 +50,8 @@ class Http1Session {
   void write_to(std::string& out);
   /// Of output and input.
   std::uint64_t waiting_bytes() const { return out_.size() + in_.size(); }
+  /// With the request that is arriving.
+  std::uint64_t held_bytes() const;
   bool request_open() const { return request_open_; }
   /// A request has arrived in part.
   bool request_unfinished() const { return !request_open_ && !ending_ && (parser_ != nullptr || !in_.empty()); }
@@ -65,14 +63,21 @@ class Http1Session {
 
  private:
   struct Parser;
+  /// What tells the client where a response ends.
+  enum class Framing : std::uint8_t { length, chunks, end_of_connection, web_socket };
 
+  void append_head(const HttpResponse& response);
   void append_response(const HttpResponse& response);
 
   const SessionOptions options_;
   std::unique_ptr<Parser> parser_;  ///< Of the request that is arriving.
   std::string in_;
   std::string out_;
-  bool head_only_ = false;  ///< The open request's method is HEAD.
+  std::string headers_;
+  Framing framing_ = Framing::length;
+  WebSocket web_socket_{options_.body_bytes_max()};
+  bool knows_chunks_ = true;  ///< The open request is not of HTTP/1.0.
+  bool head_only_ = false;    ///< The open request's method is HEAD.
   bool keep_alive_ = true;
   bool request_open_ = false;
   bool ending_ = false;

@@ -15,6 +15,7 @@ std::vector<HttpRequest> feed(Http1Session& session, std::string_view bytes, std
     session.receive(bytes.substr(at, piece));
     while (auto request = session.next()) {
       session.respond({200, "text/plain", request->target + ";"});
+      request->headers.clear();
       requests.push_back(*std::move(request));
     }
   }
@@ -93,7 +94,7 @@ TEST_CASE("an invalid or too large request gets an error and ends the connection
   const auto answer = [](const std::string& bytes) {
     SessionOptions options;
     options.limits.header_bytes_max = 200;
-    options.limits.request_bytes_max = 10;
+    options.limits.request_bytes_max = 5;
     options.limits.receive_slack_bytes = 0;
     Http1Session session(options);
     CHECK(feed(session, bytes, 7).empty());
@@ -112,6 +113,16 @@ TEST_CASE("an invalid or too large request gets an error and ends the connection
   CHECK(answer("POST / HTTP/1.1\r\nContent-Length: x\r\n\r\n") == "HTTP/1.1 400 Bad Request");
   CHECK(answer("GET / HTTP/1.1\r\n\r\n") == "HTTP/1.1 400 Bad Request");
   CHECK(answer("GET / HTTP/1.1\r\nHost: x\r\nHost: x\r\n\r\n") == "HTTP/1.1 400 Bad Request");
+}
+
+TEST_CASE("large chunks are read, and large trailers are refused") {
+  const std::string head = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
+  const std::string large(0x20000, 'x');
+  Http1Session session(SessionOptions{});
+  CHECK(feed(session, head + "20000\r\n" + large + "\r\n0\r\n\r\n", 1'000'000).at(0).body == large);
+  CHECK(output(session).starts_with("HTTP/1.1 200 "));
+  CHECK(feed(session, head + "0\r\nX: " + large + "\r\n\r\n", 1'000'000).empty());
+  CHECK(output(session).starts_with("HTTP/1.1 400 "));
 }
 
 TEST_CASE("a target with scheme and host means its path") {

@@ -148,22 +148,21 @@ TEST_CASE("every RPC that is not served returns UNIMPLEMENTED at once") {
   TestServer server;
   std::int32_t stream = 1;
   int refused = 0;
-  for (const Service& service : known_services()) {
-    for (const std::string_view method : service.methods) {
-      const std::string path = "/" + std::string(service.name) + "/" + std::string(method);
-      server.receive(server.write.headers(stream, grpc_headers(path), false));
-      const Lines lines = server.lines();
-      if (!find_method(path)) {
-        ++refused;
-        REQUIRE(lines.size() == 2);
-        CHECK(lines[0] == "HEADERS " + std::to_string(stream) + " end: :status=200 content-type=application/grpc " +
-                              "grpc-status=12 grpc-message=method " + std::string(method) +
-                              " not implemented grpc-accept-encoding=identity,gzip");
-      } else {
-        CHECK(lines.empty());
-      }
-      stream += 2;
+  for (const RpcType& rpc : rpc_types()) {
+    const std::string path(rpc.path);
+    const std::string_view method = rpc.path.substr(rpc.path.rfind('/') + 1);
+    server.receive(server.write.headers(stream, grpc_headers(path), false));
+    const Lines lines = server.lines();
+    if (!find_method(path)) {
+      ++refused;
+      REQUIRE(lines.size() == 2);
+      CHECK(lines[0] == "HEADERS " + std::to_string(stream) + " end: :status=200 content-type=application/grpc " +
+                            "grpc-status=12 grpc-message=method " + std::string(method) +
+                            " not implemented grpc-accept-encoding=identity,gzip");
+    } else {
+      CHECK(lines.empty());
     }
+    stream += 2;
   }
   CHECK(refused > 0);
 }

@@ -1,5 +1,5 @@
-// The pages that one HTTP/1.1 connection asks for: health, metrics and versions. A health page reads a key as a client
-// would, through the table of calls; all others are answered at once.
+// Routes the requests of one HTTP/1.1 connection. Metrics and versions are answered at once. A health page reads a key
+// as a client would, through the table of calls. Requests under /v3/ and /keys/ become an HttpCall.
 #ifndef METASTORE_API_HTTP_PAGES_H_
 #define METASTORE_API_HTTP_PAGES_H_
 
@@ -12,6 +12,7 @@
 #include "api/call_table.h"
 #include "api/health.h"
 #include "api/http1_session.h"
+#include "api/http_call.h"
 #include "api/session_options.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
@@ -28,24 +29,12 @@ struct PageCounts {
   std::uint64_t metrics = 0;
 };
 
-/// Which pages there are.
-enum class Pages : std::uint8_t {
-  all,
-  metrics_and_health,  ///< What --listen-metrics-urls serves.
-};
-
 class HttpPages final : public port::CallSink {
  public:
   /// All references outlive this; `connection` is notified when there is something to write.
-  HttpPages(const SessionOptions& options, Pages pages, const port::MemberFacts& facts, PageCounts& counts,
-            CallTable& calls, ClientConnection& connection)
-      : http1_(options),
-        waiting_bytes_max_(options.limits.connection_send_bytes_max),
-        pages_(pages),
-        facts_(facts),
-        counts_(counts),
-        calls_(calls),
-        connection_(connection) {}
+  HttpPages(const SessionOptions& options, const port::MemberFacts& facts, PageCounts& counts, CallTable& calls,
+            ClientConnection& connection)
+      : http1_(options), options_(options), facts_(facts), counts_(counts), calls_(calls), connection_(connection) {}
   HttpPages(const HttpPages&) = delete;
   HttpPages& operator=(const HttpPages&) = delete;
 
@@ -58,14 +47,11 @@ class HttpPages final : public port::CallSink {
   bool has_waiting() const { return false; }
   bool has_asked() const { return has_asked_; }
 
-  /// Appends all there is. What is written is always a reply.
-  bool write_to(std::string& out, std::uint64_t) {
-    http1_.write_to(out);
-    return true;
-  }
-  std::uint64_t unsent_reply_bytes() const { return 0; }
-  std::uint64_t held_bytes() const { return 0; }
-  bool is_backed_up(bool) const { return http1_.waiting_bytes() > waiting_bytes_max_; }
+  /// Appends about `bytes_max`. What is written is always a reply.
+  bool write_to(std::string& out, std::uint64_t bytes_max);
+  std::uint64_t unsent_reply_bytes() const { return call_ ? call_->unsent_bytes() : 0; }
+  std::uint64_t held_bytes() const { return http1_.held_bytes() + (call_ ? call_->held_bytes() : 0); }
+  bool is_backed_up(bool) const;
   std::optional<Instant> unfinished_since() const { return unfinished_since_; }
   /// HTTP/1.1 has no pings.
   bool send_ping() { return false; }
@@ -82,20 +68,23 @@ class HttpPages final : public port::CallSink {
   /// A probe of the health check has ended.
   void finish(port::CallTag call, std::optional<ErrorCode> error) override;
 
-  void answer(const HttpRequest& request);
+  void answer(HttpRequest request, Instant now);
+  void answer_page(const HttpRequest& request);
+  void call_json(HttpRequest& request, Instant now);
+  void call_keys(const HttpRequest& request, Instant now);
   void respond(const HttpResponse& response);
   /// Sends the health check's next probe, or its result.
   void continue_check();
 
   Http1Session http1_;
-  const std::uint64_t waiting_bytes_max_;
-  const Pages pages_;
+  const SessionOptions& options_;
   const port::MemberFacts& facts_;
   PageCounts& counts_;
   CallTable& calls_;
   ClientConnection& connection_;
   std::optional<HealthCheck> check_;  ///< Of the open request.
   RequestId probe_;
+  std::optional<HttpCall> call_;             ///< Of the open request.
   std::optional<Instant> unfinished_since_;  ///< A request has arrived in part.
   bool has_asked_ = false;
 };

@@ -1,9 +1,20 @@
-api_lib = static_library('api',
+# The tables of schema.h, from protoc's descriptors.
+schema_protos = files('../core/proto/auth.proto', '../core/proto/election.proto', '../core/proto/health.proto',
+  '../core/proto/lock.proto', '../core/proto/mvcc.proto', '../core/proto/rpc.proto')
+descriptors = custom_target('descriptors', output: 'descriptors.pb', depend_files: schema_protos,
+  command: [protoc, '-I', meson.project_source_root() / 'src', '--include_imports', '--descriptor_set_out=@OUTPUT@',
+    'core/proto/election.proto', 'core/proto/health.proto', 'core/proto/lock.proto'])
+schema_tables = custom_target('schema_tables', input: ['schema_tables.py', descriptors], output: 'schema_tables.cc',
+  command: [python, '@INPUT@', '@OUTPUT@'])
+
+api_lib = static_library('api', schema_tables,
   'call_counts.cc', 'call_table.cc', 'client_connection.cc', 'gateway.cc', 'grpc.cc', 'grpc_calls.cc', 'gzip.cc',
-  'health.cc', 'http1_session.cc', 'http2_client.cc', 'http2_session.cc', 'http_pages.cc', 'memory_budget.cc',
-  'read_scheduler.cc', 'request_head.cc', 'rpc.cc',
+  'health.cc', 'http1_session.cc', 'http2_client.cc', 'http2_session.cc', 'http_access.cc', 'http_call.cc',
+  'http_message.cc', 'http_pages.cc', 'json_gateway.cc', 'json_reader.cc', 'json_scanner.cc', 'json_writer.cc',
+  'key_call.cc', 'key_request.cc', 'memory_budget.cc', 'read_scheduler.cc', 'request_head.cc', 'rpc.cc',
+  'store_messages.cc', 'web_socket.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep])
-api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep])
+api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep, absl_dep, nghttp2_dep, zlib_dep])
 
 if part != 'threads'
   subdir('testing')
@@ -13,7 +24,7 @@ if part != 'threads'
     'call_counts': 'call_counts_test.cc',
     'deadlines': 'deadlines_test.cc',
     'fairness': 'fairness_test.cc',
-    'gateway': 'gateway_test.cc',
+    'gateway': ['gateway_test.cc', 'http_call_test.cc'],
     'grpc': 'grpc_test.cc',
     'health': 'health_test.cc',
     'hostile_bytes': 'hostile_bytes_test.cc',

@@ -3,11 +3,11 @@
 #ifndef METASTORE_API_RPC_H_
 #define METASTORE_API_RPC_H_
 
-#include <span>
 #include <string>
 #include <string_view>
 
 #include "api/grpc.h"
+#include "api/schema.h"
 #include "core/base/result.h"
 #include "core/kv/method.h"
 
@@ -16,16 +16,11 @@ namespace metastore::api {
 /// The method of `path`, or grpc-go's error.
 Result<kv::Method, GrpcStatus> find_method(std::string_view path);
 
+/// Its messages, as the .proto files declare them.
+const RpcType& rpc_type(kv::Method method);
+
 /// Its type in gRPC's metrics: "unary", "server_stream" or "bidi_stream".
 std::string_view grpc_type(kv::Method method);
-
-struct Service {
-  std::string_view name;
-  std::span<const std::string_view> methods;
-};
-
-/// Every service that etcd registers on its client port.
-std::span<const Service> known_services();
 
 }  // namespace metastore::api
 

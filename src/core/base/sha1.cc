@@ -41,9 +41,7 @@ void mix(State& state, BytesView block) {
   state = {state[0] + a, state[1] + b, state[2] + c, state[3] + d, state[4] + e};
 }
 
-}  // namespace
-
-std::uint64_t sha1_prefix(BytesView text) {
+State final_state(BytesView text) {
   std::string padded(text);
   padded.push_back('\x80');
   while (padded.size() % block_bytes != block_bytes - 8) padded.push_back('\0');
@@ -52,6 +50,21 @@ std::uint64_t sha1_prefix(BytesView text) {
 
   State state = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0};
   for (std::size_t at = 0; at < padded.size(); at += block_bytes) mix(state, BytesView(padded).substr(at, block_bytes));
+  return state;
+}
+
+}  // namespace
+
+std::string sha1(BytesView text) {
+  std::string digest;
+  for (const std::uint32_t word : final_state(text)) {
+    for (int shift = 24; shift >= 0; shift -= 8) digest.push_back(static_cast<char>(word >> shift));
+  }
+  return digest;
+}
+
+std::uint64_t sha1_prefix(BytesView text) {
+  const State state = final_state(text);
   return static_cast<std::uint64_t>(state[0]) << 32 | state[1];
 }
 

@@ -1,14 +1,17 @@
-// The first bytes of a SHA-1 hash. etcd derives ids from them; nothing here uses them for security. Source: FIPS 180-4,
-// 6.1.
+// SHA-1. etcd derives ids from it, and the WebSocket handshake needs it; nothing here uses it for security.
+// Source: FIPS 180-4, 6.1.
 #ifndef METASTORE_CORE_BASE_SHA1_H_
 #define METASTORE_CORE_BASE_SHA1_H_
 
 #include <cstdint>
+#include <string>
 
 #include "core/base/bytes.h"
 
 namespace metastore {
 
+/// All 20 bytes.
+std::string sha1(BytesView text);
 /// The first 8 bytes of the SHA-1 of `text`, big-endian.
 std::uint64_t sha1_prefix(BytesView text);
 

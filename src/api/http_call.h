@@ -1,0 +1,94 @@
+// One HTTP/1.1 request that calls the store, by the JSON gateway or the key API. The answer waits here as protobuf. It
+// is converted only as fast as the socket takes it, and only then does the replica get credit for more. So a client
+// that stops reading holds no more than it would by gRPC.
+#ifndef METASTORE_API_HTTP_CALL_H_
+#define METASTORE_API_HTTP_CALL_H_
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+
+#include "api/call_context.h"
+#include "api/call_table.h"
+#include "api/grpc.h"
+#include "api/http1_session.h"
+#include "api/http_message.h"
+#include "api/json_gateway.h"
+#include "api/key_call.h"
+#include "api/session_options.h"
+#include "api/store_messages.h"
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "core/host/port/call_sink.h"
+
+namespace metastore::api {
+
+class ClientConnection;
+
+class HttpCall final : public port::CallSink {
+ public:
+  using Format = std::variant<JsonCall, KeyCall>;
+
+  /// All references outlive this. Requires: `http1` has an open request, which this call will answer.
+  HttpCall(const SessionOptions& options, CallTable& calls, Http1Session& http1, ClientConnection& connection,
+           Format format);
+  HttpCall(const HttpCall&) = delete;
+  HttpCall& operator=(const HttpCall&) = delete;
+
+  /// Takes deadline and credentials from the headers. A password is first exchanged for a token.
+  void begin(const HttpRequest& request, Instant now);
+  /// Sends a turn's share of the requests that wait.
+  void send_requests();
+  /// Converts about `bytes_max` of the answer. This may end the session's request.
+  void write(std::uint64_t bytes_max);
+  /// The store need not answer any more.
+  void cancel();
+
+  std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  std::uint64_t held_bytes() const;
+
+ private:
+  struct Part {
+    Bytes bytes;
+    bool ends_message = false;
+  };
+
+  void send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
+  void finish(port::CallTag, std::optional<ErrorCode> error) override;
+
+  void call_unary(StoreRequest request);
+  /// None if it is not valid: then the call has failed.
+  std::optional<Bytes> take_request();
+  void send_on_stream(Bytes request);
+  void fail(GrpcStatus status);
+  void drop_parts();
+  /// False if the first part is not finished.
+  bool convert_part(std::uint64_t bytes_max);
+  void send_body();
+  void end_response();
+
+  const SessionOptions& options_;
+  CallTable& calls_;
+  Http1Session& http1_;
+  ClientConnection& connection_;
+  Format format_;
+  const kv::Method method_;
+  const RpcType& rpc_;
+  CallContext context_;
+  enum class Phase : std::uint8_t { authenticating, asking, asked } phase_ = Phase::asking;
+  std::optional<RequestId> id_;       ///< While the table of calls has it.
+  std::optional<GrpcStatus> status_;  ///< Once no more parts will come.
+
+  std::deque<Part> parts_;
+  std::uint64_t unsent_bytes_ = 0;                    ///< Of `parts_`.
+  std::uint64_t expected_bytes_ = 0;                  ///< Of the message that is arriving.
+  std::string message_;                               ///< The first parts of a stream's message.
+  HttpResponse response_{.content_type = json_text};  ///< Its body is what was converted and not sent.
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_HTTP_CALL_H_

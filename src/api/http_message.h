@@ -1,0 +1,60 @@
+// Requests and responses of HTTP as values, and the parts of a request's target. Nothing here knows how they are sent.
+#ifndef METASTORE_API_HTTP_MESSAGE_H_
+#define METASTORE_API_HTTP_MESSAGE_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/error.h"
+
+namespace metastore::api {
+
+struct HttpRequest {
+  std::string method;  ///< "GET".
+  std::string target;  ///< Path and query, not decoded; without scheme and host.
+  std::string body;
+  std::vector<std::pair<std::string, std::string>> headers = {};  ///< Names are in lower case.
+
+  /// The value of the first header with this name.
+  std::optional<std::string_view> header(std::string_view name) const;
+  bool operator==(const HttpRequest&) const = default;
+};
+
+inline constexpr std::string_view plain_text = "text/plain; charset=utf-8";
+inline constexpr std::string_view json_text = "application/json";
+
+struct HttpResponse {
+  int status = 200;
+  std::string_view content_type;  ///< A literal. Empty: the header is left out.
+  std::string body;
+  std::string headers = {};  ///< Further ones, as header_line() writes them.
+  bool operator==(const HttpResponse&) const = default;
+};
+
+std::string header_line(std::string_view name, std::string_view value);
+/// Of ASCII letters.
+std::string lower_case(std::string_view text);
+
+/// "Not Found" for 404.
+std::string_view http_reason(int status);
+/// The status that grpc-gateway sends for `code`.
+int http_status(StatusCode code);
+
+/// "/health" of "/health?serializable=true".
+std::string_view path_of(std::string_view target);
+
+struct Parameter {
+  std::string_view name;
+  std::string_view value;  ///< Empty without '='.
+};
+/// The query of `target`. Escapes are not decoded, because no name or value that is used here needs them.
+std::vector<Parameter> parameters(std::string_view target);
+/// The values of all parameters with this name.
+std::vector<std::string_view> parameters(std::string_view target, std::string_view name);
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_HTTP_MESSAGE_H_

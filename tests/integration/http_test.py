@@ -1,0 +1,213 @@
+"""The JSON gateway and the key API of real members: http_test.py METASTORE."""
+
+import http.client
+import json
+import os
+import socket
+import sys
+import unittest
+
+from http_client import HttpClient, b64
+from servers import HOST, Cluster, Server
+
+METASTORE = os.path.abspath(sys.argv.pop(1))
+
+
+def next_event(stream):
+    fields = {}
+    while line := stream.readline().decode().rstrip("\n"):
+        name, fields[name] = line.split(": ", 1)
+    return fields
+
+
+class WithMember(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server(METASTORE, ["--engine=memory"]))
+        self.http = HttpClient(self, self.server.endpoint)
+
+    def status(self, *request):
+        return self.http.request(*request)[0]
+
+    def raw(self, request):
+        """Returns the socket as a file behind the response's headers, and those."""
+        connection = self.enterContext(socket.create_connection((HOST, self.server.client_port), timeout=60))
+        stream = self.enterContext(connection.makefile("rwb"))
+        stream.write(request.encode())
+        stream.flush()
+        stream.readline()
+        return stream, http.client.parse_headers(stream)
+
+
+class Gateway(WithMember):
+    def test_fields_have_the_spelling_of_etcd(self):
+        self.assertEqual(self.http.call("lease/grant", TTL=600.0, ID="-9223372036854775808")["ID"], str(-2**63))
+        self.http.call("kv/put", key="-_8", value=b64("v"), lease=-2**63, unknown={"a": [1]})
+        answer = self.http.call("kv/range", key="AA==", rangeEnd="AA==", sort_order="DESCEND")
+        self.assertEqual(list(answer.pop("header")), ["cluster_id", "member_id", "revision", "raft_term"])
+        self.assertEqual(answer, {"count": "1", "kvs": [{"key": "+/8=", "create_revision": "2", "mod_revision": "2",
+                                                         "version": "1", "value": "dg==", "lease": str(-2**63)}]})
+        self.assertIsInstance(self.http.call("maintenance/hashkv")["hash"], int)
+        self.assertEqual(self.http.call("maintenance/defragment"), {})
+        self.assertEqual(self.status("POST", "/v3beta/cluster/member/list"), 200)
+        self.assertEqual(self.status("POST", "/v3/kv/range", b'\xef\xbb\xbf{\r\n\t"key": "YQ=="\r\n}\r\n'), 200)
+
+    def test_errors_have_status_code_and_message(self):
+        for route, body, status, code, message in [
+            ("kv/put", {}, 400, 3, "etcdserver: key is not provided"),
+            ("lease/revoke", {"ID": 5}, 404, 5, "etcdserver: requested lease not found"),
+            ("kv/put", '{"key":"a!"}', 400, 3, 'proto: (line 1:8): invalid value for bytes field key: "a!"'),
+            ("kv/put", {"key": b64("x" * 1_600_000)}, 400, 3, "etcdserver: request is too large"),
+            ("kv/put", {"key": b64("x" * 2**21)}, 429, 8,
+             "grpc: received message larger than max (2097157 vs. 2097152)"),
+            ("kv/nothing", {}, 404, 5, "Not Found"),
+        ]:
+            self.assertEqual(self.http.attempt(route, body),
+                             (status, {"error": message, "code": code, "message": message}))
+        self.assertEqual(self.status("GET", "/v3/kv/range"), 501)
+        self.assertEqual(self.http.attempt("watch", "{")[1]["error"]["message"], "unexpected EOF")
+
+    def test_a_stream_has_one_message_a_chunk_and_ends_with_its_error(self):
+        body = '{"create_request":{"key":"YQ=="}} {"create_request":{"key":"Yg=="}}'
+        stream, _ = self.raw(f"POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n\r\n{body}")
+
+        def chunk():
+            return json.loads(stream.read(int(stream.readline(), 16) + 2))
+
+        self.assertTrue(chunk()["result"]["created"] and chunk()["result"]["created"])
+        self.http.put_all("b", "x" * 500_000)
+        self.assertEqual(chunk()["result"]["events"][0]["kv"]["value"], b64("x" * 500_000))
+        self.assertEqual(self.server.terminate(), 0)
+        stopped = "etcdserver: server stopped"
+        self.assertEqual(chunk()["error"], {"error": stopped, "message": stopped, "code": 14, "grpc_code": 14,
+                                            "http_code": 503, "http_status": "Service Unavailable"})
+
+    def test_every_keep_alive_of_a_body_is_answered(self):
+        self.http.call("lease/grant", TTL=600, ID=7)
+        lines = self.http.request("POST", "/v3/lease/keepalive", '{"ID":7}' * 300)[1].splitlines()
+        self.assertEqual([json.loads(line)["result"]["TTL"] for line in lines], ["600"] * 300)
+
+    def test_a_web_socket_carries_requests_and_responses_in_turn(self):
+        # The key and its answer are the example of RFC 6455, 1.3.
+        stream, headers = self.raw("GET /v3/watch HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                                   "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n")
+        self.assertEqual(headers["Sec-WebSocket-Accept"], "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
+
+        def exchange(*frames):
+            for first, payload in frames:
+                stream.write(bytes([first, 0x80 | len(payload), 0, 1, 2, 3,
+                                    *(byte ^ i % 4 for i, byte in enumerate(payload))]))
+            stream.flush()
+            first, size = stream.read(2)
+            return first, stream.read(int.from_bytes(stream.read({126: 2, 127: 8}[size])) if size > 125 else size)
+
+        self.assertEqual(exchange((0x01, b'{"create_request":'), (0x89, b"ping")), (0x8a, b"ping"))
+        self.assertTrue(json.loads(exchange((0x80, b'{"key":"YQ=="}}'))[1])["result"]["created"])
+        self.http.put_all("a", "x" * 70_000)
+        self.assertEqual(len(json.loads(exchange()[1])["result"]["events"]), 1)
+        self.assertTrue(json.loads(exchange((0x81, b'{"cancel_request":{}}'))[1])["result"]["canceled"])
+        self.assertEqual(exchange((0x88, b"")), (0x88, b"\x03\xe8"))
+        self.assertEqual(stream.read(), b"")
+
+
+class Keys(WithMember):
+    def test_a_value_is_written_read_and_deleted(self):
+        path, value = "/keys//a%20b+%00%ff%3F", bytes(range(256))
+        self.assertEqual(self.status("PUT", path, value), 204)
+        self.assertEqual(self.http.call("kv/range", key=b64(b"/a b+\0\xff?"))["kvs"][0]["value"], b64(value))
+        status, body, headers = self.http.request("GET", path)
+        self.assertEqual((status, body, headers["ETag"]), (200, value, '"2"'))
+        self.assertEqual(self.http.request("HEAD", path)[2]["Content-Length"], "256")
+        self.assertEqual([self.status(method, path) for method in ["DELETE", "DELETE", "GET"]], [200, 404, 404])
+        self.assertEqual(self.http.request("GET", path + "?revision=2")[1], value)
+
+    def test_preconditions_compare_revisions(self):
+        for method, header, tag, status in [
+            ("PUT", "If-Match", "*", 412), ("PUT", "If-None-Match", "*", 204), ("PUT", "If-None-Match", "*", 412),
+            ("PUT", "If-Match", '"2"', 204), ("PUT", "If-Match", '"2"', 412), ("PUT", "If-Match", "", 400),
+            ("GET", "If-None-Match", '"3"', 304), ("GET", "If-None-Match", '"2"', 200), ("GET", "If-Match", "2", 412),
+            ("DELETE", "If-Match", '"2", "3"', 400), ("DELETE", "If-Match", "2", 412), ("DELETE", "If-Match", "3", 200),
+        ]:
+            self.assertEqual(self.status(method, "/keys/a", "", {header: tag}), status, (method, header, tag))
+
+    def test_a_prefix_is_listed_and_deleted(self):
+        self.http.put_all(["a", "a/1", "a/2", "a0"], "v")
+        _, body, headers = self.http.request("GET", "/keys/a/?prefix&limit=1&keys_only")
+        self.assertEqual(body, b'{"key":"YS8x","create_revision":"2","mod_revision":"2","version":"1"}\n')
+        self.assertEqual(headers["Metastore-Revision"], "2")
+        self.assertEqual(self.http.request("DELETE", "/keys/a/?prefix=true")[1], b'{"deleted":"2"}\n')
+        self.assertEqual((self.http.keys(""), self.http.keys("a/"), self.http.keys("%ff")), (["a", "a0"], [], []))
+
+    def test_mistakes_are_refused_with_their_reason(self):
+        for method, target, status, reason in [
+            ("DELETE", "", 400, "key is not provided"), ("DELETE", "a?prefx", 400, 'unexpected parameter "prefx"'),
+            ("DELETE", "a?prefix=0", 400, "true or false"), ("GET", "a?revision=-1", 400, "decimal number"),
+            ("GET", "100%", 400, "%25"), ("POST", "a", 405, "PUT"), ("PUT", "a?lease=9", 404, "lease not found"),
+        ]:
+            got, body, _ = self.http.request(method, "/keys/" + target)
+            self.assertEqual(got, status, body)
+            self.assertIn(reason, json.loads(body)["message"])
+
+    def test_a_watch_resumes_behind_every_id(self):
+        stream = self.http.open("GET", "/keys/?prefix&watch")
+        self.http.put_all("abc")
+        self.status("DELETE", "/keys/b")
+        events = [next_event(stream) for _ in range(5)]
+        self.assertEqual([(event.get("event"), event["id"]) for event in events],
+                         [(None, "1"), ("put", "2.1"), ("put", "2.2"), ("put", "2"), ("delete", "3")])
+        for at, event in enumerate(events):
+            resumed = self.http.open("GET", "/keys/?prefix&watch&revision=1", None, {"Last-Event-ID": event["id"]})
+            self.assertEqual([next_event(resumed) for _ in events[at:]], [{"id": event["id"]}, *events[at + 1:]])
+        self.http.call("kv/compaction", revision=3)
+        self.assertEqual(self.status("GET", "/keys/a?watch&revision=2"), 410)
+
+
+class Memory(WithMember):
+    def test_clients_that_stop_reading_hold_little_and_lose_nothing(self):
+        """10,000 keys of 10 kB, as two lists and two watches."""
+        keys, value = [f"k{i:05}" for i in range(10_000)], "v" * 10_000
+        for at in range(0, len(keys), 25):
+            last = self.http.put_all(keys[at:at + 25], value)
+        before = self.server.resident("VmHWM")
+        everything = {"key": b64("k"), "range_end": b64("l")}
+        listed, overtaken = (self.http.open("POST", "/v3/kv/range", everything) for _ in range(2))
+        lines = self.http.open("GET", "/keys/k?prefix")
+        watch = self.http.open("POST", "/v3/watch", {"create_request": everything | {"start_revision": 1}})
+        events = self.http.open("GET", "/keys/k?prefix&watch&revision=1")
+
+        def watched():
+            for line in watch:
+                yield from (event["kv"] for event in json.loads(line)["result"].get("events", []))
+
+        # While one is read, the later ones are not.
+        for kvs in [iter(json.load(listed)["kvs"]), map(json.loads, lines), watched(),
+                    (json.loads(line[6:]) for line in events if line.startswith(b"data: "))]:
+            encoded = b64(value)
+            for key in keys:
+                kv = next(kvs)
+                self.assertTrue((kv["key"], kv["value"]) == (b64(key), encoded), key)
+        growth = self.server.resident("VmHWM") - before
+        print(f"peak memory grew by {growth >> 20} MiB")
+        self.assertLess(growth, 32 << 20)
+        # A list that cannot be finished must not look complete.
+        self.http.put_all("z")
+        self.http.call("kv/compaction", revision=last + 1, physical=True)
+        self.assertRaises((http.client.IncompleteRead, ConnectionError), overtaken.read)
+
+
+class Members(unittest.TestCase):
+    def test_every_member_answers_with_its_own_header(self):
+        with Cluster(METASTORE, arguments=["--engine=memory"]) as cluster:
+            clients = [HttpClient(self, member.endpoint) for member in cluster.members]
+            clients[0].call("lease/grant", TTL=600, ID=7)
+            clients[1].request("PUT", "/keys/a?lease=7", "v")
+            for client in clients:
+                self.assertEqual(client.request("GET", "/keys/a")[1], b"v")
+                answer = client.call("lease/timetolive", ID=7, keys=True)
+                self.assertEqual(answer["keys"], [b64("a")])
+                own = client.call("maintenance/status")["header"]
+                for name in ["cluster_id", "member_id", "revision"]:
+                    self.assertEqual(answer["header"][name], own[name])
+
+
+if __name__ == "__main__":
+    unittest.main()
