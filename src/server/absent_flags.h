@@ -30,7 +30,7 @@ std::span<const AbsentFlag> absent_flags();
 /// An absent flag that was set.
 struct AbsentSetting {
   const AbsentFlag* flag = nullptr;
-  std::string spelled;  ///< "--wal-dir" or "ETCD_WAL_DIR".
+  std::string spelled;  ///< "--discovery" or "ETCD_DISCOVERY".
   std::string value;
 
   bool asks_for_nothing() const;

@@ -357,6 +357,7 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   Configuration configuration{
       .name = flags.name,
       .data_dir = flags.data_dir,
+      .wal_dir = flags.wal_dir,
       .advertise_client_urls = texts_of(advertise_client.value()),
       .forces_new_cluster = flags.force_new_cluster,
       .heartbeat_interval = Duration::milliseconds(static_cast<std::int64_t>(flags.heartbeat_interval)),

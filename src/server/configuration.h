@@ -30,6 +30,7 @@ struct InitialMember {
 struct Configuration {
   std::string name;
   std::string data_dir;
+  std::string wal_dir;  ///< Empty: the log is in data_dir.
   std::vector<Url> listen_peer_urls;
   std::vector<Url> listen_client_urls;
   std::vector<Url> listen_metrics_urls;

@@ -160,7 +160,7 @@ const std::vector<FlagCase> etcd_flags = {
     {"v", "true", warned},
     {"v2-deprecation", "gone", warned},
     {"vv", "true", warned},
-    {"wal-dir", "x", first_refused},
+    {"wal-dir", "x", served},
     {"warning-apply-duration", "1s", warned},
     {"warning-unary-request-duration", "1s", warned},
     {"watch-progress-notify-interval", "1s", served},
@@ -207,7 +207,7 @@ TEST_CASE("an absent flag with a value that has no effect gives no warning") {
 
 TEST_CASE("a refusal names the variable") {
   CHECK(outcome({}, {"ETCD_DISCOVERY=https://a/b"}).find("ETCD_DISCOVERY is set, but") != std::string::npos);
-  CHECK(outcome({"--wal-dir="}, {"ETCD_WAL_DIR=x"}) == served);
+  CHECK(outcome({"--discovery="}, {"ETCD_DISCOVERY=x"}) == served);
 }
 
 TEST_CASE("variables of other programs do not stop a start") {

@@ -231,6 +231,9 @@ Flags::Flags() {
   for (const FlagRow& row : rows) ASSERT(row.set(*this, row.initial).empty());
 }
 
+bool parse_value(std::string_view text, FlagBoolean& value) { return set(value, text).empty(); }
+bool parse_value(std::string_view text, FlagNumber& value) { return set(value, text).empty(); }
+
 std::optional<Duration> parse_duration(std::string_view text) {
   FlagDuration duration;
   if (!set(duration, text).empty()) return std::nullopt;

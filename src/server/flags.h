@@ -32,6 +32,7 @@ using FlagDuration = Duration;
     "YAML or JSON file with the settings; all other flags and variables are then ignored.")                           \
   X(FlagText, name, "name", "default", "Human-readable name of this member.")                                         \
   X(FlagText, data_dir, "data-dir", "${name}.metastore", "Directory of this member's data; created with mode 0700.")  \
+  X(FlagText, wal_dir, "wal-dir", "", "Directory of this member's log; the default is member/wal in --data-dir.")     \
   X(FlagText, listen_client_urls, "listen-client-urls", "http://localhost:2379",                                      \
     "URLs to serve clients at, separated by commas.")                                                                 \
   X(FlagText, listen_client_http_urls, "listen-client-http-urls", "",                                                 \
@@ -208,6 +209,10 @@ struct FlagRow {
 };
 
 std::span<const FlagRow> flag_rows();
+
+/// These parse a value as flags do, and return whether it is valid.
+bool parse_value(std::string_view text, FlagBoolean& value);
+bool parse_value(std::string_view text, FlagNumber& value);
 
 /// Parses Go's format: "1h15m", "-1.5s", "0". Nothing if `text` is invalid.
 std::optional<Duration> parse_duration(std::string_view text);
