@@ -46,6 +46,7 @@ subdir('src/core')
 subdir('src/storage')
 subdir('src/api')
 subdir('src/net')
+subdir('src/login')
 subdir('src/server')
 subdir('src/sim')
 if part in ['all', 'threads']

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "login/hashes_openssl.h"
+#include "login/jwt_openssl.h"
 #include "net/descriptors_posix.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
@@ -34,6 +36,9 @@
 
 namespace metastore::server {
 namespace {
+
+/// Threads for bcrypt and for signing tokens.
+constexpr int crypto_workers = 2;
 
 int leave(const Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
@@ -114,6 +119,8 @@ MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap
   options.config.strict_reconfig_check = configuration.strict_reconfig_check;
   options.config.max_learners = configuration.max_learners;
   options.config.limits = configuration.limits;
+  options.config.token_ttl = configuration.auth.token_ttl;
+  options.logins = {configuration.auth.trusts_common_names, configuration.auth.token_ttl};
   options.sessions = {.limits = net::with_room_for_files(configuration.limits),
                       .keepalive_min_time = configuration.keepalive_min_time,
                       .keepalive_interval = configuration.keepalive_interval,
@@ -183,9 +190,21 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   InitSystem init_system(loop, log, environment);
   Ending ending(loop, log, init_system);
 
+  const login::HashesOpenssl hashes(configuration.auth.bcrypt_cost);
+  const std::optional<JwtPlan>& jwt = configuration.auth.jwt;
+  const auto signer = jwt ? login::open_jwt_signer(jwt->sign_method, jwt->public_key_file, jwt->private_key_file)
+                          : std::unique_ptr<port::TokenSigner>();
+  if (!signer) return cannot_start("--auth-token: " + signer.error());
+
   std::unique_ptr<Directory> directory;
-  MemberPorts ports{
-      .loop = loop, .storage = {}, .network = network, .trace = log, .supervisor = ending, .process = &process};
+  MemberPorts ports{.loop = loop,
+                    .storage = {},
+                    .crypto = {hashes, signer.value().get()},
+                    .network = network,
+                    .trace = log,
+                    .supervisor = ending,
+                    .process = &process};
+  for (int i = 0; i < crypto_workers; ++i) ports.crypto.workers.push_back(std::make_unique<net::WorkerAsio>(loop));
   if (configuration.keeps_state) {
     auto files = storage::PosixFiles::open_exclusively(configuration.data_dir);
     if (!files) return cannot_start(files.error().message);

@@ -1,3 +1,4 @@
 metastore = executable('metastore', 'main.cc', 'server/huge_pages_posix.cc', 'server/networks_asio.cc',
-  dependencies: [discovery_dep, net_dep, tls_dep, server_dep, storage_lmdb_dep, storage_posix_dep, wal_dump_dep],
+  dependencies: [discovery_dep, net_dep, tls_dep, server_dep, storage_lmdb_dep, storage_posix_dep, wal_dump_dep,
+    crypto_dep],
   include_directories: root_inc, install: true)

@@ -19,7 +19,7 @@ if part != 'pure'
   openssl_dep = dependency('openssl', version: '>=3').as_system()
   tls_lib = static_library('tls',
     'self_signed_openssl.cc', 'tls_connection_openssl.cc', 'tls_context_openssl.cc', 'tls_handshake_openssl.cc',
-    'tls_network_openssl.cc',
+    'tls_network_openssl.cc', 'pem_openssl.cc',
     include_directories: root_inc, dependencies: [base_dep, openssl_dep])
   tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep])
 

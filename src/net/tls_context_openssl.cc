@@ -8,38 +8,21 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <fstream>
 #include <iterator>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "net/pem_openssl.h"
 
 namespace metastore::net {
 namespace {
 
-template <auto Free>
-struct Deleter {
-  template <typename T>
-  void operator()(T* value) const {
-    Free(value);
-  }
-};
-template <typename T, auto Free>
-using Owned = std::unique_ptr<T, Deleter<Free>>;
-
-using Bio = Owned<BIO, BIO_free_all>;
-using Certificate = Owned<X509, X509_free>;
 using RevocationList = Owned<X509_CRL, X509_CRL_free>;
-using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
 using Names = Owned<GENERAL_NAMES, GENERAL_NAMES_free>;
 
 /// ALPN's identifiers, each behind its length. A client that knows HTTP/1.1 may ask for pages, which have only that.
 /// Clients of gRPC offer nothing but HTTP/2.
 constexpr std::string_view protocols = "\x08http/1.1\x02h2";
-
-Bio reader(const std::string& text) { return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))); }
-
-const unsigned char* bytes_of(const std::string& text) { return reinterpret_cast<const unsigned char*>(text.data()); }
 
 /// OpenSSL's words for the newest error, which it forgets.
 std::string last_error() {
@@ -49,33 +32,10 @@ std::string last_error() {
   return reason == nullptr ? "it cannot be read" : reason;
 }
 
-/// OpenSSL would ask the terminal for the password of an encrypted key.
-int give_no_password(char*, int, int, void*) { return 0; }
-
-/// Removes byte-order marks and what UTF-16 puts between the letters. PEM is plain ASCII.
-std::string plain_text(std::string content) {
-  if (content.starts_with("\xef\xbb\xbf")) content.erase(0, 3);
-  if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff")) {
-    content.erase(0, 2);
-    std::erase(content, '\0');
-  }
-  return content;
-}
-
 Status<std::string> read_file(const std::string& path, std::string& content) {
-  if (path.empty()) return Done{};
-  std::ifstream file(path, std::ios::binary);
-  content = plain_text(std::string(std::istreambuf_iterator<char>(file), {}));
-  if (!file.is_open() || file.bad()) return "cannot read " + path;
-  return Done{};
-}
-
-std::vector<Certificate> certificates_in(const std::string& pem) {
-  std::vector<Certificate> certificates;
-  const Bio bio = reader(pem);
-  while (X509* next = PEM_read_bio_X509(bio.get(), nullptr, give_no_password, nullptr)) certificates.emplace_back(next);
-  ERR_clear_error();  // The end of the file counts as one.
-  return certificates;
+  Status<std::string> status = read_key_file(path, content);
+  content = plain_text(std::move(content));
+  return status;
 }
 
 Status<std::string> use_certificate(SSL_CTX& context, const std::string& pem, const std::string& path,
@@ -86,7 +46,7 @@ Status<std::string> use_certificate(SSL_CTX& context, const std::string& pem, co
   for (std::size_t i = 1; i < chain.size(); ++i) {
     if (SSL_CTX_add1_chain_cert(&context, chain[i].get()) != 1) return path + ": " + last_error();
   }
-  const Key key(PEM_read_bio_PrivateKey(reader(key_pem).get(), nullptr, give_no_password, nullptr));
+  const Key key = private_key_in(key_pem);
   if (key == nullptr) return key_path + " has no private key in PEM format without a password: " + last_error();
   if (SSL_CTX_use_PrivateKey(&context, key.get()) != 1) {
     ERR_clear_error();

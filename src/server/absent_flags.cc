@@ -12,23 +12,16 @@ constexpr AbsentFlag ignored_boolean(std::string_view flag, std::string_view idl
 }
 
 constexpr std::array absent_rows = {
-    AbsentFlag{.flag = "wal-dir", .absence = Absence::bootstrap, .why = "this build keeps the log in --data-dir"},
     AbsentFlag{.flag = "host-whitelist",
                .idle = "*",
                .absence = Absence::refused,
                .why = "this build answers whatever host name it is called by"},
-    AbsentFlag{.flag = "auth-token",
-               .idle = "simple",
-               .absence = Absence::refused,
-               .why = "this build knows no tokens but 'simple' ones"},
     AbsentFlag{.flag = "discovery",
                .absence = Absence::bootstrap,
                .why = "discovery by etcd's v2 API has ended; use --discovery-token and --discovery-endpoints"},
     // Ignoring this is safe: data is synced anyway.
     ignored_boolean("unsafe-no-fsync", "false"),
-    ignored("auth-token-ttl", "300"),
     ignored("backend-batch-limit", "0"),
-    ignored("bcrypt-cost", "10"),
     ignored("bootstrap-defrag-threshold-megabytes", "0"),
     ignored("compact-hash-check-time", "1m0s"),
     ignored("compaction-sleep-interval", "10ms"),

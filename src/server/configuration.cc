@@ -384,6 +384,9 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
       .log = log.value(),
       .warnings = warnings_of(flags, log.value()),
   };
+  const auto auth = auth_of(flags, configuration.warnings);
+  if (!auth) return auth.error();
+  configuration.auth = auth.value();
   if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);

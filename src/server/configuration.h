@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "core/base/urls.h"
 #include "core/replica/maintenance/auto_compaction.h"
+#include "server/auth_flags.h"
 #include "server/discovery_flags.h"
 #include "server/flags.h"
 #include "server/log_flags.h"
@@ -37,6 +38,7 @@ struct Configuration {
   std::vector<std::string> advertise_client_urls;
   TlsPlan client_tls;
   TlsPlan peer_tls;
+  AuthPlan auth;
   std::uint64_t self_signed_years = 1;
   // From the bootstrap flags. Only the first start uses them; once there is data they are ignored, mistakes included.
   std::vector<std::string> advertise_peer_urls;  ///< Sorted.

@@ -38,15 +38,15 @@ constexpr std::string_view first_refused = "refused at a first start: ";
 /// Every flag that etcd 3.7 documents or accepts, except version and help.
 const std::vector<FlagCase> etcd_flags = {
     {"advertise-client-urls", "http://a:1", served},
-    {"auth-token", "jwt,sign-method=RS256", refused},
-    {"auth-token-ttl", "60", warned},
+    {"auth-token", "jwt,sign-method=RS256", served},
+    {"auth-token-ttl", "60", served},
     {"auto-compaction-mode", "revision", served},
     {"auto-compaction-retention", "1", served},
     {"auto-tls", "true", served},
     {"backend-batch-interval", "50ms", served},
     {"backend-batch-limit", "1", warned},
     {"backend-bbolt-freelist-type", "array", warned},
-    {"bcrypt-cost", "4", warned},
+    {"bcrypt-cost", "4", served},
     {"bootstrap-defrag-threshold-megabytes", "1", warned},
     {"cert-file", "x", refused},
     {"cipher-suites", "x", served},

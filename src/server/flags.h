@@ -112,6 +112,10 @@ using FlagDuration = Duration;
   X(FlagText, cipher_suites, "cipher-suites", "", "Cipher suites for TLS 1.2, by Go's names, separated by commas.")   \
   X(FlagText, tls_min_version, "tls-min-version", "TLS1.2", "Oldest version of TLS: TLS1.2 or TLS1.3.")               \
   X(FlagText, tls_max_version, "tls-max-version", "", "Newest version of TLS; the default is the newest there is.")   \
+  X(FlagText, auth_token, "auth-token", "simple",                                                                     \
+    "Tokens: 'simple', or 'jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m'.")                                \
+  X(FlagNumber, auth_token_ttl, "auth-token-ttl", "300", "Seconds until an unused simple token expires.")             \
+  X(FlagNumber, bcrypt_cost, "bcrypt-cost", "10", "Cost of new password hashes, 4 to 31; each step doubles it.")      \
   X(FlagText, logger, "logger", "zap", "Format of log lines; only 'zap'.")                                            \
   X(FlagText, log_format, "log-format", "json", "Encoding of log lines: 'json' or 'console'.")                        \
   X(FlagText, log_outputs, "log-outputs", "default",                                                                  \

@@ -77,8 +77,11 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
     : ports_(std::move(ports)),
       metrics_detail_(options.metrics_detail),
       host_(ports_.loop),
-      gateway_(options.sessions, ports_.loop, host_, *this),
-      log_memory_(host_) {}
+      authenticator_(options.logins, options.config.limits, std::move(ports_.crypto), ports_.loop, host_),
+      gateway_(options.sessions, ports_.loop, authenticator_, *this),
+      log_memory_(host_) {
+  authenticator_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
+}
 
 LocalMember::~LocalMember() {
   ports_.loop.cancel(*this);
@@ -169,7 +172,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   auto replica = std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
-               .clients = ports_.clients != nullptr ? *ports_.clients : gateway_,
+               .clients = authenticator_,
+               .passwords = authenticator_,
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
                .trace = ports_.trace,
                .supervisor = ports_.supervisor,

@@ -21,6 +21,7 @@
 #include "core/host/port/process.h"
 #include "core/replica/config.h"
 #include "core/replica/members/members.h"
+#include "login/authenticator.h"
 #include "net/peer_link.h"
 #include "server/metrics.h"
 #include "storage/checkpointer.h"
@@ -51,6 +52,7 @@ struct MemberOptions {
   ClusterId initial_peers_cluster;
   bool forces_new_cluster = false;  ///< With existing data: the member becomes the only one of its cluster.
   api::SessionOptions sessions;
+  login::LoginOptions logins;
   std::vector<ListenAddress> client_addresses;
   std::vector<ListenAddress> metrics_addresses;
   std::vector<ListenAddress> peer_addresses;
@@ -69,6 +71,7 @@ struct StoragePorts {
 struct MemberPorts {
   port::Loop& loop;
   std::optional<StoragePorts> storage;  ///< None: nothing is stored, and each start begins empty (--engine=memory).
+  login::CryptoPorts crypto;
   port::Network& network;
   port::Network* peer_tls = nullptr;  ///< To peers whose URLs have https.
   port::TraceSink& trace;
@@ -101,7 +104,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
 
   const Replica& replica() const { return host_.replica(); }
   /// For requests that do not come through the gateway.
-  port::Inbox& inbox() { return host_; }
+  port::Inbox& inbox() { return authenticator_; }
   net::PeerLink& peer_link() { return *peers_.link; }
 
  private:
@@ -132,6 +135,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   const MetricsDetail metrics_detail_;
   MemberId id_;
   Host host_;
+  login::Authenticator authenticator_;
   PeerForwarder peers_;
   api::Gateway gateway_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;  ///< All but those of clients.

@@ -14,6 +14,7 @@
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/worker_asio.h"
+#include "sim/world/crypto_sim.h"
 #include "storage/engine_lmdb.h"
 #include "storage/files_posix.h"
 #include "storage/temp_directory_posix.h"
@@ -149,9 +150,13 @@ struct Fixture {
                                    .log_worker = std::make_unique<net::WorkerAsio>(loop),
                                    .engine_worker = std::make_unique<net::WorkerAsio>(loop)});
     }
-    auto booted = LocalMember::boot(
-        options,
-        {.loop = loop, .storage = std::move(storage), .network = network, .trace = lines, .supervisor = failures});
+    static const sim::CryptoSim crypto;
+    auto booted = LocalMember::boot(options, {.loop = loop,
+                                              .storage = std::move(storage),
+                                              .crypto = {crypto},
+                                              .network = network,
+                                              .trace = lines,
+                                              .supervisor = failures});
     if (!booted) return booted.error();
     member = std::move(booted).value();
     return Done{};

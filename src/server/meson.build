@@ -1,7 +1,8 @@
 # The simulator runs the same member over its own ports.
+member_deps = [api_dep, host_dep, login_dep, peer_dep, storage_dep]
 member_lib = static_library('member', 'log_lines.cc', 'member.cc', 'metrics.cc', 'metrics_page.cc',
-  include_directories: root_inc, dependencies: [api_dep, host_dep, peer_dep, storage_dep])
-member_dep = declare_dependency(link_with: member_lib, dependencies: [api_dep, host_dep, peer_dep, storage_dep])
+  include_directories: root_inc, dependencies: member_deps)
+member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
 
 if part != 'pure'
   git = find_program('git', required: false)
@@ -9,7 +10,8 @@ if part != 'pure'
     command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false'], fallback: 'unknown')
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
-    'absent_flags.cc', 'bootstrap.cc', 'configuration.cc', 'environment.cc', 'flags.cc', 'init_system_posix.cc',
+    'absent_flags.cc', 'auth_flags.cc',
+    'bootstrap.cc', 'configuration.cc', 'environment.cc', 'flags.cc', 'init_system_posix.cc',
     'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', 'config_file.cc',
     'config_file_posix.cc', 'discovery_flags.cc', 'log_file_posix.cc', 'log_flags.cc', 'yaml_settings.cc',
     build_version,

@@ -32,6 +32,7 @@ void Judge::count(Counts& counts) const {
     counts.add("judged: locks held", locks_.claims);
     counts.add("judged: locks that passed on", locks_.passed_on);
   }
+  if (plan_.has_users()) access_.count(counts);
   if (!is_cluster) return;
   counts.add("judged: O1 commits of others", commits_.by_others());
   counts.add("judged: O1 entries of followers", logs_.judged());

@@ -11,6 +11,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
+#include "sim/access/access_checker.h"
 #include "sim/checkers/commits.h"
 #include "sim/checkers/durable_logs.h"
 #include "sim/checkers/elections.h"
@@ -72,7 +73,8 @@ class Judge {
         reply_patience_(reply_patience),
         commits_(durable_logs_, plan.members),
         lease_terms_(lease_terms(plan)),
-        service_(service_terms(plan)) {}
+        service_(service_terms(plan)),
+        access_(plan.token_ttl) {}
 
   void fail(Violation violation) {
     if (!violation_) violation_ = std::move(violation);
@@ -96,6 +98,7 @@ class Judge {
   LogChecker& logs() { return logs_; }
   LeaseLog& lease_log() { return lease_log_; }
   ServiceChecker& service() { return service_; }
+  AccessChecker& access() { return access_; }
   void on_crash(MemberId member) {
     replies_of(member).on_crash();
     elections_.on_crash(member);
@@ -142,6 +145,7 @@ class Judge {
   WatchCounts watches_;
   const LeaseTerms lease_terms_;
   ServiceChecker service_;
+  AccessChecker access_;
   LeaseCounts leases_;
   HashCounts hashes_;
   LockCounts locks_;

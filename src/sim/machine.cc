@@ -92,9 +92,14 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
                                        .engines = disk_->engines,
                                        .log_worker = std::move(worker),
                                        .engine_worker = std::move(engine_worker)});
+  login::CryptoPorts crypto{crypto_, around_.plan.signs_tokens ? &crypto_ : nullptr};
+  crypto.workers.push_back(
+      std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
+  around_.judge.access().on_boot(number_);
   auto booted =
       server::LocalMember::boot(options(settings), {.loop = *loop_,
                                                     .storage = std::move(storage),
+                                                    .crypto = std::move(crypto),
                                                     .network = *network_,
                                                     .trace = *this,
                                                     .supervisor = *this,
@@ -280,6 +285,7 @@ void Machine::on_input(const Input& input) {
   Encoder encoder(encoded_);
   encode(encoder, input);
   around_.hash.add(input_record, number_, encoded_);
+  if (around_.plan.has_users()) around_.judge.access().on_input(number_, input, member_->replica());
   if (const auto* request = std::get_if<ClientRequest>(&input.event)) {
     around_.judge.take(around_.judge.replies_of(id_).on_request(input.now, request->id, request->deadline));
     hear_of_change(*request, input.now);
@@ -356,6 +362,8 @@ void Machine::on_effects(const Effects& effects) {
   judge.on_applied(around_.world.now(), boots_ * around_.plan.machines() + number_, status.applied_index,
                    replica.hash());
   around_.history.learns(number_, status.is_learner, around_.world.now());
+  if (around_.plan.has_users()) judge.access().on_effects(number_, now, effects, replica);
+  if (!judge.access().complaint().empty()) judge.fail({"O7", around_.world.now(), judge.access().complaint()});
   judge_raft(status, effects);
   judge_commits(status);
   judge_backlog(status, effects);
@@ -402,6 +410,8 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
   options.config.limits = settings.limits;
   options.config.quota_bytes = around_.plan.quota_bytes;
   options.config.retention = {.period = around_.plan.retention_period, .revisions = around_.plan.retention_revisions};
+  options.config.token_ttl = around_.plan.token_ttl;
+  options.logins = {.trusts_common_names = true, .signed_token_ttl = around_.plan.token_ttl};
   options.new_cluster = {.self = id_, .cluster = ClusterId(0x5171), .members = {}};
   options.config.initial_peers = initial_peers_;
   for (std::uint64_t number = 1; number <= around_.plan.members && !is_newcomer_; ++number) {

@@ -32,6 +32,7 @@
 #include "sim/rolling_hash.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
+#include "sim/world/crypto_sim.h"
 #include "sim/world/files_sim.h"
 #include "sim/world/loop_sim.h"
 #include "sim/world/network_sim.h"
@@ -207,6 +208,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   MessageFaults message_faults_;
   std::unique_ptr<Disk> disk_;
   std::unique_ptr<Disk> own_disk_;  ///< The original disk, while an empty one replaces it.
+  CryptoSim crypto_;
   std::unique_ptr<LoopSim> loop_;
   std::unique_ptr<server::LocalMember> member_;
   WorkerSim* worker_ = nullptr;  ///< Owned by the member, as is the next.

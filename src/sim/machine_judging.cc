@@ -324,7 +324,7 @@ void Machine::tell_of_leases(LogIndex applied) {
     const raft::Entry& entry = member_->replica().raft().entry(log.applied.next());
     if (entry.type != raft::EntryType::normal || entry.data.empty()) continue;
     const std::optional<kv::Command> command = kv::decode_command(entry.data.view());
-    if (!command) continue;
+    if (!command || around_.judge.access().was_denied(entry.index)) continue;
     const auto add = [&](LeaseId lease, LeaseFact::Kind kind, std::int64_t seconds) {
       log.facts.push_back({entry.index, lease, kind, seconds});
     };

@@ -282,6 +282,15 @@ void draw_short_log(Plan& plan) {
   plan.checkpoint_interval = std::min(plan.checkpoint_interval, draw_scaled(prng, Duration::milliseconds(1), longest));
 }
 
+void draw_users(Plan& plan) {
+  Prng prng(plan.seed, "plan users");
+  if (plan.is_over_http2 || !prng.chance(1, 4)) return;
+  plan.users = 1 + prng.below(4);
+  plan.user_think_max = std::max(plan.think_max, Duration::milliseconds(5)) * prng.between(1, 8);
+  plan.signs_tokens = prng.chance(1, 3);
+  plan.token_ttl = draw_scaled(prng, Duration::milliseconds(500), Duration::seconds(300));
+}
+
 void draw_readers(Plan& plan) {
   Prng prng(plan.seed, "plan readers");
   if (prng.chance(1, 2)) plan.reading_pause_max = draw_scaled(prng, Duration::milliseconds(1), Duration::seconds(2));
@@ -341,6 +350,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members) {
   draw_losses_of_leaders(plan);
   draw_short_log(plan);
   draw_readers(plan);
+  draw_users(plan);
   return plan;
 }
 

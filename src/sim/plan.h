@@ -4,6 +4,7 @@
 #ifndef METASTORE_SIM_PLAN_H_
 #define METASTORE_SIM_PLAN_H_
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
@@ -127,6 +128,11 @@ struct Plan {
   Duration patience_min;                       ///< The time until a request's deadline.
   Duration patience_max;
 
+  std::uint64_t users = 0;  ///< Besides root. The first clients act as these users, unless requests travel as HTTP/2.
+  Duration user_think_max = Duration::milliseconds(100);  ///< Between two logins, or changes of users and roles.
+  bool signs_tokens = false;                              ///< Tokens are JWTs.
+  Duration token_ttl = Duration::seconds(300);
+
   std::uint64_t keys = 0;
   std::uint64_t value_bytes_max = 0;
   std::array<std::uint32_t, kinds> mix = {};
@@ -180,6 +186,8 @@ struct Plan {
   std::uint64_t all_clients() const { return clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }
   std::uint64_t all_lease_clients() const { return lease_clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }
   std::uint64_t machines() const { return members + newcomers; }
+  bool has_users() const { return users > 0 && keys > 0 && !is_over_http2; }
+  std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }
 };
 

@@ -46,6 +46,10 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("writes_on", plan.writes_on);
   field("http2", plan.is_over_http2);
   field("think_max", plan.think_max);
+  field("users", plan.users);
+  field("user_think_max", plan.user_think_max);
+  field("signs_tokens", plan.signs_tokens);
+  field("token_ttl", plan.token_ttl);
   field("reading_pause_max", plan.reading_pause_max);
   field("patience_min", plan.patience_min);
   field("patience_max", plan.patience_max);

@@ -28,6 +28,7 @@ Duration request_timeout(const Plan& plan) {
 Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_of_actions, Timeline* timeline)
     : plan_(plan),
       trace_(is_trace_wanted),
+      history_(plan_.user_clients()),
       workload_(plan_, history_),
       judge_(plan_, request_timeout(plan_) + reply_patience_beyond_request_timeout),
       actions_(told_of_actions),
@@ -42,6 +43,7 @@ Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_
       elect_during_install_(plan_, world_, machines_, nemeses_, operator_, leader_transfer_, actions_),
       sender_loss_(plan_, world_, machines_, nemeses_),
       deposed_leader_(plan_, world_, machines_, partitions_),
+      users_(stage_, transports_),
       auditor_(stage_, transports_, Client::Role::auditor, plan_.all_clients() + 1),
       writer_(stage_, transports_, Client::Role::writer, plan_.all_clients() + 2) {
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {

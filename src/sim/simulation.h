@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/access/users.h"
 #include "sim/action.h"
 #include "sim/checkers/liveness.h"
 #include "sim/clients/client.h"
@@ -160,6 +161,7 @@ class Simulation {
   ElectDuringInstall elect_during_install_;
   SenderLoss sender_loss_;
   DeposedLeader deposed_leader_;
+  Users users_;
   std::vector<std::unique_ptr<Client>> clients_;  ///< The surveyor is the first. The clients of lock clients come last.
   Client auditor_;
   Client writer_;

@@ -16,6 +16,7 @@
 #include "api/testing/fake_ports.h"
 #include "core/base/encoder.h"
 #include "server/member.h"
+#include "sim/world/crypto_sim.h"
 #include "storage/files_memory.h"
 
 extern "C" {
@@ -229,9 +230,13 @@ class Guarded {
                                          .engines = engines_,
                                          .log_worker = std::make_unique<HandWorker>(jobs_, true),
                                          .engine_worker = std::make_unique<HandWorker>(jobs_, false)});
-    auto booted = server::LocalMember::boot(
-        options,
-        {.loop = loop_, .storage = std::move(storage), .network = network_, .trace = silence_, .supervisor = silence_});
+    static const sim::CryptoSim crypto;
+    auto booted = server::LocalMember::boot(options, {.loop = loop_,
+                                                      .storage = std::move(storage),
+                                                      .crypto = {crypto},
+                                                      .network = network_,
+                                                      .trace = silence_,
+                                                      .supervisor = silence_});
     REQUIRE(booted.ok());
     member_ = std::move(booted).value();
     while (!member_->replica().status().is_published) {

@@ -12,7 +12,7 @@ if have_grpc and etcd.found()
   list_client = executable('list_client', 'list_client.cc', kwargs: plain_client)
   watch_client = executable('watch_client', 'watch_client.cc', kwargs: plain_client)
   sessions = files('sessions/kv.txt', 'sessions/txn.txt', 'sessions/compact.txt', 'sessions/cluster.txt',
-    'sessions/lease.txt', 'sessions/watch.txt', 'sessions/alarm.txt')
+    'sessions/lease.txt', 'sessions/watch.txt', 'sessions/alarm.txt', 'sessions/auth.txt')
   foreach engine : ['lmdb', 'memory']
     test('etcdctl session, ' + engine, python, args: [integration[0], metastore, etcd.full_path(), sessions],
       env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 120)

@@ -13,7 +13,8 @@ import unittest
 # What each adds for itself.
 SIMULATED = re.compile(r"src/sim/lib(sim|sim_checkers|sim_world)\.a$")
 OUTSIDE = re.compile(
-    r"src/(net/lib(net|tls)|server/lib(server|discovery)|storage/libstorage_(posix|lmdb)|storage/libwal_dump)\.a$")
+    r"src/(net/lib(net|tls)|server/lib(server|discovery)|storage/libstorage_(posix|lmdb)|storage/libwal_dump|"
+    r"login/liblogin_openssl)\.a$")
 SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica", "host")} | {
     "src/storage/libstorage.a", "src/api/libapi.a", "src/server/libmember.a"}
 

@@ -19,8 +19,9 @@ MAY_INCLUDE = {
     "net": ["core"],
     "storage": ["core"],
     "api": ["core"],
-    "server": ["core", "net", "storage", "api"],
-    "sim": ["core", "net", "storage", "api", "server"],
+    "login": ["core", "net"],
+    "server": ["core", "net", "storage", "api", "login"],
+    "sim": ["core", "net", "storage", "api", "login", "server"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or

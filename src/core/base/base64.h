@@ -1,4 +1,5 @@
-// Base64 (RFC 4648), for bytes in JSON, password hashes and tokens.
+// Base64 (RFC 4648), for bytes in JSON, password hashes and tokens. It is written in one form, and read in all usual
+// ones.
 #ifndef METASTORE_CORE_BASE_BASE64_H_
 #define METASTORE_CORE_BASE_BASE64_H_
 

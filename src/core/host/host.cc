@@ -62,6 +62,7 @@ void Host::execute(Effects effects) {
   if (!effects.chunks.empty() || !effects.stream_ends.empty()) {
     executors_->clients.stream(std::move(effects.chunks), std::move(effects.stream_ends));
   }
+  if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
   if (effects.leave) executors_->supervisor.member_removed();
 }
 

@@ -18,6 +18,7 @@ struct Executors {
   port::LogExecutor& log;
   port::CheckpointExecutor& checkpoints;
   port::ClientExecutor& clients;
+  port::PasswordExecutor& passwords;
   port::PeerExecutor& peers;
   port::TraceSink& trace;
   port::Supervisor& supervisor;

@@ -5,6 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
+#include "core/kv/auth_service.h"
+#include "core/kv/authorization.h"
 #include "core/kv/cost.h"
 #include "core/kv/range.h"
 #include "core/kv/txn.h"
@@ -41,6 +43,9 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
   if (std::holds_alternative<LeaseLeasesRequest>(request.body())) {
     return encode(header, LeaseLeasesResponse{store_.current_revision(), lessor_.list()});
   }
+  if (const auto* asked = std::get_if<AuthRequest>(&request.body())) {
+    return auth_response(accounts_, *asked, header, store_.current_revision());
+  }
   const auto* txn = std::get_if<TxnRequest>(&request.body());
   ASSERT(txn != nullptr);
   ASSERT(is_read_only(*txn));
@@ -61,14 +66,18 @@ std::optional<ErrorCode> Applier::refusal_of(const Command& command, std::uint64
   // A corrupt cluster refuses every change of keys or leases. A full one refuses only additions.
   if (alarms_.is_raised(AlarmType::corrupt)) {
     const Overloaded is_forbidden{
-        [](const AlarmRequest&) { return false; },     [](const ClusterVersion&) { return false; },
-        [](const MemberAttributes&) { return false; }, [](const StateHashPoint&) { return false; },
-        [](const LeaseCheckpoint&) { return false; },  [](const auto&) { return true; },
+        [](const AlarmRequest&) { return false; },
+        [](const ClusterVersion&) { return false; },
+        [](const MemberAttributes&) { return false; },
+        [](const StateHashPoint&) { return false; },
+        [](const LeaseCheckpoint&) { return false; },
+        [](const AuthRequest&) { return false; },
+        [](const auto&) { return true; },
     };
     if (std::visit(is_forbidden, command.body)) return ErrorCode::corrupt;
   }
   if (cost > 0 && alarms_.is_raised(AlarmType::nospace)) return ErrorCode::no_space;
-  return std::nullopt;
+  return denial(accounts_, lessor_, command);
 }
 
 AlarmResponse Applier::apply_alarm(const AlarmRequest& request, Applied& applied) {
@@ -143,6 +152,11 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
         applied.reply = reply(header, response);
       },
       [&](const AlarmRequest& request) { applied.reply = encode(header, apply_alarm(request, applied)); },
+      [&](const AuthRequest& request) {
+        Result<TraceLine> line = apply_auth(accounts_, tokens_, request, now);
+        applied.reply = line ? auth_response(accounts_, request, header, store_.current_revision()) : line.error();
+        if (line) applied.auth_line = std::move(line).value();
+      },
       [&](MemberAttributes& attributes) { applied.member_attributes = std::move(attributes); },
       [&](ClusterVersion& cluster) { applied.cluster_version = std::move(cluster.version); },
       [&](const StateHashPoint&) { applied.is_state_hash_point = true; },

@@ -8,9 +8,12 @@
 #include <optional>
 #include <string>
 
+#include "core/auth/accounts.h"
+#include "core/auth/tokens.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/base/trace.h"
 #include "core/kv/alarms.h"
 #include "core/kv/command.h"
 #include "core/kv/counts.h"
@@ -33,6 +36,7 @@ struct Applied {
   std::uint64_t cost = 0;             ///< The request's cost against the quota.
   std::optional<Alarm> raised;        ///< The alarm that this entry raised, if it was not raised before.
   std::optional<Alarm> cleared;
+  std::optional<TraceLine> auth_line;  ///< For the member's log, if users, roles or tokens have changed.
 };
 
 class Applier {
@@ -43,10 +47,13 @@ class Applier {
   const lease::Lessor& lessor() const { return lessor_; }
   Alarms& alarms() { return alarms_; }
   const Alarms& alarms() const { return alarms_; }
+  auth::Accounts& accounts() { return accounts_; }
+  const auth::Accounts& accounts() const { return accounts_; }
+  auth::Tokens& tokens() { return tokens_; }
   const Counts& counts() const { return counts_; }
 
   /// Answers from the current state. request.consistency() has decided whether that state may be stale.
-  /// Requires: the request is a range, a read-only txn, or a read of leases.
+  /// Requires: the request is a range, a read-only txn, or a read of leases, users or roles. It is authorized.
   /// Errors: those of range() and read_txn(); leader_changed for a time to live if this member is not the leader.
   Result<Bytes> read(const Request& request, const Header& header, Instant now);
 
@@ -54,8 +61,8 @@ class Applier {
   /// Listing::begin().
   Result<Listing> list(Request request, const Header& header);
 
-  /// Executes the command of a committed entry, and refuses what a raised alarm forbids. Only a leader's leases use
-  /// `now`.
+  /// Executes the command of a committed entry, and refuses what a raised alarm or its caller's permissions forbid.
+  /// Only tokens and a leader's leases use `now`.
   /// Requires: `command` was encoded by core/kv/command.h. A damaged command is a bug, or damage that the log's
   /// checksums missed.
   Applied apply(BytesView command, const Header& header, Instant now);
@@ -63,8 +70,8 @@ class Applier {
   /// The number of keys that transactions have looked at since the start. The caller uses it to end a step in time.
   std::uint64_t txn_keys_read() const { return txn_keys_read_; }
 
-  /// Covers the store, the leases and the alarms.
-  std::uint64_t hash() const { return store_.hash() + lessor_.hash() + alarms_.hash(); }
+  /// Covers the store, the leases, the alarms, users and roles.
+  std::uint64_t hash() const { return store_.hash() + lessor_.hash() + alarms_.hash() + accounts_.hash(); }
 
   /// Continues the counters of the applier that this one replaces, so that metrics do not start again at 0.
   void continue_figures(const Applier& former) {
@@ -85,6 +92,8 @@ class Applier {
   mvcc::Store store_;
   lease::Lessor lessor_;
   Alarms alarms_;
+  auth::Accounts accounts_;
+  auth::Tokens tokens_;
   Counts counts_;
   std::uint64_t txn_keys_read_ = 0;
 };

@@ -29,6 +29,9 @@ enum Field : std::uint32_t {
 constexpr char own_mark = '\0';
 
 constexpr std::uint32_t header_id = 1;
+constexpr std::uint32_t header_user = 2;
+constexpr std::uint32_t header_auth_revision = 3;
+constexpr std::uint32_t header_is_member = 101;  ///< etcd does not have it.
 constexpr std::uint32_t data_id_field = 101;
 constexpr std::uint32_t version_field = 102;
 constexpr std::size_t header_bytes = 1 + 10;
@@ -51,7 +54,7 @@ Field field_of(Method method) {
     case Method::alarm:
       return Field::alarm;
     default:
-      UNREACHABLE();
+      return static_cast<Field>(auth_command_field(method));
   }
 }
 
@@ -59,19 +62,29 @@ std::size_t size_around(Field field, std::size_t size) {
   return message_field_size(field, size) + message_field_size(Field::header, header_bytes);
 }
 
+template <typename Out>
+void write_request_header(Out& out, std::uint64_t id, const auth::Caller& caller) {
+  out.message(Field::header, [&] {
+    out.varint(header_id, id);
+    out.varint(header_is_member, caller.kind == auth::Caller::Kind::member);
+    if (caller.kind != auth::Caller::Kind::user) return;
+    out.text(header_user, caller.name.view());
+    out.varint(header_auth_revision, caller.proven_at);
+  });
+}
+
 /// The body and the header, in the order of their field numbers.
 template <typename Out, typename WriteBody>
-void write(Out& out, std::uint64_t id, Field field, const WriteBody& write_body) {
+void write(Out& out, std::uint64_t id, Field field, const auth::Caller& caller, const WriteBody& write_body) {
   ASSERT((id & id_mark) != 0);
-  const auto write_header = [&] { out.message(Field::header, [&] { out.varint(header_id, id); }); };
-  if (field > Field::header) write_header();
+  if (field > Field::header) write_request_header(out, id, caller);
   out.message(field, [&] { write_body(out); });
-  if (field < Field::header) write_header();
+  if (field < Field::header) write_request_header(out, id, caller);
 }
 
 template <typename WriteBody>
-Bytes encode(std::uint64_t id, Field field, const WriteBody& write_body) {
-  return build_message([&](auto& out) { write(out, id, field, write_body); });
+Bytes encode(std::uint64_t id, Field field, const auth::Caller& caller, const WriteBody& write_body) {
+  return build_message([&](auto& out) { write(out, id, field, caller, write_body); });
 }
 
 /// A command that etcd does not know.
@@ -79,7 +92,7 @@ template <typename WriteBody>
 Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
   return build_message([&](auto& out) {
     out.raw({&own_mark, 1});
-    write(out, id, field, write_body);
+    write(out, id, field, {}, write_body);
   });
 }
 
@@ -93,7 +106,17 @@ bool read(BytesView message, LeaseCheckpoint& out) {
   return read_fields(message, part(1, [&](BytesView bytes) { return read(bytes, out.leases.emplace_back()); }));
 }
 
-bool read_header(BytesView message, Command& out) { return read_fields(message, field(header_id, out.id)); }
+bool read_header(BytesView message, Command& out) {
+  BytesView user;
+  std::uint64_t revision = 0;
+  bool is_member = false;
+  if (!read_fields(message, field(header_id, out.id), field(header_user, user), field(header_auth_revision, revision),
+                   field(header_is_member, is_member))) {
+    return false;
+  }
+  out.caller = is_member ? auth::Caller::member() : user.empty() ? auth::Caller() : auth::Caller::user(user, revision);
+  return true;
+}
 
 bool read(BytesView message, ClusterVersion& out) { return read_fields(message, field(1, out.version)); }
 
@@ -117,20 +140,20 @@ std::size_t command_size(Method method, std::size_t message_size) {
   return size_around(field_of(method), message_size);
 }
 
-Bytes encode_command(std::uint64_t id, Method method, BytesView message) {
-  return encode(id, field_of(method), [&](auto& out) { out.raw(message); });
+Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller) {
+  return encode(id, field_of(method), caller, [&](auto& out) { out.raw(message); });
 }
 
 Bytes encode_lease_revoke(std::uint64_t id, LeaseId lease) {
-  return encode(id, Field::lease_revoke, [&](auto& out) { out.varint(1, lease); });
+  return encode(id, Field::lease_revoke, auth::Caller::member(), [&](auto& out) { out.varint(1, lease); });
 }
 
 Bytes encode_compaction(std::uint64_t id, Revision revision) {
-  return encode(id, Field::compaction, [&](auto& out) { out.varint(1, revision); });
+  return encode(id, Field::compaction, auth::Caller::member(), [&](auto& out) { out.varint(1, revision); });
 }
 
 Bytes encode_alarm(std::uint64_t id, const Alarm& alarm) {
-  return encode(id, Field::alarm, [&](auto& out) {
+  return encode(id, Field::alarm, auth::Caller::member(), [&](auto& out) {
     out.varint(1, AlarmAction::activate);
     out.varint(2, alarm.member);
     out.varint(3, alarm.type);
@@ -147,11 +170,11 @@ Bytes with_lease(BytesView message, LeaseId lease, std::int64_t ttl_seconds) {
 }
 
 Bytes encode_cluster_version(std::uint64_t id, std::string_view version) {
-  return encode(id, Field::cluster_version_set, [&](auto& out) { out.text(1, version); });
+  return encode(id, Field::cluster_version_set, {}, [&](auto& out) { out.text(1, version); });
 }
 
 Bytes encode_member_attributes(std::uint64_t id, const MemberAttributes& attributes) {
-  return encode(id, Field::cluster_member_attr_set, [&](auto& out) {
+  return encode(id, Field::cluster_member_attr_set, {}, [&](auto& out) {
     out.varint(1, attributes.member);
     out.message(2, [&] {
       out.text(1, attributes.name);
@@ -175,6 +198,20 @@ Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaini
       });
     }
   });
+}
+
+Bytes with_caller(BytesView message, const auth::Caller& caller) {
+  return build_message([&](auto& out) {
+    out.raw(message);
+    write_request_header(out, 0, caller);
+  });
+}
+
+auth::Caller caller_of(BytesView message) {
+  BytesView last;
+  Command command;
+  if (!read_fields(message, field(Field::header, last)) || !read_header(last, command)) return {};
+  return command.caller;
 }
 
 std::optional<Command> decode_command(BytesView data) {
@@ -227,6 +264,8 @@ std::optional<Command> decode_command(BytesView data) {
       case bytes_tag(Field::lease_checkpoint):
         ok = read_body(LeaseCheckpoint{});
         break;
+      default:
+        if (const auto method = auth_method_of(reader.tag())) ok = read_body(AuthRequest{*method});
     }
   }
   if (!ok || !reader.ok() || !has_body || command.id == 0) return std::nullopt;

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/auth/caller.h"
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/kv/method.h"
@@ -48,17 +49,17 @@ struct LeaseCheckpoint {
 struct Command {
   std::uint64_t id = 0;
   std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
-               AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint>
+               AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest>
       body;
+  auth::Caller caller = {};
 };
 
 /// The size of the command around a request of `message_size` bytes. It does not depend on the id.
 std::size_t command_size(Method method, std::size_t message_size);
 
 /// Requires: bit 63 of `id` is set, so that every id is a varint of ten bytes and sizes do not depend on it. The method
-/// is proposed: put, delete_range, txn, compact, lease_grant, lease_revoke or alarm.   Ensures: the result has
-/// command_size() bytes.
-Bytes encode_command(std::uint64_t id, Method method, BytesView message);
+/// is proposed.   Ensures: for an anonymous caller, the result has command_size() bytes.
+Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller = {});
 Bytes encode_member_attributes(std::uint64_t id, const MemberAttributes& attributes);
 /// For a lease that has expired, without a client's request.
 Bytes encode_lease_revoke(std::uint64_t id, LeaseId lease);
@@ -73,6 +74,11 @@ Bytes encode_cluster_version(std::uint64_t id, std::string_view version);
 /// Commands that etcd does not know begin with a zero byte, because etcd's reader skips such entries.
 Bytes encode_state_hash_point(std::uint64_t id);
 Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaining>& leases);
+
+/// Adds the caller to a message that the leader judges, in a field that other readers skip.
+Bytes with_caller(BytesView message, const auth::Caller& caller);
+/// The caller that was added last. An earlier one may come from the client.
+auth::Caller caller_of(BytesView message);
 
 /// The command in `data`, as views of its bytes. Returns none if it is damaged or of a kind that we do not write.
 std::optional<Command> decode_command(BytesView data);

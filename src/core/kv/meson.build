@@ -1,9 +1,10 @@
 kv_lib = static_library('kv',
   'alarms.cc', 'applier.cc', 'command.cc', 'cost.cc', 'counts.cc', 'key_conflicts.cc', 'listing.cc', 'method.cc',
   'origin.cc', 'range.cc', 'read_request.cc', 'request.cc', 'response.cc', 'selection.cc', 'txn.cc', 'wire.cc',
-  include_directories: root_inc, dependencies: [mvcc_dep, lease_dep])
+  'auth_messages.cc', 'auth_service.cc', 'authorization.cc',
+  include_directories: root_inc, dependencies: [mvcc_dep, lease_dep, auth_dep])
 kv_dep = declare_dependency(link_with: kv_lib, include_directories: root_inc,
-  dependencies: [mvcc_dep, lease_dep])
+  dependencies: [mvcc_dep, lease_dep, auth_dep])
 if part != 'threads'
   kv_testdata = '-DMETASTORE_TESTDATA="@0@"'.format(meson.current_source_dir() / 'testdata')
   test('kv', executable('kv_test',

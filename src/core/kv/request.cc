@@ -99,6 +99,7 @@ Refusal check(const HashRequest&) { return std::nullopt; }
 Refusal check(const HealthCheckRequest&) { return std::nullopt; }
 Refusal check(const HashKvRequest&) { return std::nullopt; }
 Refusal check(const MoveLeaderRequest&) { return std::nullopt; }
+Refusal check(const AuthRequest&) { return std::nullopt; }
 
 bool take_number(BytesView& text) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
@@ -180,10 +181,11 @@ Request::Body empty_body(Method method) {
       return LeaseLeasesRequest{};
     case Method::lease_keep_alive:
       return LeaseKeepAliveRequest{};
-    case Method::watch:
-      break;  // Their messages are not sent as ClientRequests.
+    default:
+      // The messages of watches are not sent as ClientRequests.
+      ASSERT(is_auth(method));
+      return AuthRequest{method};
   }
-  UNREACHABLE();
 }
 
 bool are_all_ranges(const std::vector<Operation>& operations) {
@@ -234,6 +236,10 @@ Consistency Request::consistency() const {
       [](const HashKvRequest&) { return Consistency::local; },
       [](const MoveLeaderRequest&) { return Consistency::local; },
       [](const DowngradeRequest&) { return Consistency::local; },
+      [](const AuthRequest& request) {
+        const bool reads = request.method == Method::authenticate || auth_command_field(request.method) == 0;
+        return reads ? Consistency::linearizable : Consistency::proposed;
+      },
   };
   return std::visit(choose, body_);
 }

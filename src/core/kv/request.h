@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/kv/alarms.h"
+#include "core/kv/auth_messages.h"
 #include "core/kv/method.h"
 #include "core/mvcc/key_range.h"
 
@@ -165,11 +166,12 @@ enum class Consistency : std::uint8_t {
 /// A decoded and checked request. It owns the bytes that its fields view.
 class Request {
  public:
-  using Body = std::variant<RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest,
-                            LeaseGrantRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest, LeaseLeasesRequest,
-                            LeaseKeepAliveRequest, MemberListRequest, MemberAddRequest, MemberRemoveRequest,
-                            MemberUpdateRequest, MemberPromoteRequest, StatusRequest, AlarmRequest, DefragmentRequest,
-                            HashRequest, HashKvRequest, MoveLeaderRequest, DowngradeRequest, HealthCheckRequest>;
+  using Body =
+      std::variant<RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest,
+                   LeaseRevokeRequest, LeaseTimeToLiveRequest, LeaseLeasesRequest, LeaseKeepAliveRequest,
+                   MemberListRequest, MemberAddRequest, MemberRemoveRequest, MemberUpdateRequest, MemberPromoteRequest,
+                   StatusRequest, AlarmRequest, DefragmentRequest, HashRequest, HashKvRequest, MoveLeaderRequest,
+                   DowngradeRequest, HealthCheckRequest, AuthRequest>;
 
   Request(Method method, Bytes message, Body body)
       : method_(method), message_(std::move(message)), body_(std::move(body)) {}

@@ -95,6 +95,14 @@ Result<std::vector<std::string>> Lessor::keys(LeaseId id) const {
   return std::vector<std::string>(found->second.keys.begin(), found->second.keys.end());
 }
 
+std::optional<BytesView> Lessor::first_key(LeaseId id, BytesView from) const {
+  const auto lease = leases_.find(id);
+  if (lease == leases_.end()) return std::nullopt;
+  const auto key = lease->second.keys.lower_bound(from);
+  if (key == lease->second.keys.end()) return std::nullopt;
+  return *key;
+}
+
 void Lessor::promote(Instant now, Duration grace) {
   demote();
   is_primary_ = true;

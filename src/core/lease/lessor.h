@@ -110,6 +110,8 @@ class Lessor {
   void continue_figures(const Lessor& former) { counts_ = former.counts_; }
   /// Errors: lease_not_found.
   Result<std::vector<std::string>> keys(LeaseId id) const;
+  /// The first attached key that is not less than `from`, if the lease exists and has one.
+  std::optional<BytesView> first_key(LeaseId id, BytesView from) const;
 
   // --- Counting down, on the leader ----------------------------------------------------------------------------------
 

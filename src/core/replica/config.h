@@ -15,6 +15,7 @@
 #include "core/raft/raft.h"
 #include "core/replica/effects.h"
 #include "core/replica/maintenance/auto_compaction.h"
+#include "core/replica/members/command_level.h"
 #include "core/replica/snapshots/image.h"
 
 namespace metastore {
@@ -34,13 +35,14 @@ struct Config {
   std::uint64_t data_id = 0;
   std::uint64_t seed = 0;
   std::string name;
-  std::string version{etcd_version};     ///< Published with the name.
-  std::vector<std::string> client_urls;  ///< Published with the name when the member is ready.
+  std::string version = published_version();  ///< Published with the name.
+  std::vector<std::string> client_urls;       ///< Published with the name when the member is ready.
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::milliseconds(1000);
   bool pre_vote = true;
   Duration checkpoint_interval = Duration::milliseconds(100);
   Duration watch_progress_interval = Duration::seconds(600);
+  Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.
   std::int64_t quota_bytes = default_quota_bytes;  ///< Limits the size of the encoded state. Negative: no limit.
   Retention retention;                             ///< How much history automatic compaction keeps.
   /// Refuse a membership change that leaves too few started or connected voters (etcd: Cluster).

@@ -73,6 +73,7 @@ struct Driver {
     for (Reply& reply : effects.replies) replies.push_back(std::move(reply));
     for (Chunk& chunk : effects.chunks) chunks.push_back(std::move(chunk));
     for (const StreamEnd& end : effects.stream_ends) stream_ends.push_back(end);
+    for (PasswordCheck& check : effects.password_checks) password_checks.push_back(std::move(check));
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
     if (effects.checkpoint.has_value()) {
@@ -239,6 +240,7 @@ struct Driver {
   std::vector<Reply> replies;
   std::vector<Chunk> chunks;
   std::vector<StreamEnd> stream_ends;
+  std::vector<PasswordCheck> password_checks;
   std::optional<Checkpoint> checkpoint;         ///< The one under way.
   Rows rows;                                    ///< The engine's rows.
   Rows staged;                                  ///< The staged rows of a snapshot.

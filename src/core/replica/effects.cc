@@ -88,6 +88,13 @@ void encode(Encoder& out, const Effects& effects) {
   for (const Chunk& chunk : effects.chunks) encode(out, chunk);
   out.u64(effects.stream_ends.size());
   for (const StreamEnd& end : effects.stream_ends) encode(out, end);
+  out.u64(effects.password_checks.size());
+  for (const PasswordCheck& check : effects.password_checks) {
+    out.tagged(check.id);
+    out.u64(check.login);
+    out.bytes(check.hash);
+    out.u64(check.auth_revision);
+  }
   out.boolean(effects.checkpoint.has_value());
   if (effects.checkpoint.has_value()) {
     out.tagged(effects.checkpoint->applied_index);
@@ -113,6 +120,10 @@ std::string describe(const Effects& effects) {
   for (const Reply& reply : effects.replies) lines += describe(reply) + "\n";
   for (const Chunk& chunk : effects.chunks) lines += describe(chunk) + "\n";
   for (const StreamEnd& end : effects.stream_ends) lines += describe(end) + "\n";
+  for (const PasswordCheck& check : effects.password_checks) {
+    lines +=
+        "check the password of #" + std::to_string(check.id.value()) + ", login " + std::to_string(check.login) + "\n";
+  }
   if (effects.checkpoint.has_value()) {
     lines += "checkpoint up to entry " + std::to_string(effects.checkpoint->applied_index.value()) + ", " +
              std::to_string(effects.checkpoint->rows.size()) + " bytes\n";

@@ -70,20 +70,30 @@ struct ImageStep {
   bool operator==(const ImageStep&) const = default;
 };
 
+/// Asks whether the password that came with an Authenticate request matches a bcrypt hash.
+struct PasswordCheck {
+  RequestId id;
+  std::uint64_t login = 0;
+  std::string hash;
+  std::uint64_t auth_revision = 0;
+  bool operator==(const PasswordCheck&) const = default;
+};
+
 struct Effects {
-  std::vector<raft::LogWrite> log_writes;  ///< In order; may be merged. Answered by LogWritten.
-  std::vector<Envelope> messages;          ///< In any order; may be lost.
-  std::vector<Reply> replies;              ///< In any order.
-  std::vector<Chunk> chunks;               ///< In order within each call. Answered by StreamDrained.
-  std::vector<StreamEnd> stream_ends;      ///< Each after all chunks of its call.
-  std::optional<Checkpoint> checkpoint;    ///< At most one is under way. Answered by CheckpointWritten.
-  std::vector<ImageStep> image_steps;      ///< In order. Rows are answered by ImageStaged.
-  bool defragment = false;                 ///< Rewrite the engine's file, one at a time. Answered by Defragmented.
-  std::optional<std::vector<Peer>> peers;  ///< All members. The latest list replaces the earlier ones.
-  bool serve = false;                      ///< The member is ready: accept clients. Emitted once.
-  bool leave = false;                      ///< This member has been removed from the cluster: stop it.
-  Instant wake_at = Instant::never();      ///< The latest value counts. Answered by Woken.
-  std::vector<TraceLine> trace;            ///< Log lines, in order. Not part of the hash.
+  std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
+  std::vector<Envelope> messages;              ///< In any order; may be lost.
+  std::vector<Reply> replies;                  ///< In any order.
+  std::vector<Chunk> chunks;                   ///< In order within each call. Answered by StreamDrained.
+  std::vector<StreamEnd> stream_ends;          ///< Each after all chunks of its call.
+  std::vector<PasswordCheck> password_checks;  ///< In any order. Answered by PasswordChecked.
+  std::optional<Checkpoint> checkpoint;        ///< At most one is under way. Answered by CheckpointWritten.
+  std::vector<ImageStep> image_steps;          ///< In order. Rows are answered by ImageStaged.
+  bool defragment = false;                     ///< Rewrite the engine's file, one at a time. Answered by Defragmented.
+  std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
+  bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
+  bool leave = false;                          ///< This member has been removed from the cluster: stop it.
+  Instant wake_at = Instant::never();          ///< The latest value counts. Answered by Woken.
+  std::vector<TraceLine> trace;                ///< Log lines, in order. Not part of the hash.
   bool operator==(const Effects&) const = default;
 };
 

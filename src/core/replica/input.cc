@@ -16,6 +16,7 @@ struct EventEncoder {
     out.bytes(event.message);
     out.instant(event.deadline);
     out.i64(event.asked_at.unix_nanoseconds);
+    put(event.caller);
   }
   void operator()(const BatchEnded&) {}
   void operator()(const StreamOpened& event) {
@@ -23,6 +24,7 @@ struct EventEncoder {
     out.u64(static_cast<std::uint64_t>(event.method));
     out.instant(event.deadline);
     out.boolean(event.require_leader);
+    put(event.caller);
   }
   void operator()(const StreamRequest& event) {
     out.tagged(event.id);
@@ -45,6 +47,20 @@ struct EventEncoder {
     out.u64(event.parts);
   }
   void operator()(const ImageInstalled& event) { out.u64(event.image); }
+  void operator()(const PasswordChecked& event) {
+    out.u64(event.login);
+    out.u64(event.auth_revision);
+    out.bytes(event.error.has_value() ? name(*event.error) : "");
+    out.bytes(event.token_digest);
+  }
+
+  void put(const auth::Caller& caller) {
+    out.u64(static_cast<std::uint64_t>(caller.kind));
+    if (caller.kind == auth::Caller::Kind::anonymous) return;
+    out.bytes(caller.name);
+    out.u64(caller.proven_at);
+    out.instant(caller.expires_at);
+  }
 };
 
 struct EventDescriber {
@@ -81,6 +97,10 @@ struct EventDescriber {
     return "image " + std::to_string(event.image) + ": " + std::to_string(event.parts) + " parts staged";
   }
   std::string operator()(const ImageInstalled& event) { return "image " + std::to_string(event.image) + " installed"; }
+  std::string operator()(const PasswordChecked& event) {
+    return "password of login " + std::to_string(event.login) + ": " +
+           std::string(event.error.has_value() ? name(*event.error) : "matches");
+  }
 
   static std::string stream(RequestId id) { return "stream #" + std::to_string(id.value()); }
 };

@@ -3,9 +3,11 @@
 #ifndef METASTORE_CORE_REPLICA_INPUT_H_
 #define METASTORE_CORE_REPLICA_INPUT_H_
 
+#include <optional>
 #include <string>
 #include <variant>
 
+#include "core/auth/caller.h"
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/tagged.h"
@@ -59,9 +61,10 @@ struct LogWritten {
 struct ClientRequest {
   RequestId id;  ///< Never repeated within one run of the member.
   kv::Method method = kv::Method::range;
-  Bytes message;  ///< The request's protobuf message, as received.
+  Bytes message;  ///< The request's protobuf message, as received, but without a password.
   Instant deadline = Instant::never();
   WallTime asked_at = {};  ///< Set for member_add only: the new member's id depends on it.
+  auth::Caller caller = {};
   bool operator==(const ClientRequest&) const = default;
 };
 
@@ -72,6 +75,7 @@ struct StreamOpened {
   kv::Method method = kv::Method::watch;
   Instant deadline = Instant::never();
   bool require_leader = false;  ///< The stream must end when no leader is known (etcd: Every call).
+  auth::Caller caller = {};
   bool operator==(const StreamOpened&) const = default;
 };
 
@@ -127,6 +131,15 @@ struct Defragmented {
   bool operator==(const Defragmented&) const = default;
 };
 
+/// The result of a PasswordCheck, with its login and auth revision.
+struct PasswordChecked {
+  std::uint64_t login = 0;
+  std::uint64_t auth_revision = 0;
+  std::optional<ErrorCode> error;  ///< None: the password matches.
+  std::string token_digest;        ///< Of the simple token to issue. Empty for a JWT, which needs no entry.
+  bool operator==(const PasswordChecked&) const = default;
+};
+
 /// The end of a turn: the host has stepped all waiting events. The proposals, reads and acknowledgements that they
 /// gathered now leave together, as one log write, one message per peer and one ReadIndex round.
 struct BatchEnded {
@@ -136,7 +149,7 @@ struct BatchEnded {
 using Event =
     std::variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                  StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
-                 PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled>;
+                 PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked>;
 
 struct Input {
   Instant now;

@@ -68,7 +68,7 @@ ClientRequest LeaseDuty::complete(const ClientRequest& client, const kv::LeaseGr
 }
 
 LeaseId LeaseDuty::draw_id() {
-  // An id is positive, and never given again: a former client of the lease would keep it alive.
+  // A former client would keep a lease with a reused id alive. 63 random bits make reuse practically impossible.
   for (;;) {
     const LeaseId id(static_cast<std::int64_t>(ids_.next() >> 1));
     if (id != LeaseId() && !state_.lessor().exists(id)) return id;
@@ -84,7 +84,8 @@ void LeaseDuty::keep_alive(Instant now, const StreamRequest& message, Effects& e
   const LeaseId lease(std::get<kv::LeaseKeepAliveRequest>(request.value().body()).id);
   const Waiting::Key key = calls_.waiting.add(message.id, Waiting::For::read, now, Instant::never());
   calls_.keep_alives.add(message.id, key, lease);
-  if (!state_.is_leader()) return leader_calls_.ask({key, kv::Method::lease_keep_alive, message.message, {}});
+  const auth::Caller& caller = calls_.streams.caller(message.id);
+  if (!state_.is_leader()) return leader_calls_.ask({key, kv::Method::lease_keep_alive, message.message, caller});
   calls_.reads.gather({key, std::move(request).value()});
 }
 
@@ -109,14 +110,19 @@ bool LeaseDuty::answer_first(Instant now, RequestId stream, Effects& effects) {
     return true;
   };
   if (asked.answer.has_value()) return send(*asked.answer);
+  const auth::Caller caller = calls_.streams.caller(stream);
   if (!lessor.is_primary()) {
     // This member has lost leadership since it was confirmed, so the new leader must answer.
     if (LeaderCalls::is_from_peer(stream)) {
       calls_.end_stream(stream, ErrorCode::leader_changed, effects);
     } else {
       calls_.keep_alives.unconfirm(stream);
-      leader_calls_.ask({asked.key, kv::Method::lease_keep_alive, kv::encode_keep_alive(asked.lease), {}});
+      leader_calls_.ask({asked.key, kv::Method::lease_keep_alive, kv::encode_keep_alive(asked.lease), caller});
     }
+    return false;
+  }
+  if (const auto denial = state_.denial(now, caller, kv::LeaseKeepAliveRequest{asked.lease.value()})) {
+    calls_.end_stream(stream, *denial, effects);
     return false;
   }
   // An expired lease is not renewed. The answer waits until the revocation is applied or lost.

@@ -13,7 +13,8 @@ replica_lib = static_library('replica',
   'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc', 'snapshots/checkpoint_schedule.cc',
   'snapshots/checkpoints.cc', 'snapshots/image.cc', 'snapshots/image_reader.cc', 'snapshots/snapshot_exchange.cc',
   'snapshots/snapshot_receiver.cc', 'snapshots/snapshot_sender.cc', 'effects.cc', 'input.cc', 'lease_duty.cc',
-  'peer_messages.cc', 'replica.cc', 'replica_requests.cc', 'replica_state.cc',
+  'peer_messages.cc', 'replica.cc', 'replica_requests.cc', 'replica_state.cc', 'members/command_level.cc',
+  'requests/admissions.cc', 'requests/logins.cc',
   include_directories: root_inc, dependencies: [checkpoint_dep, proto_dep, raft_dep, kv_dep, watch_dep, absl_dep])
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc,
   dependencies: [checkpoint_dep, proto_dep, raft_dep, kv_dep, watch_dep])
@@ -27,6 +28,6 @@ if part == 'all' or part == 'checked'
     'replica_leases_test.cc',
     'replica_maintenance_test.cc', 'replica_members_test.cc', 'replica_metrics_test.cc', 'replica_peers_test.cc',
     'replica_snapshots_test.cc', 'replica_space_test.cc', 'replica_state_hash_test.cc', 'replica_streams_test.cc',
-    'replica_test.cc', 'replica_transactions_test.cc',
+    'replica_test.cc', 'replica_transactions_test.cc', 'replica_auth_test.cc',
     dependencies: [replica_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif

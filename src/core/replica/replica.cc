@@ -48,6 +48,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       proposals(state, calls, changes, checkpoints),
       large_transactions(state.config.limits),
       leader_calls(state, calls),
+      logins(state, calls, proposals),
       leases(state, calls, leader_calls),
       space(state, calls, proposals),
       comparison(state),
@@ -79,14 +80,9 @@ void Replica::step(const Input& input, Effects& effects) {
       },
       [&](const ClientRequest& event) { on_request(now, event, effects); },
       [&](const BatchEnded&) { end_turn(now, effects); },
-      [&](const StreamOpened& event) { open_stream(event, effects); },
+      [&](const StreamOpened& event) { open_stream(now, event, effects); },
       [&](const StreamRequest& event) { on_stream_request(now, event, effects); },
-      [&](const StreamRequestsEnded& event) {
-        // A watch continues, because its client still reads events.
-        if (calls_.streams.find(event.id) != kv::Method::lease_keep_alive) return;
-        calls_.keep_alives.end_requests(event.id);
-        if (calls_.keep_alives.is_finished(event.id)) calls_.end_stream(event.id, std::nullopt, effects);
-      },
+      [&](const StreamRequestsEnded& event) { end_requests(event, effects); },
       [&](const StreamDrained& event) {
         if (calls_.streams.find(event.id) == kv::Method::watch) return calls_.watches.drained(event.id, event.bytes);
         calls_.ranges.drained(event.id, event.bytes);
@@ -103,15 +99,21 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Expelled&) { parts_.peers.on_expelled(); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
+      [&](const PasswordChecked& event) { parts_.logins.on_checked(now, event, effects); },
   };
   std::visit(visitor, input.event);
 }
 
 void Replica::end_turn(Instant now, Effects& effects) {
+  for (const Waiting::Key key : std::exchange(admitted_, {})) {
+    if (const auto id = calls_.waiting.take(key)) admit(now, *id, effects);
+  }
+
   // Apply committed entries first: they change the state, which can make new proposals due.
   parts_.leases.stop_if_deposed();
   parts_.proposals.forget_committed();
   apply_committed(now, effects);
+  state_.expire_tokens(now);
   parts_.compactions.run(now, effects);
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
@@ -129,7 +131,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   if (calls_.reads.has_gathered() && state_.has_leader()) {
     ASSERT(state_.raft.read_index(now, calls_.reads.begin_round(), state_.raft_output).ok());
   }
-  parts_.leader_calls.send(now);
+  parts_.leader_calls.send(now, effects);
   parts_.snapshots.run(now, effects);
   state_.raft.flush(now, state_.raft_output);
   take_raft_output(effects);
@@ -161,16 +163,17 @@ void Replica::end_turn(Instant now, Effects& effects) {
 Instant Replica::wake_at(Instant now) const {
   const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
-  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || calls_.ranges.has_more()) {
+  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || calls_.ranges.has_more() ||
+      !admitted_.empty()) {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
-  const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, leases, space,
-               comparison, key_hashes, compactions, defragmentation, transfers, publication, peers] = parts_;
+  const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
+               space, comparison, key_hashes, compactions, defragmentation, transfers, publication, peers] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min(
-      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, leases, space,
-                comparison, key_hashes, compactions, defragmentation, transfers, publication, peers),
+      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
+                space, comparison, key_hashes, compactions, defragmentation, transfers, publication, peers),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
        calls_.ranges.wake_at()});
 }
@@ -224,8 +227,10 @@ void Replica::apply_command(Instant now, const raft::Entry& entry, std::optional
     parts_.publication.on_cluster_version(*std::move(applied.cluster_version), effects);
   }
   if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
+  if (applied.auth_line.has_value()) effects.trace.push_back(*applied.auth_line);
   parts_.space.on_alarms(applied, effects);
   if (parts_.space.exceeds(applied, in_use_bytes, key, effects) || !key.has_value()) return;
+  if (parts_.logins.awaits(*key)) return parts_.logins.on_applied(*key, applied.reply, effects);
   if (!applied.reply.ok()) return calls_.answer(*key, applied.reply.error(), effects);
   if (applied.waits_for_compaction && !state_.store().is_compacted()) {
     return parts_.compactions.answer_when_freed(*key, std::move(applied.reply).value());
@@ -260,6 +265,10 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
 
 void Replica::take_confirmed_reads(Effects& effects) {
   for (Read& read : calls_.reads.take_ready(state_.applied_index)) {
+    if (read.is_barrier) {
+      admitted_.push_back(read.key);
+      continue;
+    }
     if (read.request.method() == kv::Method::lease_keep_alive) {
       if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
       continue;
@@ -281,7 +290,11 @@ void Replica::serve_reads(Instant now, Effects& effects) {
   while (calls_.reads.has_ready() && bytes_left > 0) {
     Read read = calls_.reads.take_next();
     const ReplyCost cost(effects, *state_.applier);
-    if (const auto id = calls_.waiting.take(read.key)) {
+    if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
+      calls_.answer(read.key, *denial, effects);
+    } else if (read.request.method() == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
+      parts_.logins.begin(read.key, std::get<kv::AuthRequest>(read.request.body()).user, effects);
+    } else if (const auto id = calls_.waiting.take(read.key)) {
       serve(now, std::move(read.request), *id, read.deadline, effects);
     }
     bytes_left -= std::min(bytes_left, cost.bytes());
@@ -343,6 +356,7 @@ void Replica::refuse_late(Instant now, Effects& effects) {
   if (!any) return;
   parts_.proposals.forget_late();
   parts_.leader_calls.forget_late();
+  parts_.logins.forget_late();
   parts_.large_transactions.forget_late(calls_.waiting);
   calls_.reads.forget_late(calls_.waiting);
 }

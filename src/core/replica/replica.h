@@ -25,6 +25,7 @@
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/large_transactions.h"
 #include "core/replica/requests/leader_calls.h"
+#include "core/replica/requests/logins.h"
 #include "core/replica/requests/proposal_router.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
@@ -68,6 +69,7 @@ class Replica {
   const raft::Raft& raft() const { return state_.raft; }
   const mvcc::Store& store() const { return state_.store(); }
   const lease::Lessor& lessor() const { return state_.lessor(); }
+  const auth::Accounts& accounts() const { return state_.accounts(); }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
   std::uint64_t hash() const { return state_.hash(); }
@@ -85,6 +87,7 @@ class Replica {
     ProposalRouter proposals;
     LargeTransactions large_transactions;
     LeaderCalls leader_calls;
+    Logins logins;
     LeaseDuty leases;
     SpaceAlarm space;
     StateComparison comparison;
@@ -98,10 +101,16 @@ class Replica {
 
   // Requests of clients and peers, as they arrive.
   void on_request(Instant now, const ClientRequest& client, Effects& effects);
+  /// Holds the call until this member has caught up (see Admissions). Returns false if it was refused instead.
+  bool hold(Instant now, RequestId id, Instant deadline, Effects& effects);
+  void admit(Instant now, RequestId id, Effects& effects);
+  void dispatch(Instant now, const ClientRequest& client, Effects& effects);
   void propose(Instant now, const ClientRequest& client, std::uint64_t keys, Effects& effects);
   void change_members(Instant now, const ClientRequest& client, const kv::Request& request, Effects& effects);
-  void open_stream(const StreamOpened& stream, Effects& effects);
+  void open_stream(Instant now, const StreamOpened& stream, Effects& effects);
   void on_stream_request(Instant now, const StreamRequest& message, Effects& effects);
+  void end_requests(const StreamRequestsEnded& end, Effects& effects);
+  void request_watch(Instant now, const StreamRequest& message, Effects& effects);
   void watch_health(const StreamRequest& message, Effects& effects);
   void on_peer_message(Instant now, const Envelope& envelope, Effects& effects);
 
@@ -124,6 +133,7 @@ class Replica {
   ReplicaState state_;
   Calls calls_;
   Parts parts_;
+  std::vector<Waiting::Key> admitted_;  ///< Held calls that continue in the next turn.
   bool watches_have_more_ = false;
   bool is_stopping_ = false;
 };

@@ -12,6 +12,35 @@
 namespace metastore {
 
 void Replica::on_request(Instant now, const ClientRequest& client, Effects& effects) {
+  // The last member may have published its level a moment ago.
+  const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
+  if (is_stopping_ || (!state_.is_behind(client.caller) && !may_be_capable)) return dispatch(now, client, effects);
+  if (hold(now, client.id, client.deadline, effects)) calls_.admissions.add(client.id, client);
+}
+
+bool Replica::hold(Instant now, RequestId id, Instant deadline, Effects& effects) {
+  if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
+    calls_.refuse(id, ErrorCode::too_many_requests, effects);
+    return false;
+  }
+  const Waiting::Key key = calls_.waiting.add(id, Waiting::For::read, now, deadline);
+  calls_.admissions.begin(id, key);
+  calls_.reads.gather({.key = key, .request = {kv::Method::status, {}, kv::StatusRequest{}}, .is_barrier = true});
+  return true;
+}
+
+void Replica::admit(Instant now, RequestId id, Effects& effects) {
+  const Overloaded resume{
+      [&](const ClientRequest& client) { dispatch(now, client, effects); },
+      [&](const StreamRequest& message) { on_stream_request(now, message, effects); },
+      [&](const StreamRequestsEnded& end) { end_requests(end, effects); },
+      [](const auto&) { UNREACHABLE(); },
+  };
+  const std::optional<Admissions::Held> held = calls_.admissions.take(id);
+  for (const Event& event : held->events) std::visit(resume, event);
+}
+
+void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effects) {
   if (is_stopping_) return effects.replies.push_back({client.id, ErrorCode::stopped});
   Result<kv::Request> decoded = kv::decode(client.method, client.message, state_.config.limits);
   if (!decoded) {
@@ -26,7 +55,13 @@ void Replica::on_request(Instant now, const ClientRequest& client, Effects& effe
       (request.method() != kv::Method::range || request.consistency() != kv::Consistency::local)) {
     return effects.replies.push_back({client.id, ErrorCode::learner});
   }
-  switch (request.consistency()) {
+  // Reads are judged when they are served, and commands when they are applied.
+  const kv::Consistency consistency = request.consistency();
+  if (consistency == kv::Consistency::local || consistency == kv::Consistency::configured) {
+    if (const auto denial = state_.denial(now, client.caller, request.body()))
+      return calls_.refuse(client.id, *denial, effects);
+  }
+  switch (consistency) {
     case kv::Consistency::local:
       if (const auto* hash = std::get_if<kv::HashKvRequest>(&request.body())) {
         return parts_.key_hashes.begin(now, client, *hash, effects);
@@ -34,15 +69,15 @@ void Replica::on_request(Instant now, const ClientRequest& client, Effects& effe
       if (request.method() == kv::Method::defragment) return parts_.defragmentation.begin(now, client, effects);
       [[fallthrough]];
     case kv::Consistency::linearizable: {
-      const bool is_local = request.consistency() == kv::Consistency::local;
+      const bool is_local = consistency == kv::Consistency::local;
       if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
         return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
       }
       const Waiting::Key key = calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline);
       if (client.method == kv::Method::lease_time_to_live && !state_.is_leader()) {
-        return parts_.leader_calls.ask({key, client.method, client.message, {}});
+        return parts_.leader_calls.ask({key, client.method, client.message, client.caller});
       }
-      Read read{key, std::move(decoded).value(), client.deadline};
+      Read read{key, std::move(decoded).value(), client.deadline, client.caller};
       return is_local ? serve_later(std::move(read), effects) : calls_.reads.gather(std::move(read));
     }
     case kv::Consistency::proposed:
@@ -67,10 +102,15 @@ void Replica::propose(Instant now, const ClientRequest& client, std::uint64_t ke
       (large.is_large(keys) && large.is_full())) {
     return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
   }
+  const auth::Caller caller = state_.identify(now, client.caller);
+  if (caller.kind == auth::Caller::Kind::bad_token)
+    return calls_.refuse(client.id, ErrorCode::invalid_auth_token, effects);
+  if (kv::is_auth(client.method) && !state_.can_change_accounts())
+    return calls_.refuse(client.id, ErrorCode::not_capable, effects);
   if (kv::command_size(client.method, client.message.size()) > limits.request_bytes_max) {
     return effects.replies.push_back({client.id, ErrorCode::request_too_large});
   }
-  Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view());
+  Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller);
   Proposal proposal{.key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline),
                     .command = std::move(command)};
   if (large.is_large(keys)) return large.add(std::move(proposal), keys);
@@ -83,14 +123,15 @@ void Replica::change_members(Instant now, const ClientRequest& client, const kv:
   if (calls_.waiting.size() >= state_.config.limits.proposals_pending_max) {
     return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
   }
+  const Bytes command = encode(change, state_.next_proposal_id());
   parts_.proposals.append(now,
                           {.key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline),
-                           .command = encode(change, state_.next_proposal_id()),
+                           .command = kv::with_caller(command.view(), state_.identify(now, client.caller)),
                            .type = raft::EntryType::conf_change},
                           effects);
 }
 
-void Replica::open_stream(const StreamOpened& stream, Effects& effects) {
+void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effects) {
   if (is_stopping_) return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
   if (state_.is_learner()) return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
   if (stream.require_leader && !state_.has_leader()) {
@@ -109,18 +150,44 @@ void Replica::open_stream(const StreamOpened& stream, Effects& effects) {
       UNREACHABLE();
   }
   calls_.streams.open(stream);
+  if (state_.is_behind(stream.caller)) hold(now, stream.id, Instant::never(), effects);
 }
 
 void Replica::on_stream_request(Instant now, const StreamRequest& message, Effects& effects) {
   const std::optional<kv::Method> method = calls_.streams.find(message.id);
   if (!method.has_value()) return;  // The stream has ended, and the client does not know it yet.
+  if (calls_.admissions.holds(message.id)) {
+    if (calls_.admissions.stream_bytes() < state_.config.limits.admission_bytes_max)
+      return calls_.admissions.add(message.id, message);
+    return calls_.end_stream(message.id, ErrorCode::too_many_requests, effects);
+  }
   if (*method == kv::Method::lease_keep_alive) return parts_.leases.keep_alive(now, message, effects);
   if (*method == kv::Method::health_watch) return watch_health(message, effects);
   ASSERT(*method == kv::Method::watch);
+  request_watch(now, message, effects);
+}
+
+void Replica::end_requests(const StreamRequestsEnded& end, Effects& effects) {
+  // A watch continues, because its client still reads events.
+  if (calls_.streams.find(end.id) != kv::Method::lease_keep_alive) return;
+  if (calls_.admissions.holds(end.id)) return calls_.admissions.add(end.id, end);
+  calls_.keep_alives.end_requests(end.id);
+  if (calls_.keep_alives.is_finished(end.id)) calls_.end_stream(end.id, std::nullopt, effects);
+}
+
+void Replica::request_watch(Instant now, const StreamRequest& message, Effects& effects) {
   const auto request = watch::decode(message.message.view());
   if (!request.has_value()) return calls_.end_stream(message.id, ErrorCode::undecodable, effects);
+  std::optional<ErrorCode> denial;
+  if (const auto* create = std::get_if<watch::CreateRequest>(&*request)) {
+    denial = state_.denial(now, calls_.streams.caller(message.id), kv::RangeRequest{create->range()});
+  }
   std::vector<watch::Response> responses;
-  calls_.watches.request(message.id, *request, state_.store(), state_.header(), now, responses);
+  if (denial.has_value()) {
+    calls_.watches.deny(message.id, *denial, state_.store(), state_.header(), responses);
+  } else {
+    calls_.watches.request(message.id, *request, state_.store(), state_.header(), now, responses);
+  }
   Calls::send(std::move(responses), effects);
 }
 
@@ -141,7 +208,7 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
         const std::optional<ClientRequest> request = parts_.leader_calls.accept(envelope.from, call);
         if (!request.has_value()) return;
         if (request->method != kv::Method::lease_keep_alive) return on_request(now, *request, effects);
-        open_stream({.id = request->id, .method = request->method}, effects);
+        open_stream(now, {.id = request->id, .method = request->method, .caller = request->caller}, effects);
         on_stream_request(now, {request->id, request->message}, effects);
       },
       [&](const LeaderReply& reply) { parts_.leader_calls.on_reply(reply, effects); },

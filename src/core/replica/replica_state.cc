@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/kv/authorization.h"
 
 namespace metastore {
 namespace {
@@ -53,6 +54,28 @@ bool ReplicaState::is_published() const {
   const Member* self = members.find(config.member);
   return self != nullptr && self->name == config.name && self->client_urls == config.client_urls &&
          self->data_id == config.data_id && self->version == config.version;
+}
+
+bool ReplicaState::is_behind(const auth::Caller& caller) const {
+  if (caller.kind == auth::Caller::Kind::token) return caller.proven_at > applied_index.value();
+  return caller.proven_at != auth::ageless && caller.proven_at > accounts().revision();
+}
+
+auth::Caller ReplicaState::identify(Instant now, const auth::Caller& caller) {
+  using Kind = auth::Caller::Kind;
+  if (caller.kind == Kind::token) {
+    expire_tokens(now);
+    if (auto user = applier->tokens().use(caller.name.view(), now))
+      return {Kind::user, *std::move(user), accounts().revision()};
+  } else if (caller.kind != Kind::bad_token && now < caller.expires_at) {
+    return caller;
+  }
+  return {accounts().is_enabled() ? Kind::bad_token : Kind::anonymous};
+}
+
+std::optional<ErrorCode> ReplicaState::denial(Instant now, const auth::Caller& caller,
+                                              const kv::Request::Body& request) {
+  return kv::denial(accounts(), lessor(), identify(now, caller), request);
 }
 
 LogIndex ReplicaState::propose_as_leader(Instant now, Bytes command) {

@@ -24,6 +24,7 @@ struct ReplicaState {
   const mvcc::Store& store() const { return applier->store(); }
   lease::Lessor& lessor() { return applier->lessor(); }
   const lease::Lessor& lessor() const { return applier->lessor(); }
+  const auth::Accounts& accounts() const { return applier->accounts(); }
   /// The hash of the whole replicated state at the last applied entry.
   std::uint64_t hash() const { return applier->hash() + members.hash(); }
 
@@ -32,6 +33,16 @@ struct ReplicaState {
   bool is_learner() const;
   /// Whether the member table holds this member's current name, client URLs, data id and version.
   bool is_published() const;
+
+  /// Whether commands of the Auth service may be proposed.
+  bool can_change_accounts() const { return accounts().is_used() || do_all_know(members, CommandLevel::auth); }
+  /// Whether the caller's token may come from an entry that this member has not applied yet.
+  bool is_behind(const auth::Caller& caller) const;
+  /// Replaces a token by its user, at the current auth revision. Without authentication, tokens are ignored.
+  auth::Caller identify(Instant now, const auth::Caller& caller);
+  /// Why the applied state denies the request; none if it permits it.
+  std::optional<ErrorCode> denial(Instant now, const auth::Caller& caller, const kv::Request::Body& request);
+  void expire_tokens(Instant now) { applier->tokens().expire(now - config.token_ttl, config.limits.tokens_max); }
 
   kv::Header header() const { return {.cluster = config.cluster, .member = config.member, .term = raft.term()}; }
   std::uint64_t next_proposal_id() { return (std::uint64_t{1} << 63) | ++last_proposal_id; }

@@ -69,6 +69,17 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
   std::visit(execute, request);
 }
 
+void Hub::deny(RequestId id, ErrorCode error, const mvcc::Store& store, const kv::Header& header,
+               std::vector<Response>& out) {
+  // Clients compare the reason with the text that grpc-go prints for the status.
+  const std::string code = error == ErrorCode::permission_denied    ? "PermissionDenied"
+                           : error == ErrorCode::invalid_auth_token ? "Unauthenticated"
+                                                                    : "InvalidArgument";
+  const std::string reason = "rpc error: code = " + code + " desc = " + std::string(text(error));
+  send(streams_.find(id)->second, header, store.current_revision(),
+       {.watch_id = no_watch, .created = true, .canceled = true, .cancel_reason = reason}, {}, out);
+}
+
 void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
                  Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
@@ -78,7 +89,7 @@ void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store
   };
   auto watcher = std::make_unique<Watcher>();
   watcher->stream = stream.id;
-  watcher->key = request.key.empty() ? std::string(1, '\0') : request.key;
+  watcher->key = request.range().key;
   watcher->range_end = request.range_end;
   const mvcc::KeyRange range = watcher->range();
   if (!range.is_single() && !range.is_open() && range.end <= range.key) return refuse(range_is_empty);

@@ -50,6 +50,9 @@ class Hub {
   void drained(RequestId stream, std::uint64_t bytes);
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
+  /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
+  void deny(RequestId stream, ErrorCode error, const mvcc::Store& store, const kv::Header& header,
+            std::vector<Response>& out);
 
   /// Gives the newest revision's events to live watchers, and cancels watchers whose next event was compacted. Must be
   /// called after each applied command. Returns how many events were given to watchers.

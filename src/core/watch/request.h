@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "core/base/bytes.h"
+#include "core/mvcc/key_range.h"
 
 namespace metastore::watch {
 
@@ -21,6 +22,8 @@ struct CreateRequest {
   bool no_delete = false;
   bool prev_kv = false;
   bool fragment = false;
+  /// An empty key stands for the first possible one.
+  mvcc::KeyRange range() const { return {key.empty() ? mvcc::KeyRange::all().key : key, range_end}; }
   bool operator==(const CreateRequest&) const = default;
 };
 

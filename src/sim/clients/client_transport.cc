@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "sim/clients/wire.h"
 
 namespace metastore::sim {
 /// A reply on its way to one client.
@@ -110,7 +111,8 @@ class ClientTransport::Reading final : private port::Task {
   World::Ticket ticket_;
 };
 
-ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number)
+ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number,
+                                 std::vector<port::Credentials>& credentials)
     : world_(world),
       plan_(plan),
       number_(number),
@@ -118,7 +120,8 @@ ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* net
       prng_(plan.seed, numbered("door", number)),
       readers_(plan.seed, numbered("readers", number)),
       reading_pause_max_(plan.reading_pause_max),
-      network_(network) {}
+      network_(network),
+      credentials_(credentials) {}
 
 ClientTransport::~ClientTransport() = default;
 
@@ -187,13 +190,15 @@ RequestId ClientTransport::open_stream(kv::Method method, const StreamCall::Term
   const RequestId id(next_request_++);
   streams_.emplace(id, &call);
   const Instant deadline = terms.patience > Duration() ? loop_->now() + terms.patience : Instant::never();
-  inbox_->post(StreamOpened{id, method, deadline, terms.requires_leader});
+  inbox_->post_call(StreamOpened{id, method, deadline, terms.requires_leader}, credentials_[0]);
   return id;
 }
 
 void ClientTransport::reply(std::vector<Reply> replies) {
   for (const Reply& reply : replies) {
+    const auto login = logins_.extract(reply.id);
     if (const auto* message = std::get_if<Bytes>(&reply.result)) {
+      if (!login.empty()) credentials_[login.mapped()].token = decode_token(message->view());
       answer(reply.id, {*message, ""});
     } else {
       answer(reply.id, {std::nullopt, std::string(text(std::get<ErrorCode>(reply.result)))});
@@ -213,16 +218,20 @@ void ClientTransport::submit(Client& client, kv::Method method, Bytes message, D
   const RequestId id(next_request_++);
   delivery->expect(id);
   posted_.emplace(id, client.id());
-  inbox_->post(ClientRequest{id, method, std::move(message), loop_->now() + patience});
+  inbox_->post_call(ClientRequest{id, method, std::move(message), loop_->now() + patience},
+                    credentials_[client.id() <= plan_.user_clients() ? client.id() : 0]);
 }
 
-void ClientTransport::submit(kv::Method method, Bytes message, Duration patience) {
+void ClientTransport::submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user) {
   ASSERT(is_open() && network_ == nullptr);
-  inbox_->post(ClientRequest{.id = RequestId(next_request_++),
-                             .method = method,
-                             .message = std::move(message),
-                             .deadline = loop_->now() + patience,
-                             .asked_at = loop_->wall_now()});
+  const RequestId id(next_request_++);
+  const Instant deadline = loop_->now() + patience;
+  if (kv::kind(method) == kv::Kind::stream) {
+    inbox_->post_call(StreamOpened{id, method, deadline}, credentials_[user]);
+    return inbox_->post(StreamRequest{id, std::move(message)});
+  }
+  if (method == kv::Method::authenticate) logins_.emplace(id, user);
+  inbox_->post_call(ClientRequest{id, method, std::move(message), deadline, loop_->wall_now()}, credentials_[user]);
 }
 
 void ClientTransport::abandon(Client& client) {
@@ -230,9 +239,10 @@ void ClientTransport::abandon(Client& client) {
   if (const auto delivery = deliveries_.find(client.id()); delivery != deliveries_.end()) delivery->second->abandon();
 }
 
-ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) {
+ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) : credentials_(plan.users + 1) {
+  if (plan.has_users()) credentials_[0].common_name = "root";
   for (std::uint64_t number = 1; number <= plan.machines(); ++number) {
-    transports_.push_back(std::make_unique<ClientTransport>(world, plan, network, number));
+    transports_.push_back(std::make_unique<ClientTransport>(world, plan, network, number, credentials_));
   }
 }
 

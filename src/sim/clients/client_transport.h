@@ -28,7 +28,8 @@ namespace metastore::sim {
 class ClientTransport final : public port::ClientExecutor {
  public:
   /// With a `network`, requests travel over it; without one, they are posted.
-  ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number);
+  ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number,
+                  std::vector<port::Credentials>& credentials);
   ~ClientTransport() override;
   ClientTransport(const ClientTransport&) = delete;
   ClientTransport& operator=(const ClientTransport&) = delete;
@@ -49,8 +50,9 @@ class ClientTransport final : public port::ClientExecutor {
 
   /// Requires: is_open(), and no other request of this client is under way.
   void submit(Client& client, kv::Method method, Bytes message, Duration patience);
-  /// Sends a request whose reply is ignored. Requires: is_open(), and requests are posted.
-  void submit(kv::Method method, Bytes message, Duration patience);
+  /// Sends a request as `user`, on a stream of its own if the method has streams. The reply is ignored, except for the
+  /// token of a login. Requires: is_open(), and requests are posted.
+  void submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user = 0);
   /// The number of the member's machine.
   std::uint64_t number() const { return number_; }
   /// The port on which the member listens for clients.
@@ -90,6 +92,8 @@ class ClientTransport final : public port::ClientExecutor {
   Prng readers_;
   Duration reading_pause_max_;
   NetworkSim* network_;
+  std::vector<port::Credentials>& credentials_;
+  std::map<RequestId, std::uint64_t> logins_;  ///< The user of each.
   port::Inbox* inbox_ = nullptr;
   const port::Loop* loop_ = nullptr;
   bool is_out_of_reach_ = false;
@@ -111,6 +115,8 @@ class ClientTransports {
   /// Requires: there is such a member.
   ClientTransport& of(std::uint64_t number) { return *transports_[number - 1]; }
   ClientTransport& first() { return *transports_.front(); }
+  /// User 0 is root, or anonymous in a run without users.
+  port::Credentials& credentials(std::uint64_t user) { return credentials_[user]; }
   void heal();
   /// Adds the rows of all transports.
   void count(Counts& counts) const;
@@ -119,6 +125,7 @@ class ClientTransports {
   ClientTransport& next(ClientTransport& former, Prng& prng);
 
  private:
+  std::vector<port::Credentials> credentials_;
   std::vector<std::unique_ptr<ClientTransport>> transports_;
 };
 

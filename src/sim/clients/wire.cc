@@ -290,6 +290,11 @@ std::optional<KeepAliveMessage> decode_keep_alive(BytesView bytes) {
   return KeepAliveMessage{message.header().revision(), message.id(), message.ttl()};
 }
 
+std::string decode_token(BytesView message) {
+  etcdserverpb::AuthenticateResponse response;
+  return response.ParseFromString(std::string(message)) ? response.token() : "";
+}
+
 std::string encode_watch(const WatchSession& session) {
   pb::WatchRequest message;
   pb::WatchCreateRequest& create = *message.mutable_create_request();

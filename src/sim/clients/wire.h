@@ -1,5 +1,5 @@
-// Converts the simulator's requests to the protobuf messages that clients send, and the replies back. No other file of
-// the simulator uses protobuf.
+// Converts the simulator's requests to the protobuf messages that clients send, and the replies back. The checkers
+// of the history see only the simulator's own types.
 #ifndef METASTORE_SIM_CLIENTS_WIRE_H_
 #define METASTORE_SIM_CLIENTS_WIRE_H_
 
@@ -25,6 +25,9 @@ std::string encode_member_remove(MemberId id);
 std::string encode_member_promote(MemberId id);
 std::string encode_move_leader(MemberId target);
 std::string encode_member_update(MemberId id, const std::string& peer_url);
+
+/// The token in an AuthenticateResponse.
+std::string decode_token(BytesView message);
 
 /// Messages on a watch stream.
 std::string encode_watch(const WatchSession& session);

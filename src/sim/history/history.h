@@ -52,6 +52,12 @@ struct UnaskedCompaction {
 
 class History {
  public:
+  /// Clients 1 to `user_clients` act as users, whose requests may be denied. O7 judges that.
+  explicit History(std::uint64_t user_clients = 0) : user_clients_(user_clients) {}
+  bool is_of_user(const Operation& operation) const {
+    return operation.client > 0 && operation.client <= user_clients_;
+  }
+
   /// The reference stays valid. `member` is the number of the member that gets the request.
   Operation& begin(std::uint64_t client, std::uint64_t member, Request request, Instant now);
   void end_done(Operation& operation, Response response, Instant now);
@@ -115,6 +121,7 @@ class History {
   void settle(std::int64_t revision);
   void learn_of_lease(std::int64_t id);
 
+  std::uint64_t user_clients_;
   std::deque<Operation> operations_;
   std::map<std::int64_t, Survey> surveys_;
   std::deque<KeepAlive> keep_alives_;

@@ -209,6 +209,13 @@ bool is_refusal(std::string_view error) {
   return std::find(std::begin(open), std::end(open), error) == std::end(open);
 }
 
+bool is_denial(std::string_view error) {
+  constexpr std::string_view denials[] = {"etcdserver: user name is empty", "etcdserver: user name not found",
+                                          "etcdserver: permission denied", "etcdserver: invalid auth token",
+                                          "etcdserver: revision of auth store is old"};
+  return std::find(std::begin(denials), std::end(denials), error) != std::end(denials);
+}
+
 bool is_write(const Request& request) {
   if (const auto* txn = std::get_if<Txn>(&request)) return writes(txn->success) || writes(txn->failure);
   return std::holds_alternative<Put>(request) || std::holds_alternative<Delete>(request);

@@ -235,6 +235,8 @@ struct Operation {
 
 /// Whether this error means that the request has changed nothing (etcd: Errors).
 bool is_refusal(std::string_view error);
+/// Whether this error means that the caller may not make the request.
+bool is_denial(std::string_view error);
 /// Whether the request may change keys by itself. Keys deleted with a lease do not count, because no reply reports
 /// them.
 bool is_write(const Request& request);

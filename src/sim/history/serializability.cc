@@ -378,6 +378,7 @@ class SerializabilityCheck {
     if (std::find(std::begin(always_legal), std::end(always_legal), error) != std::end(always_legal)) {
       return std::nullopt;
     }
+    if (history_.is_of_user(operation) && is_denial(error)) return std::nullopt;
     if (error == learner_error) {
       if (!is_for_learners(operation.request) &&
           history_.was_learner(operation.member, operation.invoked, operation.returned)) {

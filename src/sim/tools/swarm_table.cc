@@ -12,7 +12,6 @@ namespace {
 /// Features that the product does not have yet, so that no seed tests them.
 constexpr std::string_view absent[] = {
     "fault: upgrades and downgrades, members of two releases",
-    "judged: O7 what is allowed and denied, by users and roles",
 };
 constexpr std::size_t count_width = 12;
 

@@ -42,6 +42,12 @@ class ClientExecutor {
   virtual void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) = 0;
 };
 
+class PasswordExecutor {
+ public:
+  virtual ~PasswordExecutor() = default;
+  virtual void check(std::vector<PasswordCheck> checks) = 0;
+};
+
 class CheckpointExecutor {
  public:
   virtual ~CheckpointExecutor() = default;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/kv/authorization.h"
 #include "core/replica/requests/responses.h"
 
 namespace metastore {
@@ -51,6 +52,10 @@ std::optional<ErrorCode> MemberChanges::forbidden(BytesView command) const {
   const std::optional<MembershipChange> decoded = decode_membership_change(command);
   if (!decoded.has_value()) return ErrorCode::undecodable;
   const MembershipChange& change = *decoded;
+  // A change counts before it is applied, so the leader judges its caller. All kinds of changes need the same rank.
+  const kv::MemberRemoveRequest request{change.member.id};
+  if (const auto denial = kv::denial(state_.accounts(), state_.lessor(), kv::caller_of(command), request))
+    return denial;
   if (const auto found = objection(state_.members, change, state_.config.max_learners)) return found;
   if (change.kind == MembershipChange::Kind::promote && !is_caught_up(change.member.id)) {
     return ErrorCode::learner_not_ready;

@@ -21,6 +21,7 @@ void Calls::answer(Waiting::Key key, std::variant<Bytes, ErrorCode> result, Effe
 void Calls::refuse(RequestId id, ErrorCode error, Effects& effects) {
   if (id == own_request) return;
   if (streams.find(id).has_value()) return end_stream(id, error, effects);
+  admissions.take(id);
   effects.replies.push_back({id, error});
 }
 
@@ -33,6 +34,7 @@ void Calls::close(RequestId id) {
   watches.close(id);
   ranges.close(id);
   for (const Waiting::Key key : keep_alives.close(id)) waiting.take(key);
+  if (const auto held = admissions.take(id)) waiting.take(held->key);
   streams.close(id);
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/replica/config.h"
 #include "core/replica/effects.h"
+#include "core/replica/requests/admissions.h"
 #include "core/replica/requests/keep_alives.h"
 #include "core/replica/requests/ranges.h"
 #include "core/replica/requests/reads.h"
@@ -34,6 +35,7 @@ struct Calls {
   static void send(std::vector<watch::Response> responses, Effects& effects);
 
   Waiting waiting;
+  Admissions admissions;
   Reads reads;
   Streams streams;
   watch::Hub watches;

@@ -17,7 +17,7 @@ std::optional<kv::Method> method_of(BytesView wanted) {
 
 }  // namespace
 
-void LeaderCalls::send(Instant now) {
+void LeaderCalls::send(Instant now, Effects& effects) {
   const std::pair leader(state_.raft.leader(), state_.raft.term());
   const bool is_other = std::exchange(asked_, leader) != leader;
   std::erase_if(sent_, [&](auto& call) {
@@ -30,14 +30,22 @@ void LeaderCalls::send(Instant now) {
     if (!calls_.waiting.contains(call.key)) continue;
     if (state_.is_leader()) {
       // The message was decoded before, so decoding cannot fail.
-      calls_.reads.gather({call.key, kv::decode(call.method, call.message, state_.config.limits).value()});
+      calls_.reads.gather({call.key, kv::decode(call.method, call.message, state_.config.limits).value(),
+                           Instant::never(), call.caller});
       continue;
     }
+    auth::Caller caller = state_.identify(now, call.caller);
+    if (caller.kind == auth::Caller::Kind::bad_token) {
+      calls_.answer(call.key, ErrorCode::invalid_auth_token, effects);
+      continue;
+    }
+    // The leader judges the permissions. A change of another user meanwhile must not end a stream of keep-alives.
+    if (call.caller.kind == auth::Caller::Kind::token) caller.proven_at = auth::ageless;
     call.asked_at = now;
     state_.send(state_.raft.leader(), LeaderCall{.term = state_.raft.term(),
                                                  .id = ++last_call_,
                                                  .method = Bytes::copy_of(kv::name(call.method)),
-                                                 .message = call.message});
+                                                 .message = kv::with_caller(call.message.view(), caller)});
     sent_.emplace(last_call_, std::move(call));
   }
 }
@@ -69,7 +77,8 @@ std::optional<ClientRequest> LeaderCalls::accept(MemberId from, const LeaderCall
   newest = call.id;
   const RequestId id((std::uint64_t{1} << 63) | ++last_peer_call_);
   peer_calls_.emplace(id, PeerCall{from, call.term, call.id});
-  return ClientRequest{id, *method, call.message};
+  return ClientRequest{
+      .id = id, .method = *method, .message = call.message, .caller = kv::caller_of(call.message.view())};
 }
 
 void LeaderCalls::reply_to_peers(Effects& effects) {

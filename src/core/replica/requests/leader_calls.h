@@ -23,7 +23,8 @@ class LeaderCalls {
     Waiting::Key key = 0;
     kv::Method method = kv::Method::lease_time_to_live;
     Bytes message;
-    Instant asked_at;
+    auth::Caller caller;
+    Instant asked_at = {};
   };
 
   LeaderCalls(ReplicaState& state, Calls& calls)
@@ -31,7 +32,7 @@ class LeaderCalls {
 
   /// As a follower: queues the call. It is sent at the end of the turn, or as soon as a leader is known.
   void ask(Call call) { unsent_.push_back(std::move(call)); }
-  void send(Instant now);
+  void send(Instant now, Effects& effects);
   void on_reply(const LeaderReply& reply, Effects& effects);
 
   /// As the leader: turns the call into a client request for the replica to serve. None if this member does not lead in

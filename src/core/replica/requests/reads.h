@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/auth/caller.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/kv/request.h"
@@ -21,6 +22,8 @@ struct Read {
   Waiting::Key key = 0;
   kv::Request request;
   Instant deadline = Instant::never();  ///< The client's deadline.
+  auth::Caller caller = {};
+  bool is_barrier = false;  ///< Nothing is read: a held call waits for this (see Admissions).
 };
 
 class Reads {

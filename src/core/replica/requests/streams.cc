@@ -5,7 +5,7 @@
 namespace metastore {
 
 void Streams::open(const StreamOpened& stream) {
-  const bool is_new = streams_.try_emplace(stream.id, Stream{stream.method, stream.deadline}).second;
+  const bool is_new = streams_.try_emplace(stream.id, Stream{stream.method, stream.deadline, stream.caller}).second;
   ASSERT(is_new);
   if (stream.deadline != Instant::never()) deadlines_.emplace(stream.deadline, stream.id);
   if (stream.require_leader) requiring_leader_.insert(stream.id);

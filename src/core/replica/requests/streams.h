@@ -24,6 +24,8 @@ class Streams {
   void open(const StreamOpened& stream);
   /// The method of the stream. None if the stream is not open.
   std::optional<kv::Method> find(RequestId id) const;
+  /// Requires: the stream is open.
+  const auth::Caller& caller(RequestId id) const { return streams_.find(id)->second.caller; }
   void close(RequestId id);
 
   /// The streams that are past their deadline. They stay open until close().
@@ -39,6 +41,7 @@ class Streams {
   struct Stream {
     kv::Method method;
     Instant deadline;
+    auth::Caller caller;
   };
   absl::btree_map<RequestId, Stream> streams_;
   absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Only of streams that have one.

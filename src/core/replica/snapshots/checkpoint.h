@@ -16,7 +16,7 @@ namespace metastore {
 
 /// These numbers and names are stored in the engine's file, so their meaning must never change.
 enum class Table : std::uint8_t {
-  state = 0,    ///< One row each for the applied entry with its configuration, the revisions and the cluster version.
+  state = 0,    ///< The applied entry with its configuration, the revisions, the cluster version, users and roles.
   records = 1,  ///< MVCC records by (main, sub), each 8 bytes, big-endian. So new rows are appended.
   leases = 2,
   members = 3,

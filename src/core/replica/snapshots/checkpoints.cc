@@ -22,6 +22,32 @@ void put_member(RowWriter& rows, const Member& member) {
   rows.put(Table::members, NumberKey(member.id.value()).view(), value);
 }
 
+void put_auth(RowWriter& rows, const auth::Accounts& accounts) {
+  std::string value;
+  Encoder out(value);
+  out.boolean(accounts.is_enabled());
+  out.u64(accounts.revision());
+  rows.put(Table::state, row_keys::auth, value);
+}
+
+/// Null erases the row, here and below.
+void put_user(RowWriter& rows, const std::string& name, const auth::User* user) {
+  const std::string key = std::string(row_keys::user) + name;
+  user == nullptr ? rows.erase(Table::state, key) : rows.put(Table::state, key, kv::encode_user(name, *user).view());
+}
+
+void put_role(RowWriter& rows, const std::string& name, const auth::Role* role) {
+  const std::string key = std::string(row_keys::role) + name;
+  role == nullptr ? rows.erase(Table::state, key) : rows.put(Table::state, key, kv::encode_role(name, *role).view());
+}
+
+void put_account_changes(RowWriter& rows, auth::Accounts& accounts) {
+  const auth::Accounts::Changes changes = accounts.take_changes();
+  if (changes.any) put_auth(rows, accounts);
+  for (const std::string& name : changes.roles) put_role(rows, name, accounts.find_role(name));
+  for (const std::string& name : changes.users) put_user(rows, name, accounts.find_user(name));
+}
+
 }  // namespace
 
 void put_applied(RowWriter& rows, const raft::Mark& applied) {
@@ -67,6 +93,12 @@ void put_members(RowWriter& rows, const Members& members) {
   for (const auto& [id, member] : members.all()) put_member(rows, member);
   // Removed members stay in the table, so that their ids are never used again.
   for (const MemberId id : members.removed()) rows.put(Table::members, NumberKey(id.value()).view(), "\1");
+}
+
+void put_accounts(RowWriter& rows, const auth::Accounts& accounts) {
+  if (accounts.is_used()) put_auth(rows, accounts);
+  for (const auto& [name, role] : accounts.roles()) put_role(rows, name, &role);
+  for (const auto& [name, user] : accounts.users()) put_user(rows, name, &user);
 }
 
 std::optional<std::uint64_t> decode_number(BytesView key) {
@@ -131,6 +163,7 @@ Checkpoint Checkpoints::take(Instant now, const raft::Mark& applied, kv::Applier
       [&](LeaseId id) { rows_.erase(Table::leases, key_of(id).view()); });
   applier.alarms().take_changes([&](const kv::Alarm& alarm) { put_alarm(rows_, alarm); },
                                 [&](const kv::Alarm& alarm) { rows_.erase(Table::alarms, NumberKey(alarm).view()); });
+  put_account_changes(rows_, applier.accounts());
   if (members_version_ != members.version()) {
     members_version_ = members.version();
     put_members(rows_, members);

@@ -26,6 +26,10 @@ namespace row_keys {
 inline constexpr std::string_view applied = "applied";
 inline constexpr std::string_view revisions = "revisions";
 inline constexpr std::string_view cluster_version = "cluster version";
+inline constexpr std::string_view auth = "auth";
+/// The name follows.
+inline constexpr std::string_view user = "user ";
+inline constexpr std::string_view role = "role ";
 }  // namespace row_keys
 
 /// A row key made of numbers. They are big-endian, so that keys sort as the numbers do.
@@ -61,6 +65,7 @@ void put_record(RowWriter& rows, mvcc::Record record);
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds);
 void put_alarm(RowWriter& rows, const kv::Alarm& alarm);
 void put_members(RowWriter& rows, const Members& members);
+void put_accounts(RowWriter& rows, const auth::Accounts& accounts);
 
 class Checkpoints {
  public:

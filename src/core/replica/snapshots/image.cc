@@ -48,6 +48,13 @@ Status<std::string> Image::take(Table table, BytesView key, BytesView value) {
 }
 
 Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
+  const auto restore = [&](BytesView prefix, auto account) -> Status<std::string> {
+    if (!account.has_value()) return refusal("state", key, "cannot be read");
+    applier->accounts().restore(key.substr(prefix.size()), *std::move(account));
+    return Done{};
+  };
+  if (key.starts_with(row_keys::user)) return restore(row_keys::user, kv::decode_user(value));
+  if (key.starts_with(row_keys::role)) return restore(row_keys::role, kv::decode_role(value));
   Decoder in(value);
   if (key == row_keys::applied) {
     applied.index = in.tagged<LogIndex>();
@@ -60,6 +67,9 @@ Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
     compacted_ = in.tagged<Revision>();
   } else if (key == row_keys::cluster_version) {
     cluster_version = in.bytes();
+  } else if (key == row_keys::auth) {
+    const bool is_enabled = in.boolean();
+    applier->accounts().restore(is_enabled, in.u64());
   } else {
     return refusal("state", key, "is unknown to this version");
   }

@@ -16,6 +16,7 @@ Bytes small_tables(const kv::Applier& applier, const Members& members, std::stri
     put_lease(rows, id, ttl_seconds, remaining_seconds);
   });
   put_members(rows, members);
+  put_accounts(rows, applier.accounts());
   for (const kv::Alarm& alarm : applier.alarms().list(kv::AlarmType::none)) put_alarm(rows, alarm);
   return rows.take();
 }

@@ -1,0 +1,155 @@
+#include "core/auth/accounts.h"
+
+#include <xxhash.h>
+
+#include "core/base/encoder.h"
+
+namespace metastore::auth {
+namespace {
+
+template <typename Map>
+auto* find_in(Map& map, BytesView name) {
+  const auto found = map.find(name);
+  return found == map.end() ? nullptr : &found->second;
+}
+
+}  // namespace
+
+const User* Accounts::find_user(BytesView name) const { return find_in(users_, name); }
+const Role* Accounts::find_role(BytesView name) const { return find_in(roles_, name); }
+
+std::optional<BytesView> Accounts::reach(const User& user, BytesView key, Access access) const {
+  for (const std::string& name : user.roles) {
+    const Role* role = find_role(name);
+    if (role == nullptr) continue;
+    if (const auto end = role->reach(key, access)) return end;
+  }
+  return std::nullopt;
+}
+
+void Accounts::on_change() {
+  changes_.any = true;
+  hash_.reset();
+}
+
+Done Accounts::commit(Names& changed, BytesView name) {
+  changed.emplace(name);
+  ++revision_;
+  on_change();
+  return {};
+}
+
+Status<> Accounts::enable() {
+  const User* user = find_user(root);
+  if (user == nullptr) return ErrorCode::root_user_missing;
+  if (!user->roles.contains(root)) return ErrorCode::root_role_missing;
+  is_enabled_ = true;
+  on_change();
+  return Done{};
+}
+
+void Accounts::disable() {
+  if (!std::exchange(is_enabled_, false)) return;
+  ++revision_;
+  on_change();
+}
+
+Status<> Accounts::add_user(BytesView name, User user) {
+  if (name.empty()) return ErrorCode::user_empty;
+  if (name.size() > name_bytes_max) return ErrorCode::name_too_long;
+  if (!users_.emplace(name, std::move(user)).second) return ErrorCode::user_exists;
+  return commit(changes_.users, name);
+}
+
+Status<> Accounts::delete_user(BytesView name) {
+  if (is_enabled_ && name == root) return ErrorCode::invalid_auth_management;
+  if (users_.erase(std::string(name)) == 0) return ErrorCode::user_not_found;
+  return commit(changes_.users, name);
+}
+
+Status<> Accounts::change_password(BytesView name, std::string password_hash) {
+  User* user = find_in(users_, name);
+  if (user == nullptr) return ErrorCode::user_not_found;
+  if (!user->has_no_password) user->password_hash = std::move(password_hash);
+  return commit(changes_.users, name);
+}
+
+Status<> Accounts::grant_role(BytesView name, BytesView role) {
+  User* user = find_in(users_, name);
+  if (user == nullptr) return ErrorCode::user_not_found;
+  if (role != root && !roles_.contains(role)) return ErrorCode::role_not_found;
+  if (!user->roles.emplace(role).second) return Done{};
+  return commit(changes_.users, name);
+}
+
+Status<> Accounts::revoke_role(BytesView name, BytesView role) {
+  if (is_enabled_ && name == root && role == root) return ErrorCode::invalid_auth_management;
+  User* user = find_in(users_, name);
+  if (user == nullptr) return ErrorCode::user_not_found;
+  if (user->roles.erase(std::string(role)) == 0) return ErrorCode::role_not_granted;
+  return commit(changes_.users, name);
+}
+
+Status<> Accounts::add_role(BytesView name) {
+  if (name.empty()) return ErrorCode::role_empty;
+  if (name.size() > name_bytes_max) return ErrorCode::name_too_long;
+  if (!roles_.emplace(name, Role()).second) return ErrorCode::role_exists;
+  return commit(changes_.roles, name);
+}
+
+Status<> Accounts::delete_role(BytesView name) {
+  if (is_enabled_ && name == root) return ErrorCode::invalid_auth_management;
+  const std::string role(name);
+  if (roles_.erase(role) == 0) return ErrorCode::role_not_found;
+  for (auto& [user_name, user] : users_) {
+    if (user.roles.erase(role) > 0) changes_.users.insert(user_name);
+  }
+  return commit(changes_.roles, name);
+}
+
+Status<> Accounts::grant_permission(BytesView role, Permission permission) {
+  const BytesView end = permission.range_end;
+  if (permission.key.empty() || (!end.empty() && end != no_end && end <= permission.key)) {
+    return ErrorCode::invalid_auth_management;
+  }
+  Role* found = find_in(roles_, role);
+  if (found == nullptr) return ErrorCode::role_not_found;
+  found->grant(std::move(permission));
+  return commit(changes_.roles, role);
+}
+
+Status<> Accounts::revoke_permission(BytesView role, BytesView key, BytesView range_end) {
+  Role* found = find_in(roles_, role);
+  if (found == nullptr) return ErrorCode::role_not_found;
+  if (!found->revoke(key, range_end)) return ErrorCode::permission_not_granted;
+  return commit(changes_.roles, role);
+}
+
+std::uint64_t Accounts::hash() const {
+  if (!is_used()) return 0;
+  if (hash_.has_value()) return *hash_;
+  std::string state;
+  Encoder out(state);
+  out.boolean(is_enabled_);
+  out.u64(revision_);
+  out.u64(users_.size());
+  for (const auto& [name, user] : users_) {
+    out.bytes(name);
+    out.bytes(user.password_hash);
+    out.boolean(user.has_no_password);
+    out.u64(user.roles.size());
+    for (const std::string& role : user.roles) out.bytes(role);
+  }
+  for (const auto& [name, role] : roles_) {
+    out.bytes(name);
+    out.u64(role.permissions().size());
+    for (const Permission& permission : role.permissions()) {
+      out.i64(static_cast<std::int64_t>(permission.access));
+      out.bytes(permission.key);
+      out.bytes(permission.range_end);
+    }
+  }
+  return hash_.emplace(XXH3_64bits(state.data(), state.size()));
+}
+
+}  // namespace metastore::auth

@@ -1,0 +1,93 @@
+// Users, roles, and whether authentication is enabled (etcd: Users and roles). This is replicated state: only log
+// entries change it. It does not know requests; kv/authorization.h judges those.
+#ifndef METASTORE_CORE_AUTH_ACCOUNTS_H_
+#define METASTORE_CORE_AUTH_ACCOUNTS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/auth/role.h"
+#include "core/base/bytes.h"
+#include "core/base/result.h"
+
+namespace metastore::auth {
+
+/// The name of the user that must exist while authentication is enabled, and of the role that permits everything.
+inline constexpr BytesView root = "root";
+/// A name is part of the key of a row, which the engine limits.
+inline constexpr std::size_t name_bytes_max = 500;
+
+using Names = std::set<std::string, std::less<>>;
+
+struct User {
+  std::string password_hash;
+  bool has_no_password = false;  ///< Only a certificate proves this user.
+  Names roles = {};
+  bool operator==(const User&) const = default;
+};
+
+/// Invariant: while authentication is enabled, the user root exists and has the role root.
+class Accounts {
+ public:
+  bool is_enabled() const { return is_enabled_; }
+  /// Rises with each change, except when authentication is enabled.
+  std::uint64_t revision() const { return revision_; }
+  /// Whether anything has ever changed. Until then there are no rows and the hash is 0, as in versions without users.
+  bool is_used() const { return revision_ > 1; }
+  const std::map<std::string, User, std::less<>>& users() const { return users_; }
+  const std::map<std::string, Role, std::less<>>& roles() const { return roles_; }
+  const User* find_user(BytesView name) const;
+  const Role* find_role(BytesView name) const;
+  /// The end of an interval that contains `key` and that a role of the user permits.
+  std::optional<BytesView> reach(const User& user, BytesView key, Access access) const;
+  std::uint64_t hash() const;
+
+  Status<> enable();
+  void disable();
+  Status<> add_user(BytesView name, User user);
+  Status<> delete_user(BytesView name);
+  Status<> change_password(BytesView name, std::string password_hash);
+  Status<> grant_role(BytesView name, BytesView role);
+  Status<> revoke_role(BytesView name, BytesView role);
+  Status<> add_role(BytesView name);
+  Status<> delete_role(BytesView name);
+  Status<> grant_permission(BytesView role, Permission permission);
+  Status<> revoke_permission(BytesView role, BytesView key, BytesView range_end);
+
+  /// These restore the state from rows, before hash() is first called.
+  void restore(bool is_enabled, std::uint64_t revision) {
+    is_enabled_ = is_enabled;
+    revision_ = revision;
+  }
+  void restore(BytesView name, User user) { users_[std::string(name)] = std::move(user); }
+  void restore(BytesView name, Role role) { roles_[std::string(name)] = std::move(role); }
+
+  struct Changes {
+    bool any = false;
+    Names users;
+    Names roles;
+  };
+  /// What has changed since the last call; for a checkpoint.
+  Changes take_changes() { return std::exchange(changes_, {}); }
+
+ private:
+  void on_change();
+  /// Ends a change of one user or role.
+  Done commit(Names& changed, BytesView name);
+
+  bool is_enabled_ = false;
+  std::uint64_t revision_ = 1;
+  std::map<std::string, User, std::less<>> users_;
+  std::map<std::string, Role, std::less<>> roles_;
+  Changes changes_;
+  mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
+};
+
+}  // namespace metastore::auth
+
+#endif  // METASTORE_CORE_AUTH_ACCOUNTS_H_

@@ -1,0 +1,30 @@
+#include "core/auth/tokens.h"
+
+namespace metastore::auth {
+
+void Tokens::issue(BytesView digest, BytesView user, Instant now) {
+  if (by_digest_.contains(digest)) return;
+  by_digest_.emplace(digest, by_use_.insert(by_use_.end(), {std::string(digest), Bytes::copy_of(user), now}));
+}
+
+std::optional<Bytes> Tokens::use(BytesView digest, Instant now) {
+  const auto found = by_digest_.find(digest);
+  if (found == by_digest_.end()) return std::nullopt;
+  by_use_.splice(by_use_.end(), by_use_, found->second);
+  found->second->used_at = now;
+  return found->second->user;
+}
+
+void Tokens::expire(Instant since, std::size_t count_max) {
+  while (!by_use_.empty() && (by_use_.front().used_at < since || by_use_.size() > count_max)) {
+    by_digest_.erase(by_use_.front().digest);
+    by_use_.pop_front();
+  }
+}
+
+void Tokens::revoke(BytesView user) {
+  std::erase_if(by_use_,
+                [&](const Token& token) { return token.user.view() == user && by_digest_.erase(token.digest) > 0; });
+}
+
+}  // namespace metastore::auth

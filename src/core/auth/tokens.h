@@ -1,0 +1,39 @@
+// The simple tokens that this member knows, by their digests. The log issues a token on all members, but each member
+// forgets it by its own clock, at a restart and when it installs a snapshot. So tokens are neither stored nor hashed,
+// and no applied entry depends on them.
+#ifndef METASTORE_CORE_AUTH_TOKENS_H_
+#define METASTORE_CORE_AUTH_TOKENS_H_
+
+#include <cstddef>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+
+namespace metastore::auth {
+
+class Tokens {
+ public:
+  void issue(BytesView digest, BytesView user, Instant now);
+  /// The token's user. Its time to live starts again.
+  std::optional<Bytes> use(BytesView digest, Instant now);
+  /// Forgets tokens that were last used before `since`, and the least recently used ones beyond `count_max`.
+  void expire(Instant since, std::size_t count_max);
+  void revoke(BytesView user);
+
+ private:
+  struct Token {
+    std::string digest;
+    Bytes user;
+    Instant used_at;
+  };
+  std::list<Token> by_use_;  ///< The least recently used one is first.
+  std::map<std::string, std::list<Token>::iterator, std::less<>> by_digest_;
+};
+
+}  // namespace metastore::auth
+
+#endif  // METASTORE_CORE_AUTH_TOKENS_H_

@@ -1,0 +1,100 @@
+#include "core/kv/auth_service.h"
+
+#include <string>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/base64.h"
+#include "core/kv/message.h"
+
+namespace metastore::kv {
+
+Result<TraceLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
+  const auto logged = [&](const Status<>& status, std::string_view message,
+                          TraceLevel level = TraceLevel::info) -> Result<TraceLine> {
+    if (!status) return status.error();
+    TraceLine line{level, message, {}};
+    if (!request.user.empty()) line.fields.push_back({"user-name", std::string(request.user)});
+    if (!request.role.empty()) line.fields.push_back({"role-name", std::string(request.role)});
+    return line;
+  };
+  const auto revoking_tokens = [&](const Status<>& status) {
+    if (status) tokens.revoke(request.user);
+    return status;
+  };
+  const std::optional<std::string> hash = decode_base64(request.has_no_password ? "" : request.hash);
+  const auto& [key, range_end] = request.range;
+  switch (request.method) {
+    case Method::auth_enable:
+      return logged(accounts.enable(), "enabled authentication");
+    case Method::auth_disable:
+      accounts.disable();
+      tokens = {};
+      return logged(Done{}, "disabled authentication");
+    case Method::authenticate:
+      if (!accounts.is_enabled()) return ErrorCode::auth_not_enabled;
+      tokens.issue(request.hash, request.user, now);
+      return logged(Done{}, "authenticated a user", TraceLevel::debug);
+    case Method::user_add:
+      if (!hash.has_value()) return ErrorCode::no_password_user;
+      return logged(accounts.add_user(request.user, {*hash, request.has_no_password}), "added a user");
+    case Method::user_delete:
+      return logged(revoking_tokens(accounts.delete_user(request.user)), "deleted a user");
+    case Method::user_change_password:
+      if (!hash.has_value()) return ErrorCode::no_password_user;
+      return logged(revoking_tokens(accounts.change_password(request.user, *hash)), "changed a password of a user");
+    case Method::user_grant_role:
+      return logged(accounts.grant_role(request.user, request.role), "granted a role to a user");
+    case Method::user_revoke_role:
+      return logged(accounts.revoke_role(request.user, request.role), "revoked a role from a user");
+    case Method::role_add:
+      return logged(accounts.add_role(request.role), "created a role");
+    case Method::role_delete:
+      return logged(accounts.delete_role(request.role), "deleted a role");
+    case Method::role_grant_permission:
+      if (!request.access.has_value()) return ErrorCode::permission_not_given;
+      return logged(
+          accounts.grant_permission(request.role, {*request.access, std::string(key), std::string(range_end)}),
+          "granted/updated a permission to a user");
+    case Method::role_revoke_permission:
+      return logged(accounts.revoke_permission(request.role, key, range_end), "revoked a permission on range");
+    default:
+      UNREACHABLE();
+  }
+}
+
+Result<Bytes> auth_response(const auth::Accounts& accounts, const AuthRequest& request, const Header& header,
+                            Revision revision) {
+  const auth::User* user = accounts.find_user(request.user);
+  const auth::Role* role = accounts.find_role(request.role);
+  if (request.method == Method::user_get && user == nullptr) return ErrorCode::user_not_found;
+  if (request.method == Method::role_get && role == nullptr) return ErrorCode::role_not_found;
+  const std::vector<auth::Permission> everything = {{auth::Access::read_write, "", std::string(auth::no_end)}};
+  return build_message([&](auto& out) {
+    write_header(out, header, revision);
+    switch (request.method) {
+      case Method::auth_status:
+        out.varint(2, accounts.is_enabled());
+        out.varint(3, accounts.revision());
+        break;
+      case Method::user_get:
+        for (const std::string& name : user->roles) out.part(2, name);
+        break;
+      case Method::user_list:
+        for (const auto& named : accounts.users()) out.part(2, named.first);
+        break;
+      case Method::role_get:
+        for (const auth::Permission& permission : request.role == auth::root ? everything : role->permissions()) {
+          out.part(2, encode_permission(permission).view());
+        }
+        break;
+      case Method::role_list:
+        for (const auto& named : accounts.roles()) out.part(2, named.first);
+        break;
+      default:
+        break;
+    }
+  });
+}
+
+}  // namespace metastore::kv

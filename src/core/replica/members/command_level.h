@@ -1,0 +1,29 @@
+// Which commands the members know. A member ends at a command that it does not know, so a new command is proposed only
+// once all members have published a level that includes it. The level is a suffix of the published version, because
+// every release stores and hashes that text as it is.
+#ifndef METASTORE_CORE_REPLICA_MEMBERS_COMMAND_LEVEL_H_
+#define METASTORE_CORE_REPLICA_MEMBERS_COMMAND_LEVEL_H_
+
+#include <cstdint>
+#include <string>
+
+#include "core/replica/members/members.h"
+
+namespace metastore {
+
+/// Each level includes the commands of those before it.
+enum class CommandLevel : std::uint32_t {
+  first_release = 1,
+  auth = 2,
+  newest = auth,
+};
+
+/// What a member of this build publishes, such as "3.7.1+commands.2".
+std::string published_version();
+
+/// A member that has not published itself knows only the commands of the first release.
+bool do_all_know(const Members& members, CommandLevel level);
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_MEMBERS_COMMAND_LEVEL_H_

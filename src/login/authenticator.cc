@@ -1,0 +1,183 @@
+#include "login/authenticator.h"
+
+#include "core/base/assert.h"
+#include "core/base/base64.h"
+#include "core/kv/fields.h"
+#include "core/kv/message.h"
+
+namespace metastore::login {
+namespace {
+
+/// bcrypt reads no more.
+constexpr std::size_t password_bytes_max = 72;
+
+/// 16 symbols. With 52 letters, as in etcd's tokens, they have 91 bits.
+std::string draw_symbols(port::Loop& loop, std::uint64_t count, char (*symbol)(std::uint64_t)) {
+  std::string drawn;
+  for (std::uint64_t bits : loop.entropy()) {
+    for (int i = 0; i < 8; ++i, bits /= count) drawn += symbol(bits % count);
+  }
+  return drawn;
+}
+std::string draw_bytes(port::Loop& loop) {
+  return draw_symbols(loop, 256, [](std::uint64_t n) { return static_cast<char>(n); });
+}
+std::string draw_letters(port::Loop& loop) {
+  return draw_symbols(loop, 52, [](std::uint64_t n) { return static_cast<char>(n < 26 ? 'a' + n : 'A' + n - 26); });
+}
+
+}  // namespace
+
+Authenticator::Authenticator(const LoginOptions& options, const Limits& limits, CryptoPorts crypto, port::Loop& loop,
+                             port::Inbox& replica)
+    : options_(options),
+      limits_(limits),
+      hashes_(crypto.hashes),
+      signs_tokens_(crypto.signer != nullptr),
+      loop_(loop),
+      replica_(replica),
+      callers_(crypto.hashes, crypto.signer, loop, options.trusts_common_names, limits.tokens_max),
+      queue_(std::move(crypto), loop, *this) {}
+
+void Authenticator::post_call(Event event, const port::Credentials& credentials) {
+  if (auto* stream = std::get_if<StreamOpened>(&event)) stream->caller = callers_.of(credentials);
+  auto* request = std::get_if<ClientRequest>(&event);
+  if (request != nullptr) request->caller = callers_.of(credentials);
+  if (request == nullptr || !kv::has_password(request->method)) return replica_.post(std::move(event));
+  if (const auto error = take_password(*request)) {
+    refused_.push_back({request->id, *error});
+    loop_.run_soon(*this);
+  }
+}
+
+std::optional<ErrorCode> Authenticator::take_password(ClientRequest request) {
+  const Bytes received = request.message;
+  kv::AuthRequest asked{request.method};
+  if (!kv::read(received.view(), asked)) return ErrorCode::undecodable;
+  const bool is_login = asked.method == kv::Method::authenticate;
+  const bool needs_hash =
+      !is_login && (asked.method == kv::Method::user_add ? !asked.has_no_password : !asked.password.empty());
+  if (is_login) {
+    asked.hash = {};
+    // Older versions of etcd accepted longer passwords, and ignored the rest.
+    logins_.emplace(request.id,
+                    Login{std::string(asked.user), std::string(asked.password.substr(0, password_bytes_max))});
+  }
+  request.message = kv::encode_without_password(asked);
+  if (!needs_hash) {
+    replica_.post(std::move(request));
+    return std::nullopt;
+  }
+  if (asked.password.size() > password_bytes_max) return ErrorCode::password_too_long;
+  if (asked.password.find('\0') != BytesView::npos) return ErrorCode::password_has_zero;
+  if (queue_.size() >= limits_.passwords_pending_max) return ErrorCode::too_many_requests;
+  queue_.add(std::to_string(request.id.value()), HashPassword{std::string(asked.password), draw_bytes(loop_)},
+             request.id);
+  hashing_.emplace(request.id, request);
+  return std::nullopt;
+}
+
+void Authenticator::on_hashed(ClientRequest request, const std::string& hash) {
+  kv::AuthRequest asked{request.method};
+  ASSERT(kv::read(request.message.view(), asked));
+  const std::string encoded = encode_base64(hash);
+  asked.hash = encoded;
+  request.message = kv::encode_without_password(asked);
+  replica_.post(std::move(request));
+}
+
+void Authenticator::check(std::vector<PasswordCheck> checks) {
+  if (check_key_.empty()) check_key_ = draw_bytes(loop_);
+  forget_old_checks();
+  for (const PasswordCheck& asked : checks) {
+    const auto found = logins_.find(asked.id);
+    if (found == logins_.end()) continue;
+    Login& login = found->second;
+    login.check = asked;
+    login.is_signing = false;
+    login.work = hashes_.sha256(check_key_ + hashes_.sha256(asked.hash) + login.password);
+    if (passed_.contains(login.work)) {
+      on_matched(asked.id, login);
+    } else if (queue_.has(login.work) || queue_.size() < limits_.passwords_pending_max) {
+      queue_.add(login.work, CheckPassword{login.password, asked.hash}, asked.id);
+    } else {
+      report(login, ErrorCode::too_many_requests);
+    }
+  }
+}
+
+void Authenticator::run() {
+  if (!refused_.empty()) clients_->reply(std::exchange(refused_, {}));
+  for (const auto& [name, waiters, result] : queue_.take_finished()) {
+    for (const RequestId id : waiters) {
+      if (auto request = hashing_.extract(id); !request.empty()) on_hashed(std::move(request.mapped()), *result);
+      const auto found = logins_.find(id);
+      if (found == logins_.end()) continue;
+      Login& login = found->second;
+      if (!result.has_value()) {
+        report(login, login.is_signing ? ErrorCode::verify_only : ErrorCode::auth_failed);
+      } else if (login.is_signing) {
+        login.token = *result;
+        report(login, std::nullopt);
+      } else {
+        remember(name);
+        on_matched(id, login);
+      }
+    }
+  }
+  forget_old_checks();
+}
+
+void Authenticator::on_matched(RequestId id, Login& login) {
+  if (!signs_tokens_) {
+    login.token = draw_letters(loop_);
+    return report(login, std::nullopt);
+  }
+  const std::int64_t expires =
+      (loop_.wall_now().unix_nanoseconds / 1'000'000 + options_.signed_token_ttl.milliseconds()) / 1'000;
+  login.is_signing = true;
+  login.work = std::to_string(login.check.auth_revision) + " " + std::to_string(expires) + " " + login.user;
+  queue_.add(login.work, port::Claims{login.user, login.check.auth_revision, expires}, id);
+}
+
+void Authenticator::report(const Login& login, std::optional<ErrorCode> error) {
+  const bool issues = !error.has_value() && !signs_tokens_;
+  replica_.post(PasswordChecked{login.check.login, login.check.auth_revision, error,
+                                issues ? token_digest(hashes_, login.token) : ""});
+}
+
+void Authenticator::reply(std::vector<Reply> replies) {
+  for (Reply& answer : replies) {
+    const auto login = logins_.extract(answer.id);
+    if (login.empty()) continue;
+    queue_.leave(login.mapped().work, answer.id);
+    if (auto* response = std::get_if<Bytes>(&answer.result)) *response = with_token(response->view(), login.mapped());
+  }
+  clients_->reply(std::move(replies));
+}
+
+Bytes Authenticator::with_token(BytesView response, const Login& login) const {
+  BytesView header;
+  std::string index;
+  ASSERT(kv::read_fields(response, kv::field(1, header), kv::field(2, index)));
+  const std::string token = signs_tokens_ ? login.token : login.token + "." + index;
+  return kv::build_message([&](auto& out) {
+    out.part(1, header);
+    out.text(2, token);
+  });
+}
+
+void Authenticator::remember(const std::string& check) {
+  if (!passed_.insert(check).second) return;
+  passed_until_.emplace_back(loop_.now() + Duration::milliseconds(static_cast<std::int64_t>(limits_.password_cache_ms)),
+                             check);
+}
+
+void Authenticator::forget_old_checks() {
+  for (; !passed_until_.empty() && passed_until_.front().first <= loop_.now(); passed_until_.pop_front()) {
+    passed_.erase(passed_until_.front().second);
+  }
+  if (!passed_until_.empty()) loop_.run_at(*this, passed_until_.front().first);
+}
+
+}  // namespace metastore::login
