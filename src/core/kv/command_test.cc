@@ -168,7 +168,7 @@ TEST_CASE("damaged commands and unknown kinds are refused") {
   CHECK(decode_command(command.view()).has_value());
   etcdserverpb::InternalRaftRequest other;
   other.mutable_header()->set_id(1);
-  other.mutable_auth_enable();
+  other.mutable_auth_user_list();
   CHECK(!decode_command(other.SerializeAsString()).has_value());
   CHECK(!decode_command(std::string("\0state hash", 11)).has_value());
 }
