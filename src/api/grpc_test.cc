@@ -136,7 +136,6 @@ TEST_CASE("every served method is found by its path, and others get grpc-go's er
   };
   CHECK(refusal("/etcdserverpb.Nope/Range") == "unknown service etcdserverpb.Nope");
   CHECK(refusal("/etcdserverpb.KV/Nope") == "unknown method Nope for service etcdserverpb.KV");
-  CHECK(refusal("/v3lockpb.Lock/Lock") == "method Lock not implemented");
   CHECK(refusal("/nope") == "malformed method name: \"/nope\"");
   CHECK(refusal("") == "malformed method name: \"\"");
 }

@@ -131,7 +131,7 @@ TEST_CASE("invalid headers get an error at once, before the body arrives") {
   };
   const std::string reset = "RST_STREAM 1 code=0";
   CHECK(answer(":path", "/x.Y/Z") == Lines{refusal(12, "unknown service x.Y"), reset});
-  CHECK(answer(":path", "/v3lockpb.Lock/Lock") == Lines{refusal(12, "method Lock not implemented"), reset});
+  CHECK(answer(":path", "/no/Such") == Lines{refusal(12, "unknown service no"), reset});
   CHECK(answer("grpc-encoding", "zstd") ==
         Lines{refusal(12, "grpc: Decompressor is not installed for grpc-encoding \"zstd\""), reset});
   CHECK(answer("content-type", "text/html") ==

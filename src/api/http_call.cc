@@ -41,7 +41,6 @@ void HttpCall::begin(const HttpRequest& request, Instant now) {
   const std::size_t colon = login.find(':');
   if (colon == std::string::npos)
     return fail({StatusCode::invalid_argument, "Authorization: Basic takes USER:PASSWORD in base64"});
-  if (!find_method("/etcdserverpb.Auth/Authenticate")) return;
   phase_ = Phase::authenticating;
   call_unary(authenticate_request(login.substr(0, colon), login.substr(colon + 1)));
 }

@@ -11,8 +11,8 @@ api_lib = static_library('api', schema_tables,
   'call_counts.cc', 'call_table.cc', 'client_connection.cc', 'gateway.cc', 'grpc.cc', 'grpc_calls.cc', 'gzip.cc',
   'health.cc', 'http1_session.cc', 'http2_client.cc', 'http2_session.cc', 'http_access.cc', 'http_call.cc',
   'http_message.cc', 'http_pages.cc', 'json_gateway.cc', 'json_reader.cc', 'json_scanner.cc', 'json_writer.cc',
-  'key_call.cc', 'key_request.cc', 'memory_budget.cc', 'read_scheduler.cc', 'request_head.cc', 'rpc.cc',
-  'store_messages.cc', 'web_socket.cc',
+  'key_call.cc', 'key_request.cc', 'lock_recipes.cc', 'lock_service.cc', 'memory_budget.cc', 'read_scheduler.cc',
+  'request_head.cc', 'rpc.cc', 'store_messages.cc', 'web_socket.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep])
 api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep, absl_dep, nghttp2_dep, zlib_dep])
 
@@ -24,7 +24,7 @@ if part != 'threads'
     'call_counts': 'call_counts_test.cc',
     'deadlines': 'deadlines_test.cc',
     'fairness': 'fairness_test.cc',
-    'gateway': ['gateway_test.cc', 'http_call_test.cc'],
+    'gateway': ['gateway_test.cc', 'http_call_test.cc', 'lock_service_test.cc'],
     'grpc': 'grpc_test.cc',
     'health': 'health_test.cc',
     'hostile_bytes': 'hostile_bytes_test.cc',

@@ -2,7 +2,6 @@
 
 #include <string_view>
 
-#include "api/rpc.h"
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
@@ -81,11 +80,12 @@ StoreRequest range_request(const Keys& keys, const RangeOptions& options) {
   return {kv::Method::range, kv::build_message(fields)};
 }
 
-StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease) {
+StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease, bool wants_previous) {
   const auto fields = [&](auto& out) {
     out.text(1, key);
     out.text(2, value);
     out.varint(3, lease.value_or(0));
+    out.varint(4, wants_previous);
     out.varint(6, !lease.has_value());
   };
   return {kv::Method::put, kv::build_message(fields)};
@@ -145,7 +145,7 @@ StoreRequest authenticate_request(BytesView user, BytesView password) {
     out.text(1, user);
     out.text(2, password);
   };
-  return {find_method("/etcdserverpb.Auth/Authenticate").value(), kv::build_message(fields)};
+  return {kv::Method::authenticate, kv::build_message(fields)};
 }
 
 HeaderView header_of(BytesView response) {
@@ -153,9 +153,9 @@ HeaderView header_of(BytesView response) {
   return {header, field_of<std::int64_t>(header, 3)};
 }
 
-std::vector<KeyValueView> kvs_of(BytesView range_response) {
+std::vector<KeyValueView> kvs_of(BytesView response) {
   std::vector<KeyValueView> kvs;
-  for (const BytesView kv : parts_of(range_response, 2)) kvs.push_back(view_key_value(kv));
+  for (const BytesView kv : parts_of(response, 2)) kvs.push_back(view_key_value(kv));
   return kvs;
 }
 

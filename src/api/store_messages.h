@@ -50,7 +50,8 @@ struct Condition {
 
 StoreRequest range_request(const Keys& keys, const RangeOptions& options);
 /// Without a `lease`, the key keeps its own.
-StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease);
+StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease,
+                         bool wants_previous = false);
 StoreRequest delete_request(const Keys& keys);
 StoreRequest txn_request(const std::vector<Condition>& conditions, const std::vector<StoreRequest>& success,
                          const std::vector<StoreRequest>& failure = {});
@@ -91,7 +92,8 @@ struct WatchView {
 };
 
 HeaderView header_of(BytesView response);
-std::vector<KeyValueView> kvs_of(BytesView range_response);
+/// Those of a range, or the previous one of a put.
+std::vector<KeyValueView> kvs_of(BytesView response);
 std::int64_t deleted_of(BytesView delete_response);
 std::int64_t lease_of(BytesView grant_response);
 BytesView token_of(BytesView authenticate_response);

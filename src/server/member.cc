@@ -78,9 +78,11 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
       metrics_detail_(options.metrics_detail),
       host_(ports_.loop),
       authenticator_(options.logins, options.config.limits, std::move(ports_.crypto), ports_.loop, host_),
-      gateway_(options.sessions, ports_.loop, authenticator_, *this),
+      locks_(options.config.limits, ports_.loop, authenticator_, *this),
+      gateway_(options.sessions, ports_.loop, locks_, *this),
       log_memory_(host_) {
-  authenticator_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
+  authenticator_.answer_to(locks_);
+  locks_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
 }
 
 LocalMember::~LocalMember() {

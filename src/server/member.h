@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/gateway.h"
+#include "api/lock_service.h"
 #include "api/session_options.h"
 #include "core/host/host.h"
 #include "core/host/port/engine.h"
@@ -104,7 +105,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
 
   const Replica& replica() const { return host_.replica(); }
   /// For requests that do not come through the gateway.
-  port::Inbox& inbox() { return authenticator_; }
+  port::Inbox& inbox() { return locks_; }
   net::PeerLink& peer_link() { return *peers_.link; }
 
  private:
@@ -136,6 +137,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   MemberId id_;
   Host host_;
   login::Authenticator authenticator_;
+  api::LockService locks_;
   PeerForwarder peers_;
   api::Gateway gateway_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;  ///< All but those of clients.

@@ -12,11 +12,11 @@ def b64(text):
     return base64.b64encode(text.encode() if isinstance(text, str) else text).decode()
 
 
-def wait_until(condition):
-    deadline = time.monotonic() + READY_SECONDS
+def wait_until(condition, seconds=READY_SECONDS):
+    deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, "the condition did not come true"
-        time.sleep(0.01)
+        time.sleep(seconds / 2000)
 
 
 class HttpClient:
@@ -61,3 +61,14 @@ class HttpClient:
     def keys(self, prefix):
         lines = self.request("GET", f"/keys/{prefix}?prefix")[1].splitlines()
         return [base64.b64decode(json.loads(line)["key"]).decode() for line in lines]
+
+    def enable_auth(self, folder):
+        """Lets the user ann, whose password is "pass:word", use the keys in `folder`. Returns her token as a header."""
+        for name in ["root", "ann"]:
+            self.call("auth/user/add", name=name, password="pass:word")
+            self.call("auth/role/add", name=name)
+            self.call("auth/user/grant", user=name, role=name)
+        self.call("auth/role/grant", name="ann",
+                  perm={"permType": "READWRITE", "key": b64(folder), "range_end": b64(folder[:-1] + "0")})
+        self.call("auth/enable")
+        return {"Authorization": self.call("auth/authenticate", name="ann", password="pass:word")["token"]}

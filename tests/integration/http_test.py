@@ -22,7 +22,7 @@ def next_event(stream):
 
 class WithMember(unittest.TestCase):
     def setUp(self):
-        self.server = self.enterContext(Server(METASTORE, ["--engine=memory"]))
+        self.server = self.enterContext(Server(METASTORE, ["--engine=memory", "--bcrypt-cost=4"]))
         self.http = HttpClient(self, self.server.endpoint)
 
     def status(self, *request):
@@ -159,6 +159,23 @@ class Keys(WithMember):
             self.assertEqual([next_event(resumed) for _ in events[at:]], [{"id": event["id"]}, *events[at + 1:]])
         self.http.call("kv/compaction", revision=3)
         self.assertEqual(self.status("GET", "/keys/a?watch&revision=2"), 410)
+
+    def test_tokens_and_passwords_have_the_rights_of_their_user(self):
+        password = {"Authorization": "Basic " + b64("ann:pass:word")}
+        self.assertEqual(self.status("PUT", "/keys/other", "", password), 204)
+        token = self.http.enable_auth("ann/")
+        bearer = {"Authorization": "Bearer " + token["Authorization"]}
+        wrong = {"Authorization": "Basic " + b64("ann:pass")}
+        for method, query, status in [("PUT", "", 204), ("GET", "", 200), ("GET", "?prefix", 200),
+                                      ("GET", "?watch", 200), ("DELETE", "?prefix", 200)]:
+            for key, headers, expected in [
+                ("ann/a", password, status), ("ann/a", token, status), ("ann/a", bearer, status), ("ann/a", {}, 401),
+                ("ann/a", wrong, 401), ("ann/a", {"Authorization": "x"}, 401), ("other", password, 403),
+            ]:
+                response = self.http.open(method, f"/keys/{key}{query}", None, headers)
+                self.assertEqual(response.status, expected, (method, key, query, headers))
+        self.assertEqual([self.http.attempt("kv/range", {"key": b64(key)}, headers)[0] for key, headers in
+                          [("ann/a", token), ("other", token), ("ann/a", password)]], [200, 403, 401])
 
 
 class Memory(WithMember):
