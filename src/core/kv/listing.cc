@@ -20,9 +20,7 @@ constexpr std::uint64_t looks_per_sorted_key = 16;
 Result<Listing> Listing::begin(const mvcc::Store& store, Request request, const Header& header) {
   const auto* range = std::get_if<RangeRequest>(&request.body());
   ASSERT(range != nullptr);
-  RangeRequest range_request = *range;
-  // A stream is sent in key order. Its sort target is ignored if no sort order is given.
-  if (request.method() == Method::range_stream) range_request.sort_target = SortTarget::key;
+  const RangeRequest range_request = *range;
   Revision revision = store.current_revision();
   if (range_request.revision > 0) {
     revision = Revision(range_request.revision);

@@ -122,14 +122,12 @@ TEST_CASE("the slices of a listing have the same bytes as the range, for every s
   CHECK(several > 500);
 }
 
-TEST_CASE("a stream's messages together contain the range in key order, and only the last one has a header") {
+TEST_CASE("a stream's messages together are the unary answer, and only the last one has a header") {
   for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
     CAPTURE(seed);
     ChangingStore changing(seed);
     pb::RangeRequest range = changing.draw(true);
-    pb::RangeRequest natural = range;
-    natural.clear_sort_target();
-    const std::string expected = in_one_step(changing.store(), natural);
+    const std::string expected = in_one_step(changing.store(), range);
     const auto parts =
         changing.parts(Listing::begin(changing.store(), request_of(Method::range_stream, range), header).value());
     REQUIRE(!parts.empty());
@@ -179,7 +177,7 @@ TEST_CASE("a listing begins only at a revision that can be read") {
   CHECK(begun.error() == ErrorCode::future_revision);
 }
 
-TEST_CASE("a stream is neither sorted nor filtered") {
+TEST_CASE("a stream refuses sort orders and filters") {
   const auto refusal = [](pb::RangeRequest range) {
     range.set_key("k");
     const auto decoded = decode(Method::range_stream, Bytes::copy_of(range.SerializeAsString()), Limits());

@@ -25,7 +25,7 @@ Refusal check(const RangeRequest& request) {
   return std::nullopt;
 }
 
-/// A stream is sent while the keys are found, so it cannot be sorted and is not filtered.
+/// As in etcd, a stream takes no sort order and no filter. A sort target alone sorts it like the unary call.
 Refusal check_stream(const RangeRequest& request) {
   if (request.sort_order != SortOrder::none && !is_in_key_order(request)) return ErrorCode::range_stream_sorted;
   if (has_filters(request)) return ErrorCode::range_stream_filtered;
