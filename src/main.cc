@@ -124,11 +124,23 @@ MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap
   options.sessions = {.limits = net::with_room_for_files(configuration.limits),
                       .keepalive_min_time = configuration.keepalive_min_time,
                       .keepalive_interval = configuration.keepalive_interval,
-                      .keepalive_timeout = configuration.keepalive_timeout};
+                      .keepalive_timeout = configuration.keepalive_timeout,
+                      .serves_json = configuration.serves_json,
+                      .allowed_origins = configuration.allowed_origins,
+                      .allowed_hosts = configuration.allowed_hosts};
   if (configuration.has_extensive_metrics) options.metrics_detail = MetricsDetail::extensive;
   options.client_addresses = addresses_of(configuration.listen_client_urls, encryption.clients.get());
+  options.http_addresses = addresses_of(configuration.listen_client_http_urls, encryption.clients.get());
   options.metrics_addresses = addresses_of(configuration.listen_metrics_urls, encryption.clients.get());
   options.peer_addresses = addresses_of(configuration.listen_peer_urls, encryption.peers.get());
+  const Tuning& tuning = options.tuning = configuration.tuning;
+  options.config.advances_first_election = tuning.advances_first_election;
+  options.config.compaction_pause = tuning.compaction_pause;
+  options.config.checkpoint_records = tuning.checkpoint_records;
+  options.config.corruption_checks = {tuning.gates.initial_corrupt_check, tuning.corruption_check_interval,
+                                      tuning.compaction_check_interval};
+  options.config.is_unhealthy_in_defragment = tuning.gates.stop_grpc_service_on_defrag;
+  options.config.prefers_revocations = tuning.gates.priority_request;
   options.forces_new_cluster = configuration.forces_new_cluster;
   options.config.initial_peers = std::move(bootstrap.initial_peers);
   options.initial_peers_cluster = bootstrap.initial_peers_cluster;
@@ -140,7 +152,10 @@ MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap
 struct Directory {
   Directory(std::unique_ptr<storage::PosixFiles> files_, const Configuration& configuration)
       : files(std::move(files_)),
-        engines(*files, configuration.data_dir, {.file_bytes_max = configuration.limits.engine_file_bytes_max}) {}
+        engines(*files, configuration.data_dir,
+                {.file_bytes_max = configuration.limits.engine_file_bytes_max, .syncs = configuration.syncs}) {
+    if (!configuration.syncs) files->stop_syncing();
+  }
 
   const std::unique_ptr<storage::PosixFiles> files;
   storage::EnginesLmdb engines;
@@ -185,7 +200,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   if (const auto locked = configuration.locks_memory ? lock_memory() : Done{}; !locked) {
     log.trace({{TraceLevel::warn, "failed to lock memory", {{"error", locked.error()}}}});
   }
-  net::NetworkAsio network(loop, {}, {.reuses_port = configuration.reuses_port});
+  net::NetworkAsio network(loop, {}, {configuration.reuses_port, configuration.tuning.local_address});
   const ProcessPosix process;
   InitSystem init_system(loop, log, environment);
   Ending ending(loop, log, init_system);

@@ -38,7 +38,9 @@ void CallCounts::sent(kv::Method method, std::uint64_t message_bytes) {
 
 void CallCounts::handled(kv::Method method, StatusCode status, Duration took) {
   ++at(method).handled[static_cast<std::size_t>(status)];
-  at(method).handling_nanoseconds.record(static_cast<std::uint64_t>(took.nanoseconds()));
+  const auto nanoseconds = static_cast<std::uint64_t>(took.nanoseconds());
+  at(method).handling_nanoseconds.record(nanoseconds);
+  (status == StatusCode::ok ? at(method).success_nanoseconds : at(method).failure_nanoseconds).record(nanoseconds);
 }
 
 }  // namespace metastore::api

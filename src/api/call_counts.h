@@ -23,6 +23,8 @@ inline constexpr std::size_t status_code_count = 17;
 inline constexpr std::array<std::uint64_t, 11> handling_bounds = {
     5'000'000,   10'000'000,    25'000'000,    50'000'000,    100'000'000,   250'000'000,
     500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
+/// In nanoseconds: from 1 ms to nine minutes.
+inline constexpr std::array<std::uint64_t, 20> request_bounds = doubling_from<20>(1'000'000);
 
 struct MethodCounts {
   std::uint64_t started = 0;
@@ -30,6 +32,8 @@ struct MethodCounts {
   std::uint64_t messages_sent = 0;
   std::array<std::uint64_t, status_code_count> handled{};  ///< By status code.
   Histogram<handling_bounds> handling_nanoseconds;
+  Histogram<request_bounds> success_nanoseconds;
+  Histogram<request_bounds> failure_nanoseconds;
 };
 
 struct VersionCounts {

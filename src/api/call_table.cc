@@ -1,8 +1,10 @@
 #include "api/call_table.h"
 
+#include <string>
 #include <utility>
 #include <variant>
 
+#include "api/rpc.h"
 #include "core/base/assert.h"
 
 namespace metastore::api {
@@ -114,7 +116,21 @@ void CallTable::cancel(RequestId id) {
 }
 
 void CallTable::count_end(const Call& call, StatusCode status) {
-  if (call.is_counted) counts_.handled(call.method, status, loop_.now() - call.began);
+  if (!call.is_counted) return;
+  const Instant now = loop_.now();
+  counts_.handled(call.method, status, now - call.began);
+  if (now - call.began <= slow_ || rpc_type(call.method).streams_responses) return;
+  if (now >= warns_again_at_) {
+    warns_again_at_ = now + Duration::seconds(1);
+    warnings_left_ = 10;
+  }
+  if (warnings_left_ == 0) return;
+  --warnings_left_;
+  log_->trace({{TraceLevel::warn,
+                "request stats",
+                {{"time spent", std::to_string((now - call.began).milliseconds()) + "ms"},
+                 {"response type", std::string(kv::path(call.method))},
+                 {"request size", call.request_bytes}}}});
 }
 
 CallTable::Call* CallTable::find_stream(RequestId id) {

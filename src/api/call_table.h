@@ -49,6 +49,11 @@ class CallTable {
 
   RequestIds& ids() { return ids_; }
   const CallCounts& counts() const { return counts_; }
+  /// Unary calls that take longer than `slow` get a warning, ten a second at most.
+  void log_slow_calls(port::TraceSink& log, Duration slow) {
+    log_ = &log;
+    slow_ = slow;
+  }
 
   /// A unary call and the size of its request. submit() follows, even if the call is canceled before.
   void begin(const CallStart& start, std::uint64_t request_bytes);
@@ -105,6 +110,10 @@ class CallTable {
   MemoryBudget& budget_;
   RequestIds ids_;
   CallCounts counts_;
+  port::TraceSink* log_ = nullptr;
+  Duration slow_ = Duration::max();
+  Instant warns_again_at_ = Instant::from_nanoseconds(0);
+  int warnings_left_ = 0;
   /// Unary calls by id, from `unary_first_` on: they end in nearly the order in which they begin.
   std::deque<Call> unary_;
   RequestId unary_first_{1};

@@ -16,6 +16,12 @@ PeerAcceptor::IncomingConnection::IncomingConnection(PeerAcceptor& acceptor,
   loop().run_at(*this, loop().now() + milliseconds(acceptor_.context_.limits.peer_hello_ms));
 }
 
+PeerTraffic* PeerAcceptor::IncomingConnection::traffic() const {
+  auto& peers = acceptor_.context_.counts.peers;
+  const auto found = state_ == State::admitted ? peers.find(hello_.from.member) : peers.end();
+  return found == peers.end() ? nullptr : &found->second;
+}
+
 Duration PeerAcceptor::IncomingConnection::silence_max() const {
   return milliseconds(acceptor_.context_.limits.peer_silence_ms) * (hello_.lane == Lane::bulk ? 4 : 1);
 }
@@ -33,6 +39,7 @@ void PeerAcceptor::IncomingConnection::run() {
 
 void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
   acceptor_.context_.counts.received_bytes += bytes.size();
+  if (PeerTraffic* counted = traffic()) counted->received_bytes += bytes.size();
   while (state_ == State::silent || state_ == State::admitted || state_ == State::unknown) {
     const auto frame = reader_.next(bytes);
     if (!frame) {
@@ -97,6 +104,7 @@ void PeerAcceptor::IncomingConnection::on_introduction(const Frame& frame) {
 }
 
 void PeerAcceptor::IncomingConnection::refuse(const Refusal& refusal) {
+  if (refusal.reason == RefusalReason::damaged && traffic() != nullptr) ++traffic()->messages_damaged;
   if (state_ == State::leaving || state_ == State::ended) return;
   if (state_ == State::unknown) return leave();
   acceptor_.on_refused(hello_.from.member, address_, refusal);

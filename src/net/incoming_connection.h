@@ -53,6 +53,8 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   void leave(State state = State::leaving);
   void flush();
   port::Loop& loop() const { return acceptor_.context_.ports.loop; }
+  /// Null unless the caller is an admitted peer.
+  PeerTraffic* traffic() const;
   Duration silence_max() const;
 
   PeerAcceptor& acceptor_;

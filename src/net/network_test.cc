@@ -244,6 +244,15 @@ TEST_CASE_FIXTURE(Fixture, "connect works with an address and with localhost") {
   }
 }
 
+TEST_CASE_FIXTURE(Fixture, "connections start at the local address, if one is given") {
+  listen();
+  NetworkAsio bound(loop, {}, {.local_address = "127.0.0.9"});
+  Caller caller;
+  const auto attempt = bound.connect("127.0.0.1", port(), caller);
+  run_until([&] { return server.connections == 1; });
+  CHECK(server.connection->remote_address().starts_with("127.0.0.9:"));
+}
+
 TEST_CASE_FIXTURE(Fixture, "an unreachable machine is noticed after 165 s, on accepted and on outgoing connections") {
   listen();
   Caller caller;

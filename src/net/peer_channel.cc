@@ -33,7 +33,13 @@ std::uint64_t frame_bytes_max(const Limits& limits) {
 }
 
 PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng)
-    : context_(context), peer_(peer.id), lane_(lane), data_id_(peer.data_id), prng_(prng), due_(now()) {
+    : context_(context),
+      peer_(peer.id),
+      lane_(lane),
+      traffic_(context.counts.peers[peer.id]),
+      data_id_(peer.data_id),
+      prng_(prng),
+      due_(now()) {
   for (const std::string& url : peer.urls) {
     const auto address = parse_peer_url(url);
     if (address && context_.ports.networks.to(*address) != nullptr) {
@@ -50,7 +56,7 @@ PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 void PeerChannel::queue(Envelope message) {
   // Messages queued while there is no connection would be stale once there is one.
   if (state_ == State::waiting) {
-    ++context_.counts.messages_dropped;
+    count_dropped(1);
     return;
   }
   const std::uint64_t bytes = size_bytes(message);
@@ -60,7 +66,7 @@ void PeerChannel::queue(Envelope message) {
   // are useful without the last ones, but not the other way round. A peer that lacks more than the queue holds would
   // otherwise be sent only the end of it, again and again.
   if (!queue_.empty() && queued_bytes_ + bytes > bytes_max) {
-    ++context_.counts.messages_dropped;
+    count_dropped(1);
     ++context_.counts.messages_overflowed;
     return;
   }
@@ -90,6 +96,10 @@ void PeerChannel::flush() {
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
     settling_ping_ = next_ping_++;
+    if (lane_ == Lane::urgent && timed_ping_ <= answered_ping_) {
+      timed_ping_ = settling_ping_;
+      pinged_at_ = now();
+    }
     std::string number;
     append_varint(number, settling_ping_);
     append_frame(out, FrameKind::ping, number);
@@ -99,8 +109,14 @@ void PeerChannel::flush() {
   }
   if (out.empty()) return;
   context_.counts.sent_bytes += out.size();
+  traffic_.sent_bytes += out.size();
   is_writing_ = true;
   connection_->write(std::move(out));
+}
+
+void PeerChannel::count_dropped(std::uint64_t messages) {
+  context_.counts.messages_dropped += messages;
+  traffic_.messages_dropped += messages;
 }
 
 void PeerChannel::arm() { context_.ports.loop.run_at(*this, due_); }
@@ -174,7 +190,11 @@ bool PeerChannel::on_frame(const Frame& frame) {
     return on_welcome(frame);
   } else if (state_ == State::connected && frame.kind == FrameKind::pong) {
     Decoder in(frame.payload);
+    const bool is_timing = answered_ping_ < timed_ping_;
     answered_ping_ = std::max(answered_ping_, std::min(in.u64(), next_ping_ - 1));
+    if (is_timing && answered_ping_ >= timed_ping_) {
+      traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
+    }
     return true;
   }
   refuse(RefusalReason::not_a_peer, "it does not speak the protocol of members");
@@ -228,7 +248,8 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   reader_.reset();
   is_writing_ = owes_ping_ = false;
   introduction_.clear();
-  context_.counts.messages_dropped += queue_.size();
+  count_dropped(queue_.size());
+  if (was_connected && lane_ == Lane::urgent) ++traffic_.disconnections;
   queue_.clear();
   queued_bytes_ = 0;
   state_ = State::waiting;

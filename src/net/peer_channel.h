@@ -5,13 +5,16 @@
 #ifndef METASTORE_NET_PEER_CHANNEL_H_
 #define METASTORE_NET_PEER_CHANNEL_H_
 
+#include <array>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/base/histogram.h"
 #include "core/base/limits.h"
 #include "core/base/prng.h"
 #include "core/host/port/executors.h"
@@ -32,6 +35,19 @@ struct PeerPorts {
   port::TraceSink& trace;
 };
 
+/// In nanoseconds: from 0.1 ms to 3 s.
+inline constexpr std::array<std::uint64_t, 16> round_trip_bounds = doubling_from<16>(100'000);
+
+/// The figures of one peer, for metrics.
+struct PeerTraffic {
+  std::uint64_t sent_bytes = 0;      ///< On connections to it.
+  std::uint64_t received_bytes = 0;  ///< On connections from it.
+  std::uint64_t messages_dropped = 0;
+  std::uint64_t messages_damaged = 0;
+  std::uint64_t disconnections = 0;
+  Histogram<round_trip_bounds> round_trip_nanoseconds;
+};
+
 /// For metrics; no decision depends on them.
 struct PeerCounts {
   std::uint64_t sent_bytes = 0;
@@ -41,6 +57,7 @@ struct PeerCounts {
   std::uint64_t messages_dropped = 0;
   std::uint64_t messages_overflowed = 0;  ///< The dropped ones that found a full queue.
   std::uint64_t connections = 0;          ///< To peers, each time that one could be used.
+  std::map<MemberId, PeerTraffic> peers;  ///< Those that have channels.
 };
 
 /// Messages that wait to be sent.
@@ -115,6 +132,7 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// an older version discards it.
   void introduce();
   void arm();
+  void count_dropped(std::uint64_t messages);
   void trace(TraceLevel level, std::string_view fact, std::string_view why);
   Instant now() const { return context_.ports.loop.now(); }
 
@@ -126,6 +144,7 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   PeerContext& context_;
   const MemberId peer_;
   const Lane lane_;
+  PeerTraffic& traffic_;
   std::vector<PeerAddress> addresses_;
   std::uint64_t data_id_;
   Prng prng_;
@@ -145,6 +164,8 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::uint64_t next_ping_ = 1;
   std::uint64_t settling_ping_ = 0;  ///< Its pong proves that the peer has read everything before it.
   std::uint64_t answered_ping_ = 0;
+  std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
+  Instant pinged_at_;
   bool owes_ping_ = false;
   std::string introduction_;  ///< The frame that is to be sent.
 

@@ -111,6 +111,7 @@ void PeerLink::connect() {
     next.insert_or_assign(peer.id, std::move(channels));
   }
   peers_ = std::move(next);
+  std::erase_if(context_.counts.peers, [this](const auto& counted) { return !peers_.contains(counted.first); });
 }
 
 std::vector<PeerQueue> PeerLink::queues() const {

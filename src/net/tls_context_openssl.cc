@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/urls.h"
 #include "net/pem_openssl.h"
 
 namespace metastore::net {
@@ -330,9 +331,12 @@ SslPointer TlsContext::accept() const {
   return ssl;
 }
 
-SslPointer TlsContext::connect(const std::string& host) const {
+SslPointer TlsContext::connect(const std::string& called) const {
+  const std::string& host = settings_.server_name.empty() ? called : settings_.server_name;
   SslPointer ssl = begin(client_);
   SSL_set_connect_state(ssl.get());
+  constexpr unsigned char http2[] = {2, 'h', '2'};
+  if (settings_.offers_http2) ASSERT(SSL_set_alpn_protos(ssl.get(), http2, sizeof http2) == 0);
   X509_VERIFY_PARAM* rules = SSL_get0_param(ssl.get());
   X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) == 1) return ssl;
@@ -385,7 +389,7 @@ std::optional<std::string> TlsContext::judge_again(ssl_st* ssl) const {
 
 std::optional<std::string> TlsContext::judge_address(ssl_st* ssl, std::string_view address) const {
   const Certificate certificate(SSL_get1_peer_certificate(ssl));
-  if (certificate == nullptr || !settings_.checks_address) return std::nullopt;
+  if (certificate == nullptr || !settings_.checks_address || address == unix_socket_address) return std::nullopt;
   const Hosts hosts = hosts_of(*certificate);
   const std::string host = host_of(address);
   if (hosts.names.empty() && hosts.addresses.empty()) return std::nullopt;

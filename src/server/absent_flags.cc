@@ -12,28 +12,11 @@ constexpr AbsentFlag ignored_boolean(std::string_view flag, std::string_view idl
 }
 
 constexpr std::array absent_rows = {
-    AbsentFlag{.flag = "host-whitelist",
-               .idle = "*",
-               .absence = Absence::refused,
-               .why = "this build answers whatever host name it is called by"},
     AbsentFlag{.flag = "discovery",
                .absence = Absence::bootstrap,
                .why = "discovery by etcd's v2 API has ended; use --discovery-token and --discovery-endpoints"},
-    // Ignoring this is safe: data is synced anyway.
-    ignored_boolean("unsafe-no-fsync", "false"),
-    ignored("backend-batch-limit", "0"),
-    ignored("bootstrap-defrag-threshold-megabytes", "0"),
-    ignored("compact-hash-check-time", "1m0s"),
-    ignored("compaction-sleep-interval", "10ms"),
-    ignored("corrupt-check-time", "0s"),
-    ignored("cors", "*"),
-    ignored_boolean("enable-grpc-gateway", "false"),
-    ignored("feature-gates", ""),
-    ignored_boolean("initial-election-tick-advance", "true"),
     ignored("max-snapshots", "5"),
     ignored("v2-deprecation", ""),
-    ignored("warning-apply-duration", "100ms"),
-    ignored("warning-unary-request-duration", "300ms"),
     // etcd ignores these as well.
     ignored_boolean("cluster-active-size", ""),
     ignored_boolean("cluster-remove-delay", ""),

@@ -75,23 +75,13 @@ discovery-config:
 }
 
 TEST_CASE("a mistake in a configuration file is named with its line") {
-  const std::vector<std::string> lines = {"\tcert-file: x",
-                                          "name: \u201cn1\u201d",
-                                          "\u00a0\u00a0cert-file: x",
-                                          "name: caf\xe9 x",
-                                          "max-wals: many",
-                                          "pre-vote: perhaps",
-                                          "name: {a: b}",
-                                          "name: [{a: b}]",
-                                          "name: 'open",
-                                          "name=n1\nmax-wals: 1",
-                                          "socket-options: true",
-                                          "--- {name: a}",
-                                          "log-level: loud",
-                                          "initial-cluster: nonsense",
-                                          "name: *unknown",
-                                          "a: &a {b: *a}",
-                                          "a: " + std::string(10'000, '[')};
+  const std::vector<std::string> lines = {
+      "\tcert-file: x",    "name: \u201cn1\u201d", "\u00a0\u00a0cert-file: x",
+      "name: caf\xe9 x",   "max-wals: many",       "name: \"a\\0b\"",
+      "pre-vote: perhaps", "name: {a: b}",         "name: [{a: b}]",
+      "name: 'open",       "name=n1\nmax-wals: 1", "socket-options: true",
+      "--- {name: a}",     "log-level: loud",      "initial-cluster: nonsense",
+      "name: *unknown",    "a: &a {b: *a}",        "a: " + std::string(10'000, '[')};
   for (const std::string& line : lines) {
     const std::string mistake = mistake_in("logger: zap\n" + line);
     CHECK_MESSAGE(mistake.find("line 2") != std::string::npos, line.substr(0, 40), " gives ", mistake);

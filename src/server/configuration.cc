@@ -56,6 +56,10 @@ Verdict check_limits(const Flags& flags) {
       {"--discovery-request-timeout", flags.discovery_request_timeout},
       {"--discovery-keepalive-time", flags.discovery_keepalive_time},
       {"--discovery-keepalive-timeout", flags.discovery_keepalive_timeout},
+      {"--compaction-sleep-interval", flags.compaction_sleep_interval},
+      {"--corrupt-check-time", flags.corrupt_check_time},
+      {"--warning-apply-duration", flags.warning_apply_duration},
+      {"--warning-unary-request-duration", flags.warning_unary_request_duration},
       {"--backend-batch-interval", flags.backend_batch_interval}};
   for (const auto& [flag, duration] : durations) {
     if (duration < Duration()) return std::string(flag) + " must not be negative";
@@ -75,6 +79,10 @@ Verdict check_choices(const Flags& flags) {
   }
   if (flags.distributed_tracing_sampling_rate > 1'000'000)
     return std::string("--distributed-tracing-sampling-rate must be at most 1000000");
+  for (const std::string& origin : list_of(flags.cors)) {
+    if (origin == "*" || parse_url(origin) || parse_url(origin + ":443")) continue;
+    return "--cors: '" + origin + "' is no origin; write https://HOST or https://HOST:PORT";
+  }
   if (flags.metrics != "basic" && flags.metrics != "extensive") {
     return "--metrics must be 'basic' or 'extensive' (set to '" + flags.metrics + "')";
   }
@@ -102,6 +110,7 @@ std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
   ignore(&Flags::distributed_tracing_sampling_rate, "--distributed-tracing-sampling-rate");
   if (log.rotation && log.files.empty())
     warnings.emplace_back("--enable-log-rotation is ignored: --log-outputs names no file");
+  if (flags.unsafe_no_fsync) warnings.emplace_back("--unsafe-no-fsync is set: a power cut loses or damages data");
   return warnings;
 }
 
@@ -165,7 +174,7 @@ struct ListenUrls {
 
 /// One port cannot be opened twice. Only clients can use the same address with and without TLS.
 Verdict check_ports(const ListenUrls& some, const ListenUrls& others) {
-  const bool may_share = some.flag == "--listen-client-urls" && others.flag == some.flag;
+  const bool may_share = some.flag.starts_with("--listen-client-") && others.flag == some.flag;
   for (const Url& url : some.urls) {
     for (const Url& other : others.urls) {
       const bool is_same = some.flag == others.flag && url == other;
@@ -228,7 +237,7 @@ Verdict set_limits(std::string_view list, Limits& limits) {
   return Done{};
 }
 
-Result<Limits, std::string> limits_of(const Flags& flags) {
+Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates) {
   Limits limits;
   limits.request_bytes_max = flags.max_request_bytes;
   limits.txn_ops_max = flags.max_txn_ops;
@@ -237,6 +246,7 @@ Result<Limits, std::string> limits_of(const Flags& flags) {
   limits.log_entries_kept = flags.snapshot_catchup_entries;
   limits.compact_records_a_step = flags.compaction_batch_limit;
   limits.wal_files_kept = flags.max_wals;
+  if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
@@ -280,11 +290,11 @@ Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
 Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   auto listen_client = listen_urls_of("listen-client-urls", flags.listen_client_urls);
   if (!listen_client) return listen_client.error();
-  if (!flags.listen_client_http_urls.empty()) {
-    const auto more = listen_urls_of("listen-client-http-urls", flags.listen_client_http_urls);
-    if (!more) return more.error();
-    listen_client.value().insert(listen_client.value().end(), more.value().begin(), more.value().end());
-  }
+  Result<std::vector<Url>, std::string> listen_http{std::vector<Url>()};
+  if (!flags.listen_client_http_urls.empty())
+    listen_http = listen_urls_of("listen-client-http-urls", flags.listen_client_http_urls);
+  if (!listen_http) return listen_http.error();
+  const ListenUrls http{"--listen-client-http-urls", without_covered(listen_http.value(), {})};
   listen_client = without_covered(listen_client.value(), {});
   Result<std::vector<Url>, std::string> listen_metrics{std::vector<Url>()};
   if (!flags.listen_metrics_urls.empty()) {
@@ -292,7 +302,7 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   }
   if (!listen_metrics) return listen_metrics.error();
   // Client URLs serve metrics, too.
-  listen_metrics = without_covered(listen_metrics.value(), listen_client.value());
+  listen_metrics = without_covered(listen_metrics.value(), http.urls.empty() ? listen_client.value() : http.urls);
   auto listen_peer = listen_urls_of("listen-peer-urls", flags.listen_peer_urls);
   if (!listen_peer) return listen_peer.error();
   listen_peer = without_covered(listen_peer.value(), {});
@@ -301,15 +311,18 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   const ListenUrls peers{"--listen-peer-urls", listen_peer.value()};
   for (const Verdict& verdict :
        {check_ports(clients, clients), check_ports(metrics, metrics), check_ports(metrics, clients),
-        check_ports(peers, peers), check_ports(peers, clients), check_ports(peers, metrics)}) {
+        check_ports(peers, peers), check_ports(peers, clients), check_ports(peers, metrics), check_ports(http, http),
+        check_ports(http, clients), check_ports(http, metrics), check_ports(http, peers)}) {
     if (!verdict) return verdict.error();
   }
+  std::vector<Url> client_urls = clients.urls;
+  client_urls.insert(client_urls.end(), http.urls.begin(), http.urls.end());
   const auto client_tls = client_tls_of(flags);
   if (!client_tls) return client_tls.error();
   const auto peer_tls = peer_tls_of(flags);
   if (!peer_tls) return peer_tls.error();
   for (const Verdict& verdict :
-       {check_certificate(client_tls.value(), clients.urls,
+       {check_certificate(client_tls.value(), client_urls,
                           "TLS key/cert (--cert-file, --key-file) must be provided for client urls with HTTPS scheme"),
         check_certificate(client_tls.value(), metrics.urls,
                           "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"),
@@ -318,8 +331,9 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
                           "scheme")}) {
     if (!verdict) return verdict.error();
   }
-  const std::vector<std::string> unsafe = tls_warnings(client_tls.value(), clients.urls, peer_tls.value(), peers.urls);
+  const std::vector<std::string> unsafe = tls_warnings(client_tls.value(), client_urls, peer_tls.value(), peers.urls);
   configuration.listen_client_urls = clients.urls;
+  configuration.listen_client_http_urls = http.urls;
   configuration.listen_metrics_urls = metrics.urls;
   configuration.listen_peer_urls = peers.urls;
   configuration.client_tls = client_tls.value();
@@ -351,7 +365,10 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   if (!advertise_client) return advertise_client.error();
   const auto retention = retention_of(flags);
   if (!retention) return retention.error();
-  const auto limits = limits_of(flags);
+  std::vector<std::string> warnings = warnings_of(flags, log.value());
+  const auto tuning = tuning_of(flags, warnings);
+  if (!tuning) return tuning.error();
+  const auto limits = limits_of(flags, tuning.value().gates);
   if (!limits) return limits.error();
 
   Configuration configuration{
@@ -381,8 +398,13 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
       .has_extensive_metrics = flags.metrics == "extensive",
       .reuses_port = flags.socket_reuse_port,
       .locks_memory = flags.memory_mlock,
+      .syncs = !flags.unsafe_no_fsync,
+      .serves_json = flags.enable_grpc_gateway,
+      .allowed_origins = list_of(flags.cors),
+      .allowed_hosts = list_of(flags.host_whitelist),
+      .tuning = tuning.value(),
       .log = log.value(),
-      .warnings = warnings_of(flags, log.value()),
+      .warnings = std::move(warnings),
   };
   const auto auth = auth_of(flags, configuration.warnings);
   if (!auth) return auth.error();

@@ -18,6 +18,7 @@
 #include "server/flags.h"
 #include "server/log_flags.h"
 #include "server/tls_flags.h"
+#include "server/tuning_flags.h"
 
 namespace metastore::server {
 
@@ -34,6 +35,7 @@ struct Configuration {
   std::string wal_dir;  ///< Empty: the log is in data_dir.
   std::vector<Url> listen_peer_urls;
   std::vector<Url> listen_client_urls;
+  std::vector<Url> listen_client_http_urls;
   std::vector<Url> listen_metrics_urls;
   std::vector<std::string> advertise_client_urls;
   TlsPlan client_tls;
@@ -66,6 +68,11 @@ struct Configuration {
   bool has_extensive_metrics = false;
   bool reuses_port = false;
   bool locks_memory = false;
+  bool syncs = true;
+  bool serves_json = true;
+  std::vector<std::string> allowed_origins;
+  std::vector<std::string> allowed_hosts;
+  Tuning tuning;
   LogPlan log;
   std::vector<std::string> warnings;  ///< To be logged.
 };

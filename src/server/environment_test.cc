@@ -44,10 +44,10 @@ const std::vector<FlagCase> etcd_flags = {
     {"auto-compaction-retention", "1", served},
     {"auto-tls", "true", served},
     {"backend-batch-interval", "50ms", served},
-    {"backend-batch-limit", "1", warned},
+    {"backend-batch-limit", "1", served},
     {"backend-bbolt-freelist-type", "array", warned},
     {"bcrypt-cost", "4", served},
-    {"bootstrap-defrag-threshold-megabytes", "1", warned},
+    {"bootstrap-defrag-threshold-megabytes", "1", served},
     {"cert-file", "x", refused},
     {"cipher-suites", "x", served},
     {"client-cert-allowed-hostname", "x", served},
@@ -58,13 +58,13 @@ const std::vector<FlagCase> etcd_flags = {
     {"cluster-active-size", "1", warned},
     {"cluster-remove-delay", "1", warned},
     {"cluster-sync-interval", "1", warned},
-    {"compact-hash-check-time", "2m", warned},
+    {"compact-hash-check-time", "2m", served},
     {"compaction-batch-limit", "10", served},
-    {"compaction-sleep-interval", "1ms", warned},
+    {"compaction-sleep-interval", "1ms", served},
     {"config", "x", warned},
     {"config-file", "x", served},
-    {"corrupt-check-time", "1m", warned},
-    {"cors", "http://a", warned},
+    {"corrupt-check-time", "1m", served},
+    {"cors", "http://a", served},
     {"data-dir", "x", served},
     {"discovery-cacert", "x", served},
     {"discovery-cert", "x", served},
@@ -89,22 +89,22 @@ const std::vector<FlagCase> etcd_flags = {
     {"downgrade-check-time", "1s", warned},
     {"election-timeout", "2000", served},
     {"enable-distributed-tracing", "true", warned},
-    {"enable-grpc-gateway", "true", warned},
+    {"enable-grpc-gateway", "true", served},
     {"enable-log-rotation", "true", warned},
     {"enable-pprof", "true", warned},
-    {"feature-gates", "InitialCorruptCheck=true", warned},
+    {"feature-gates", "InitialCorruptCheck=true", served},
     {"force", "true", warned},
     {"force-new-cluster", "true", served},
     {"grpc-keepalive-interval", "1h", served},
     {"grpc-keepalive-min-time", "1s", served},
     {"grpc-keepalive-timeout", "1s", served},
     {"heartbeat-interval", "50", served},
-    {"host-whitelist", "a", refused},
+    {"host-whitelist", "a", served},
     {"initial-advertise-peer-urls", "http://a:1", served},
     {"initial-cluster", "default=http://localhost:2380", served},
     {"initial-cluster-state", "existing", served},
     {"initial-cluster-token", "x", served},
-    {"initial-election-tick-advance", "false", warned},
+    {"initial-election-tick-advance", "false", served},
     {"key-file", "x", refused},
     {"listen-client-http-urls", "http://127.0.0.1:1", served},
     {"listen-client-urls", "http://127.0.0.1:1", served},
@@ -161,8 +161,8 @@ const std::vector<FlagCase> etcd_flags = {
     {"v2-deprecation", "gone", warned},
     {"vv", "true", warned},
     {"wal-dir", "x", served},
-    {"warning-apply-duration", "1s", warned},
-    {"warning-unary-request-duration", "1s", warned},
+    {"warning-apply-duration", "1s", served},
+    {"warning-unary-request-duration", "1s", served},
     {"watch-progress-notify-interval", "1s", served},
 };
 
@@ -201,8 +201,25 @@ TEST_CASE("an absent flag with a value that has no effect gives no warning") {
     CHECK(outcome({}, {variable}) == served);
   }
   CHECK(outcome({"--client-cert-auth=false", "--enable-pprof=F"}, {}) == served);
-  CHECK(
-      outcome({"--host-whitelist=a", "--name=a"}, {}).starts_with("refused: error verifying flags, --host-whitelist"));
+}
+
+TEST_CASE("a feature gate is set by its name, or else by its stage") {
+  const auto with = [](std::string_view gates) {
+    const Words words = {"--feature-gates", gates,
+                         "--initial-advertise-peer-urls=http://127.0.0.1:1,http://192.0.2.1:1"};
+    return configure(parse_flags(words, {}).value()).value();
+  };
+  const Tuning tuning = with("PriorityRequest = false, AllAlpha=true").tuning;
+  CHECK((tuning.gates.initial_corrupt_check && !tuning.gates.priority_request));
+  CHECK(tuning.compaction_check_interval == Duration::seconds(60));
+  CHECK(tuning.local_address == "192.0.2.1");
+  CHECK(with("").tuning.compaction_check_interval == Duration());
+  CHECK(with("").limits.lease_checkpoint_ms > 0);
+  CHECK(with("LeaseCheckpoint=false").limits.lease_checkpoint_ms == 0);
+  for (const char* wrong :
+       {"Nothing=true", "PriorityRequest", "PriorityRequest=maybe", "LeaseCheckpointPersist=true"}) {
+    CHECK(outcome({"--feature-gates", wrong}, {}).starts_with("refused: error verifying flags, --feature-gates: "));
+  }
 }
 
 TEST_CASE("a refusal names the variable") {

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/limits.h"
+#include "core/base/urls.h"
 #include "server/build_version.h"
 #include "server/environment.h"
 
@@ -233,6 +234,20 @@ Flags::Flags() {
 
 bool parse_value(std::string_view text, FlagBoolean& value) { return set(value, text).empty(); }
 bool parse_value(std::string_view text, FlagNumber& value) { return set(value, text).empty(); }
+
+std::vector<std::string> list_of(std::string_view text) {
+  std::vector<std::string> list;
+  for (const std::string_view part : parts_of(text)) {
+    if (!part.empty()) list.emplace_back(part);
+  }
+  return list;
+}
+
+std::optional<bool> parse_boolean(std::string_view text) {
+  FlagBoolean value = false;
+  if (!set(value, text).empty()) return std::nullopt;
+  return value;
+}
 
 std::optional<Duration> parse_duration(std::string_view text) {
   FlagDuration duration;

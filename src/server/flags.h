@@ -36,7 +36,7 @@ using FlagDuration = Duration;
   X(FlagText, listen_client_urls, "listen-client-urls", "http://localhost:2379",                                      \
     "URLs to serve clients at, separated by commas.")                                                                 \
   X(FlagText, listen_client_http_urls, "listen-client-http-urls", "",                                                 \
-    "More URLs to serve clients at, like --listen-client-urls.")                                                      \
+    "URLs to serve HTTP at; --listen-client-urls then serves only gRPC.")                                             \
   X(FlagText, listen_metrics_urls, "listen-metrics-urls", "",                                                         \
     "URLs that serve only metrics and health, besides --listen-client-urls.")                                         \
   X(FlagText, advertise_client_urls, "advertise-client-urls", "http://localhost:2379",                                \
@@ -82,6 +82,30 @@ using FlagDuration = Duration;
     "History to keep: hours, a duration, or revisions; 0: everything.")                                               \
   X(FlagNumber, compaction_batch_limit, "compaction-batch-limit", "2000", "Records compacted in one step.")           \
   X(FlagNumber, max_wals, "max-wals", "5", "Old log files to keep after their entries are checkpointed; 0: all.")     \
+  X(FlagBoolean, unsafe_no_fsync, "unsafe-no-fsync", "false",                                                         \
+    "Never wait for the disk. A power cut then loses or damages data.")                                               \
+  X(FlagBoolean, initial_election_tick_advance, "initial-election-tick-advance", "true",                              \
+    "Start the first election after a few heartbeat intervals; needs --pre-vote.")                                    \
+  X(FlagNumber, backend_batch_limit, "backend-batch-limit", "0",                                                      \
+    "Changed records that start a checkpoint early; 0: only their size does.")                                        \
+  X(FlagDuration, compaction_sleep_interval, "compaction-sleep-interval", "0",                                        \
+    "Pause between two steps of a compaction.")                                                                       \
+  X(FlagNumber, bootstrap_defrag_threshold_megabytes, "bootstrap-defrag-threshold-megabytes", "0",                    \
+    "Defragment at the start if that frees this much; 0: never.")                                                     \
+  X(FlagText, feature_gates, "feature-gates", "",                                                                     \
+    "etcd's feature gates, such as InitialCorruptCheck=true,CompactHashCheck=true.")                                  \
+  X(FlagDuration, corrupt_check_time, "corrupt-check-time", "0",                                                      \
+    "Members compare their states at least this often; 0: only as the log grows.")                                    \
+  X(FlagDuration, compact_hash_check_time, "compact-hash-check-time", "1m",                                           \
+    "With the gate CompactHashCheck: least time between comparisons after compactions.")                              \
+  X(FlagDuration, warning_apply_duration, "warning-apply-duration", "100ms",                                          \
+    "Log a warning if applying entries takes longer.")                                                                \
+  X(FlagDuration, warning_unary_request_duration, "warning-unary-request-duration", "300ms",                          \
+    "Log a warning if a request takes longer.")                                                                       \
+  X(FlagBoolean, enable_grpc_gateway, "enable-grpc-gateway", "true", "Serve the JSON gateway under /v3/.")            \
+  X(FlagText, cors, "cors", "*", "Origins whose pages may use the HTTP routes, separated by commas.")                 \
+  X(FlagText, host_whitelist, "host-whitelist", "*",                                                                  \
+    "Host names that HTTP requests without TLS may have, separated by commas.")                                       \
   X(FlagText, metrics, "metrics", "basic", "Detail of /metrics: 'basic', or 'extensive' to add call durations.")      \
   X(FlagText, cert_file, "cert-file", "", "Certificate that clients see, in PEM format.")                             \
   X(FlagText, key_file, "key-file", "", "Key of --cert-file.")                                                        \
@@ -176,7 +200,7 @@ using FlagDuration = Duration;
     "Short form: the position of this member's URL in --cluster, from 1; the member is named m1, m2, ...")           \
   X(FlagText, grpc_addr, "grpc-addr", "",                                                                            \
     "Short form of --listen-client-urls: HOST:PORT, or :PORT for all addresses.")                                    \
-  X(FlagNumber, port, "port", "0", "Short form: also serve clients, /health and /version at this port.")             \
+  X(FlagNumber, port, "port", "0", "Short form: also serve clients, /keys/ and /health at this port.")               \
   X(FlagBoolean, join, "join", "false", "Short form of --initial-cluster-state=existing.")                           \
   X(FlagText, client_cert_allowed_cn, "client-cert-allowed-cn", "",                                                  \
     "Serve only clients with one of these common names.")                                                            \
@@ -218,6 +242,10 @@ std::span<const FlagRow> flag_rows();
 bool parse_value(std::string_view text, FlagBoolean& value);
 bool parse_value(std::string_view text, FlagNumber& value);
 
+/// The parts of a comma-separated list, without empty ones.
+std::vector<std::string> list_of(std::string_view text);
+/// Parses Go's words: "true", "F", "1". Nothing if `text` is invalid.
+std::optional<bool> parse_boolean(std::string_view text);
 /// Parses Go's format: "1h15m", "-1.5s", "0". Nothing if `text` is invalid.
 std::optional<Duration> parse_duration(std::string_view text);
 

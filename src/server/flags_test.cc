@@ -321,6 +321,8 @@ TEST_CASE("a bad configuration gives status 1 and a sentence that says what to c
        "--backend-bbolt-freelist-type must be 'map' or 'array' (set to 'tree')"},
       {{"--distributed-tracing-sampling-rate=1000001"}, "--distributed-tracing-sampling-rate must be at most 1000000"},
       {{"--discovery-dial-timeout=-1s"}, "--discovery-dial-timeout must not be negative"},
+      {{"--compact-hash-check-time=0"}, "--compact-hash-check-time must be >0"},
+      {{"--cors=a.test"}, "--cors: 'a.test' is no origin; write https://HOST or https://HOST:PORT"},
       {{"--log-level=loud"}, "--log-level must be debug, info, warn or error (set to 'loud')"},
   };
   for (const Row& row : rows) {

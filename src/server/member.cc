@@ -49,6 +49,22 @@ raft::LogWrite first_write(const MemberOptions::NewCluster& cluster) {
   return write;
 }
 
+/// Rewrites the engine's file if that frees at least `bytes_min`.
+port::StorageStatus defragment_at_start(port::Engine& engine, std::uint64_t bytes_min, port::TraceSink& log) {
+  if (bytes_min == 0) return Done{};
+  const auto unused = engine.unused_bytes();
+  if (!unused) return unused.error();
+  const bool is_due = unused.value() >= bytes_min;
+  log.trace({{TraceLevel::info,
+              is_due ? "starting defragment" : "Skipping defragmentation",
+              {{"unused-bytes", unused.value()}, {"bootstrap-defrag-threshold-bytes", bytes_min}}}});
+  if (!is_due) return Done{};
+  const auto failure = engine.defragment();
+  if (!failure) return failure.error();
+  if (!failure.value().empty()) log.trace({{TraceLevel::warn, "failed to defragment", {{"error", failure.value()}}}});
+  return Done{};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOptions& options, MemberPorts ports) {
@@ -57,7 +73,13 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
   // once the member is ready, as in etcd. Before that, requests would fail for lack of a leader, and some clients do
   // not retry.
   api::Gateway& gateway = member->gateway_;
-  if (const auto status = member->listen(options.client_addresses, gateway, "--listen-client-urls"); !status) {
+  gateway.calls().log_slow_calls(member->ports_.trace, options.tuning.slow_request);
+  if (const auto status = member->listen(options.http_addresses, gateway.http_only(), "--listen-client-http-urls");
+      !status) {
+    return status.error();
+  }
+  port::Acceptor& clients = options.http_addresses.empty() ? gateway : gateway.grpc_only();
+  if (const auto status = member->listen(options.client_addresses, clients, "--listen-client-urls"); !status) {
     return status.error();
   }
   gateway.serve_at(std::exchange(member->listeners_, {}));
@@ -76,7 +98,8 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
 LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
     : ports_(std::move(ports)),
       metrics_detail_(options.metrics_detail),
-      host_(ports_.loop),
+      gates_(options.tuning.gates),
+      host_(ports_.loop, {options.tuning.slow_apply, options.config.heartbeat_interval}),
       authenticator_(options.logins, options.config.limits, std::move(ports_.crypto), ports_.loop, host_),
       locks_(options.config.limits, ports_.loop, authenticator_, *this),
       gateway_(options.sessions, ports_.loop, locks_, *this),
@@ -116,6 +139,8 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member);
   if (!recovered) return BootError{recovered.error().message};
   storage::Recovery& recovery = recovered.value();
+  const auto defragmented = defragment_at_start(*recovery.engine, options.tuning.defragment_bytes_min, ports_.trace);
+  if (!defragmented) return BootError{defragmented.error().message};
   if (!options.forces_new_cluster) return std::move(recovery);
   if (recovery.recovered.log.entries.empty() && recovery.recovered.log.compacted.index == LogIndex(0)) {
     return BootError{
@@ -208,6 +233,10 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
                      is_plain ? "serving client traffic without encryption" : "serving client traffic securely",
                      {{"address", at}}});
   }
+  for (const ListenAddress& address : options.http_addresses) {
+    lines.push_back(
+        {TraceLevel::info, "serving client traffic by HTTP", {{"address", address_text(address.host, address.port)}}});
+  }
   for (const ListenAddress& address : options.metrics_addresses) {
     const std::string at = address_text(address.host, address.port);
     lines.push_back({TraceLevel::info, "serving metrics and health", {{"address", at}}});
@@ -274,6 +303,9 @@ std::string LocalMember::metrics() const {
                        .replica = replica(),
                        .calls = gateway_.call_counts(),
                        .pages = gateway_.page_counts(),
+                       .turns = host_.times(),
+                       .peers = *peers_.link,
+                       .gates = gates_,
                        .log = log_store_.get(),
                        .checkpointer = checkpointer_.get(),
                        .process = ports_.process,

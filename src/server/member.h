@@ -25,6 +25,7 @@
 #include "login/authenticator.h"
 #include "net/peer_link.h"
 #include "server/metrics.h"
+#include "server/tuning_flags.h"
 #include "storage/checkpointer.h"
 #include "storage/log_memory.h"
 #include "storage/log_store.h"
@@ -55,9 +56,11 @@ struct MemberOptions {
   api::SessionOptions sessions;
   login::LoginOptions logins;
   std::vector<ListenAddress> client_addresses;
+  std::vector<ListenAddress> http_addresses;  ///< If there are any, client_addresses serve only gRPC.
   std::vector<ListenAddress> metrics_addresses;
   std::vector<ListenAddress> peer_addresses;
   MetricsDetail metrics_detail = MetricsDetail::basic;
+  Tuning tuning;  ///< The replica reads its part from `config`.
 };
 
 /// Where a member stores its data. The member owns the workers; the rest outlives it.
@@ -134,6 +137,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
 
   MemberPorts ports_;
   const MetricsDetail metrics_detail_;
+  const FeatureGates gates_;
   MemberId id_;
   Host host_;
   login::Authenticator authenticator_;

@@ -14,6 +14,7 @@ if part != 'pure'
     'bootstrap.cc', 'configuration.cc', 'environment.cc', 'flags.cc', 'init_system_posix.cc',
     'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', 'config_file.cc',
     'config_file_posix.cc', 'discovery_flags.cc', 'log_file_posix.cc', 'log_flags.cc', 'yaml_settings.cc',
+    'feature_gates.cc', 'tuning_flags.cc',
     build_version,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)

@@ -1,6 +1,7 @@
 #include "server/metrics.h"
 
 #include <array>
+#include <map>
 #include <string_view>
 
 #include "api/rpc.h"
@@ -97,6 +98,8 @@ void write_disk(MetricsPage& page, const MetricsSources& sources) {
     const storage::WalCosts& costs = sources.log->costs();
     page.histogram("etcd_disk_wal_fsync_duration_seconds", "Duration of each sync of the log.")
         .sample(costs.sync_nanoseconds.view(), MetricUnit::nanoseconds);
+    page.histogram("etcd_disk_wal_write_duration_seconds", "Duration of each write to the log, without its sync.")
+        .sample(costs.write_nanoseconds.view(), MetricUnit::nanoseconds);
     page.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.").sample(costs.written_bytes);
   }
   if (sources.checkpointer != nullptr) {
@@ -164,6 +167,107 @@ void write_calls(MetricsPage& page, const api::CallCounts& calls, MetricsDetail 
   }
 }
 
+void write_work(MetricsPage& page, const MetricsSources& sources, const ReplicaMetrics& metrics) {
+  page.counter("etcd_server_slow_apply_total", "Turns that applied entries and exceeded --warning-apply-duration.")
+      .sample(sources.turns.slow_applies);
+  page.counter("etcd_server_heartbeat_send_failures_total", "Turns of a leader that were a heartbeat interval late.")
+      .sample(sources.turns.missed_heartbeats);
+  page.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "Turns that freed records.")
+      .sample(sources.turns.compaction_nanoseconds.view(), MetricUnit::nanoseconds_as_milliseconds);
+  page.histogram("etcd_disk_backend_defrag_duration_seconds", "Duration of defragmentations.")
+      .sample(metrics.counts.defragment_nanoseconds.view(), MetricUnit::nanoseconds);
+  page.gauge("etcd_disk_defrag_inflight", "1 during a defragmentation.").sample(metrics.is_defragmenting ? 1 : 0);
+  page.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot is installed.")
+      .sample(metrics.is_installing ? 1 : 0);
+  page.gauge("etcd_debugging_auth_revision", "The revision of users and roles.").sample(metrics.auth_revision);
+  page.gauge("etcd_server_feature_enabled", "1 if the feature gate is on.");
+  for (const FeatureGate& gate : feature_gates) {
+    page.sample(sources.gates.*gate.is_on ? 1 : 0, {{"name", gate.name}, {"stage", gate.is_beta ? "BETA" : "ALPHA"}});
+  }
+}
+
+void write_peers(MetricsPage& page, const MetricsSources& sources) {
+  const std::map<MemberId, net::PeerTraffic>& peers = sources.peers.counts().peers;
+  const auto pair = [&](MemberId peer, std::uint64_t value) {
+    page.sample(value, {{"Local", hexadecimal(sources.member.value())}, {"Remote", hexadecimal(peer.value())}});
+  };
+  const auto each = [&](std::string_view label, std::uint64_t net::PeerTraffic::* count) {
+    for (const auto& [id, traffic] : peers) page.sample(traffic.*count, {{label, hexadecimal(id.value())}});
+  };
+  page.gauge("etcd_network_known_peers", "1 for each member.");
+  for (const auto& [id, member] : sources.replica.members().all()) pair(id, 1);
+  page.gauge("etcd_network_active_peers", "1 if the peer is connected.");
+  for (const auto& [id, traffic] : peers) pair(id, sources.peers.is_connected(id) ? 1 : 0);
+  page.counter("etcd_network_disconnected_peers_total", "Times that the connection to the peer has ended.");
+  for (const auto& [id, traffic] : peers) pair(id, traffic.disconnections);
+  page.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.");
+  each("To", &net::PeerTraffic::sent_bytes);
+  page.counter("etcd_network_peer_received_bytes_total", "Bytes received from the peer.");
+  each("From", &net::PeerTraffic::received_bytes);
+  page.counter("etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.");
+  each("To", &net::PeerTraffic::messages_dropped);
+  page.counter("etcd_network_peer_received_failures_total", "Messages from the peer that could not be read.");
+  each("From", &net::PeerTraffic::messages_damaged);
+  page.histogram("etcd_network_peer_round_trip_time_seconds", "Time until the peer answers a ping.");
+  for (const auto& [id, traffic] : peers) {
+    page.sample(traffic.round_trip_nanoseconds.view(), MetricUnit::nanoseconds, {{"To", hexadecimal(id.value())}});
+  }
+}
+
+void write_snapshots(MetricsPage& page, const ReplicaCounts& counts) {
+  const auto write = [&](const std::map<MemberId, SnapshotCounts>& peers, std::string_view label,
+                         const std::array<std::string_view, 4>& names) {
+    page.counter(names[0], "Snapshots that were transferred.");
+    for (const auto& [id, one] : peers) page.sample(one.successes, {{label, hexadecimal(id.value())}});
+    page.counter(names[1], "Snapshots that were given up.");
+    for (const auto& [id, one] : peers) page.sample(one.failures, {{label, hexadecimal(id.value())}});
+    page.gauge(names[2], "Snapshots under way.");
+    for (const auto& [id, one] : peers) page.sample(one.began ? 1 : 0, {{label, hexadecimal(id.value())}});
+    page.histogram(names[3], "Duration of complete transfers.");
+    for (const auto& [id, one] : peers)
+      page.sample(one.nanoseconds.view(), MetricUnit::nanoseconds, {{label, hexadecimal(id.value())}});
+  };
+  write(counts.snapshots_sent, "To",
+        {"etcd_network_snapshot_send_success", "etcd_network_snapshot_send_failures",
+         "etcd_network_snapshot_send_inflights_total", "etcd_network_snapshot_send_total_duration_seconds"});
+  write(counts.snapshots_received, "From",
+        {"etcd_network_snapshot_receive_success", "etcd_network_snapshot_receive_failures",
+         "etcd_network_snapshot_receive_inflights_total", "etcd_network_snapshot_receive_total_duration_seconds"});
+}
+
+/// etcd's name for a request. Empty if etcd does not time it.
+std::string request_type(kv::Method method) {
+  const MethodLabels labels(method);
+  std::string name(labels.name);
+  if (method == kv::Method::compact) return "Compaction";
+  if (labels.service == "etcdserverpb.Auth") return name.starts_with("Auth") ? name : "Auth" + name;
+  const bool is_of_keys = labels.service == "etcdserverpb.KV" && labels.type == "unary";
+  return is_of_keys || name == "LeaseGrant" || name == "LeaseRevoke" || name == "Alarm" ? name : "";
+}
+
+void write_durations(MetricsPage& page, const api::CallCounts& calls) {
+  page.histogram("etcd_server_request_duration_seconds", "Duration of requests, from their arrival to their reply.");
+  for (std::size_t i = 0; i < kv::method_count; ++i) {
+    const api::MethodCounts& counts = calls.of(static_cast<kv::Method>(i));
+    const std::string type = request_type(static_cast<kv::Method>(i));
+    if (type.empty() || counts.started == 0) continue;
+    page.sample(counts.failure_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "false"}, {"type", type}});
+    page.sample(counts.success_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "true"}, {"type", type}});
+  }
+  const auto write = [&](std::string_view name, std::string_view help, kv::Method method) {
+    page.histogram(name, help).sample(calls.of(method).success_nanoseconds.view(), MetricUnit::nanoseconds);
+  };
+  write("etcd_mvcc_hash_duration_seconds", "Duration of Hash calls.", kv::Method::hash);
+  write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", kv::Method::hash_kv);
+  const auto& promotions = calls.of(kv::Method::member_promote).handled;
+  page.counter("etcd_server_learner_promote_successes", "Promotions that this member was asked for.")
+      .sample(promotions[0]);
+  page.counter("etcd_server_learner_promote_failures", "Promotions that failed, by gRPC's status.");
+  for (std::size_t code = 1; code < code_names.size(); ++code) {
+    if (promotions[code] > 0) page.sample(promotions[code], {{"Reason", code_names[code]}});
+  }
+}
+
 void write_pages(MetricsPage& page, const api::PageCounts& pages) {
   const api::HealthCounts& health = pages.health;
   page.counter("etcd_server_health_success", "Requests to /health that found the member healthy.")
@@ -202,6 +306,10 @@ std::string metrics_text(const MetricsSources& sources) {
   write_server(page, sources, metrics);
   write_mvcc(page, sources, metrics);
   write_leases(page, metrics);
+  write_work(page, sources, metrics);
+  write_peers(page, sources);
+  write_snapshots(page, metrics.counts);
+  write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
   write_pages(page, sources.pages);

@@ -11,7 +11,10 @@
 #include "api/gateway.h"
 #include "core/base/time.h"
 #include "core/host/port/process.h"
+#include "core/host/turn_times.h"
 #include "core/replica/replica.h"
+#include "net/peer_link.h"
+#include "server/feature_gates.h"
 #include "storage/checkpointer.h"
 #include "storage/log_store.h"
 
@@ -26,6 +29,9 @@ struct MetricsSources {
   const Replica& replica;
   const api::CallCounts& calls;
   const api::PageCounts& pages;
+  const TurnTimes& turns;
+  const net::PeerLink& peers;
+  const FeatureGates& gates;
   const storage::LogStore* log = nullptr;
   const storage::Checkpointer* checkpointer = nullptr;
   const port::Process* process = nullptr;

@@ -18,6 +18,7 @@ MetricsPage& MetricsPage::family(std::string_view name, MetricType type, std::st
 MetricsPage& MetricsPage::sample(const HistogramView& value, MetricUnit unit, MetricLabels labels) {
   const auto written = [&](std::uint64_t number) {
     if (unit == MetricUnit::plain) return std::to_string(number);
+    if (unit == MetricUnit::nanoseconds_as_milliseconds) number *= 1'000;
     return seconds(Duration::nanoseconds(static_cast<std::int64_t>(number)));
   };
   std::uint64_t count = 0;

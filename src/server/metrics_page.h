@@ -20,7 +20,7 @@ namespace metastore::server {
 enum class MetricType : std::uint8_t { counter, gauge, histogram };
 
 /// The unit of a histogram's integers.
-enum class MetricUnit : std::uint8_t { plain, nanoseconds };
+enum class MetricUnit : std::uint8_t { plain, nanoseconds, nanoseconds_as_milliseconds };
 
 using MetricLabels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 

@@ -47,8 +47,9 @@ Result<Encryption, std::string> encryption_of(const Configuration& configuration
                                               const net::TlsPorts& ports) {
   const std::string fixtures = !configuration.keeps_state ? "" : configuration.data_dir + "/fixtures/";
   std::vector<Url> client_urls = configuration.listen_client_urls;
-  client_urls.insert(client_urls.end(), configuration.listen_metrics_urls.begin(),
-                     configuration.listen_metrics_urls.end());
+  for (const auto* urls : {&configuration.listen_client_http_urls, &configuration.listen_metrics_urls}) {
+    client_urls.insert(client_urls.end(), urls->begin(), urls->end());
+  }
   auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
                             configuration.self_signed_years, loop, ports, "rejected connection on client endpoint");
   if (!client_tls) return client_tls.error();

@@ -6,15 +6,6 @@
 namespace metastore::server {
 namespace {
 
-/// The parts of a list, without empty ones.
-std::vector<std::string> list_of(const std::string& text) {
-  std::vector<std::string> list;
-  for (const std::string_view part : parts_of(text)) {
-    if (!part.empty()) list.emplace_back(part);
-  }
-  return list;
-}
-
 Status<std::string> check_pair(std::string_view prefix, const std::string& certificate, const std::string& key) {
   if (certificate.empty() == key.empty()) return Done{};
   const std::string flags = "--" + std::string(prefix) + "cert-file and --" + std::string(prefix) + "key-file";

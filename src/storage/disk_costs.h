@@ -16,6 +16,7 @@ inline constexpr std::array<std::uint64_t, 14> disk_bounds = doubling_from<14>(1
 using DiskDurations = Histogram<disk_bounds>;
 
 struct WalCosts {
+  DiskDurations write_nanoseconds;
   DiskDurations sync_nanoseconds;
   std::uint64_t written_bytes = 0;  ///< Without the zeros that are written ahead.
 };

@@ -279,6 +279,24 @@ class EngineLmdb final : public port::Engine {
 
   std::uint64_t file_bytes() override { return size_of(path_); }
 
+  StorageResult<std::uint64_t> unused_bytes() override {
+    const StorageResult<Opened> opened = open();
+    if (!opened) return opened.error();
+    Transaction transaction;
+    int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    std::uint64_t unused = file_bytes();
+    const auto subtract = [&](MDB_dbi handle) {
+      MDB_stat use{};
+      if (code == 0) code = ::mdb_stat(transaction.get(), handle, &use);
+      unused -= std::min<std::uint64_t>(
+          unused, (use.ms_branch_pages + use.ms_leaf_pages + use.ms_overflow_pages) * use.ms_psize);
+    };
+    for (const MDB_dbi handle : opened.value().handles.rows) subtract(handle);
+    subtract(opened.value().handles.parts);
+    if (code != 0) return failed("read", path_, code);
+    return unused;
+  }
+
  private:
   std::string full_path(std::string_view name) const { return data_directory_ + "/" + std::string(name); }
   std::uint64_t map_bytes_for(std::uint64_t bytes) const {
@@ -292,7 +310,8 @@ class EngineLmdb final : public port::Engine {
     Opened opened{.environment = std::move(environment).value()};
     // Creates missing tables: all tables of a new file, or tables that a newer build has added.
     Transaction transaction;
-    int code = transaction.begin(*opened.environment, 0);
+    int code = ::mdb_env_set_flags(opened.environment->get(), MDB_NOSYNC, options_.syncs ? 0 : 1);
+    if (code == 0) code = transaction.begin(*opened.environment, 0);
     if (code == 0) code = open_tables(transaction, MDB_CREATE, opened.handles);
     if (code == 0) code = transaction.commit();
     if (code != 0) return failed("open", path_, code);

@@ -19,6 +19,7 @@ struct EngineOptions {
   std::uint64_t file_bytes_max = 0;
   /// Whether a forked child reads the file first. Only tests that do not damage the file may turn this off.
   bool checks_in_child = true;
+  bool syncs = true;  ///< False: checkpoints are not durable (--unsafe-no-fsync).
 };
 
 class EnginesLmdb final : public port::Engines {

@@ -45,7 +45,8 @@ auto uninterrupted(Call call) {
 
 class PosixFile final : public port::File {
  public:
-  PosixFile(std::string path, int descriptor) : path_(std::move(path)), descriptor_(descriptor) {}
+  PosixFile(std::string path, int descriptor, bool syncs)
+      : path_(std::move(path)), descriptor_(descriptor), syncs_(syncs) {}
   ~PosixFile() override { ::close(descriptor_); }
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;
@@ -70,6 +71,7 @@ class PosixFile final : public port::File {
   }
 
   StorageStatus write_at(std::uint64_t offset, std::span<const BytesView> parts) override {
+    const Stopwatch stopwatch(write_took);
     std::size_t done_of_first = 0;  // The bytes of parts.front() that are already written.
     while (!parts.empty()) {
       std::array<iovec, 256> vectors;
@@ -93,7 +95,7 @@ class PosixFile final : public port::File {
 
   StorageStatus sync() override {
     const Stopwatch stopwatch(sync_took);
-    if (::fdatasync(descriptor_) != 0) return failed("sync", path_);
+    if (syncs_ && ::fdatasync(descriptor_) != 0) return failed("sync", path_);
     return Done{};
   }
 
@@ -107,6 +109,7 @@ class PosixFile final : public port::File {
  private:
   const std::string path_;
   const int descriptor_;
+  const bool syncs_;
 };
 
 /// Creates `directory` and its parents. Each is made durable in its own parent.
@@ -156,7 +159,7 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const st
 StorageResult<std::unique_ptr<port::File>> PosixFiles::open_to_read(const std::string& path) {
   const int descriptor = uninterrupted([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); });
   if (descriptor < 0) return failed("open", path);
-  return std::unique_ptr<port::File>(new PosixFile(path, descriptor));
+  return std::unique_ptr<port::File>(new PosixFile(path, descriptor, true));
 }
 
 StorageResult<bool> PosixFiles::keep_log_in(const std::string& directory) {
@@ -209,7 +212,7 @@ StorageResult<std::unique_ptr<port::File>> PosixFiles::open(std::string_view pat
   }
   const int descriptor = uninterrupted([&] { return ::openat(descriptor_, relative(path).c_str(), flags, 0600); });
   if (descriptor < 0) return failed(mode == OpenMode::create ? "create" : "open", full_path(path));
-  return std::unique_ptr<port::File>(new PosixFile(full_path(path), descriptor));
+  return std::unique_ptr<port::File>(new PosixFile(full_path(path), descriptor, syncs_));
 }
 
 bool PosixFiles::exists(std::string_view path) {
@@ -259,6 +262,7 @@ StorageStatus PosixFiles::remove(std::string_view path) {
 }
 
 StorageStatus PosixFiles::sync_directory(std::string_view directory) {
+  if (!syncs_) return Done{};
   const int descriptor = ::openat(descriptor_, relative(directory).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return failed("open the directory", full_path(directory));
   const int result = ::fsync(descriptor);

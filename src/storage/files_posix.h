@@ -41,6 +41,9 @@ class PosixFiles final : public port::Files {
   port::StorageStatus remove(std::string_view path) override;
   port::StorageStatus sync_directory(std::string_view directory) override;
 
+  /// Files that are opened later, and directories, are not synced (--unsafe-no-fsync).
+  void stop_syncing() { syncs_ = false; }
+
  private:
   PosixFiles(std::string directory, int descriptor) : directory_(std::move(directory)), descriptor_(descriptor) {}
 
@@ -51,6 +54,7 @@ class PosixFiles final : public port::Files {
   const std::string directory_;
   const int descriptor_;
   int lock_descriptor_ = -1;
+  bool syncs_ = true;
   std::unique_ptr<PosixFiles> log_;  ///< Null if the log is in this directory.
 };
 

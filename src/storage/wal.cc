@@ -129,6 +129,7 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
   frames_.add(hard_state_);
   if (const StorageStatus status = file_->write_at(end_, frames_.parts()); !status) return status;
   if (const StorageStatus status = sync(*file_); !status) return status;
+  costs_.write_nanoseconds.record(static_cast<std::uint64_t>(file_->write_took.nanoseconds()));
   end_ += frames_.size();
   costs_.written_bytes += frames_.size();
   only_head_ = false;

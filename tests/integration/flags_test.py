@@ -7,6 +7,7 @@ import gzip
 import json
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -106,6 +107,49 @@ class Machine(Members):
         member = self.member("--memory-mlock").start()
         self.assertNotEqual(member.resident("VmLck") > 0, "ulimit -l unlimited" in member.log())
 
+    def test_without_syncs_data_still_survives_a_kill(self):
+        for flags in [], ["--unsafe-no-fsync"]:
+            member = self.member(*flags, wrapper=["strace", "-fy", "-o", "calls", "-e", "trace=fsync,fdatasync"])
+            etcdctl(member.start().endpoint, "put", "k", "v")
+            with open(f"/proc/{member.process.pid}/task/{member.process.pid}/children", encoding="ascii") as child:
+                os.kill(int(child.read()), signal.SIGKILL)
+            member.process.wait()
+            calls = pathlib.Path(member.directory, "calls").read_text()
+            self.assertEqual([not flags] * 2, ["/member/wal" in calls, "/member/db" in calls], calls)
+            self.assertEqual("k\nv\n", etcdctl(member.start().endpoint, "get", "k")[1])
+
+    def test_the_start_defragments_only_if_that_frees_enough(self):
+        member = self.member("--bootstrap-defrag-threshold-megabytes=2").start()
+        file = pathlib.Path(member.data_directory, "member/db/data.mdb")
+        for _ in range(4):
+            etcdctl(member.endpoint, "put", "k", stdin="v" * 1_000_000)
+        self.until(lambda: file.stat().st_size > 4_000_000)
+        member.terminate()
+        self.assertEqual(2, member.start().log().count("Skipping defragmentation"))
+        etcdctl(member.endpoint, "compact", "--physical", "5")
+
+        def shrinks():
+            """Only a checkpoint after the compaction frees space in the file."""
+            etcdctl(member.endpoint, "put", "other", "v")
+            member.terminate()
+            member.arguments.append("--backend-batch-limit=1")
+            member.start()
+            return file.stat().st_size < 2_000_000
+        self.until(shrinks)
+        self.assertEqual(1_000_003, len(etcdctl(member.endpoint, "get", "k")[1]))
+
+
+class CorruptionChecks(Members):
+    def test_members_compare_their_states_at_the_start_and_after_a_compaction(self):
+        gates = ["--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true", "--compact-hash-check-time=1ms"]
+        with Cluster(METASTORE, arguments=gates) as cluster:
+            first = cluster.members[0]
+            etcdctl(first.endpoint, "put", "k", "v")
+            etcdctl(first.endpoint, "compact", "2")
+            self.until(lambda: any("finished compaction hash check" in member.log() for member in cluster.members))
+            first.kill()
+            self.assertEqual(2, first.start().log().count("initial corruption checking passed"))
+
 
 class Discovery(Members):
     SIZE = "/_etcd/registry/t/_config/size"
@@ -138,6 +182,13 @@ class Discovery(Members):
         registry.kill()
         second.kill()
         self.assertIn("skipped discovery", second.start().log())
+
+    def test_a_registry_with_users_needs_the_password(self):
+        registry = self.member("--bcrypt-cost=4").start()
+        for command in f"put {self.SIZE} 1", "user add root:secret", "auth enable":
+            etcdctl(registry.endpoint, *command.split())
+        self.refused(self.seeker("a", registry.endpoint, "--discovery-user=root:wrong"), "authentication failed")
+        self.seeker("a", registry.endpoint, "--discovery-user=root", "--discovery-password=secret").start()
 
     def test_a_silent_endpoint_is_given_up_for_the_next(self):
         registry = self.member().start()

@@ -5,6 +5,7 @@ Usage: metrics_test.py METASTORE ETCD ABSENT"""
 
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -12,10 +13,10 @@ import unittest
 import urllib.error
 import urllib.request
 
-from servers import HOST, Server, etcdctl, free_ports
+from servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 
 METASTORE, ETCD, ABSENT = map(os.path.abspath, sys.argv[1:4])
-SAMPLE = re.compile(r'([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[a-z_]+="(?:[^"\\]|\\.)*",?)+\})? (\S+)$')
+SAMPLE = re.compile(r'([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[A-Za-z_]+="(?:[^"\\]|\\.)*",?)+\})? (\S+)$')
 
 
 class Page:
@@ -36,7 +37,7 @@ class Page:
                 self.samples[name, labels] = float(value)
                 family = re.sub("_(bucket|sum|count)$", "", name) if name not in self.types else name
                 assert family in self.types, f"{name} has no type"
-                names = set(re.findall(r'([a-z_]+)="', labels or "")) - {"le", "quantile"}
+                names = set(re.findall(r'([A-Za-z_]+)="', labels or "")) - {"le", "quantile"}
                 self.labels.setdefault(family, names)
 
     def value(self, name):
@@ -144,7 +145,8 @@ etcd_server_client_requests_total etcd_debugging_mvcc_db_compaction_last etcd_di
 etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds
 etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds
 etcd_debugging_server_watch_send_loop_control_stream_duration_seconds
-etcd_debugging_server_watch_send_loop_progress_duration_seconds etcd_network_known_peers""".split()
+etcd_debugging_server_watch_send_loop_progress_duration_seconds etcd_network_known_peers
+etcd_server_feature_enabled etcd_network_server_stream_failures_total""".split()
 
 
 class Metrics(unittest.TestCase):
@@ -153,6 +155,12 @@ class Metrics(unittest.TestCase):
         while scrape(server).value(name) != value:
             self.assertLess(time.monotonic(), deadline, f"{name} is {scrape(server).value(name)} and not {value}")
             time.sleep(0.01)
+
+    def wait_for_more(self, server, name, value=0):
+        deadline = time.monotonic() + 30
+        while scrape(server).value(name) <= value:
+            self.assertLess(time.monotonic(), deadline, f"{name} stays at most {value}")
+            time.sleep(0.05)
 
     def do(self, server, *arguments, stdin="", fails=False):
         code, out, err = etcdctl(server.endpoint, *arguments, stdin=stdin)
@@ -222,6 +230,54 @@ class Metrics(unittest.TestCase):
             self.assertEqual(theirs.types[name], ours.types[name], name)
             if name in theirs.labels and name in ours.labels:
                 self.assertEqual(theirs.labels[name], ours.labels[name], name)
+
+    def test_maintenance_and_slow_work_are_timed(self):
+        with Server(METASTORE, ["--warning-apply-duration=1ns", "--warning-unary-request-duration=1ns"]) as server:
+            for command in "put k 1", "put k 2", "compact --physical 3", "defrag", "endpoint hashkv", "role add r":
+                self.do(server, *command.split())
+            self.do(server, "get", "k", "--rev=1", fails=True)
+            page = scrape(server)
+            for name in ("etcd_disk_backend_defrag_duration_seconds%s", "etcd_mvcc_hash_rev_duration_seconds%s",
+                         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds%s",
+                         'etcd_server_request_duration_seconds%s{success="true",type="AuthRoleAdd"}',
+                         'etcd_server_request_duration_seconds%s{success="false",type="Range"}'):
+                self.assertEqual(1, page.value(name % "_count"), name)
+                self.assertGreater(page.value(name % "_sum"), 0, name)
+            self.assertGreater(page.value("etcd_disk_wal_write_duration_seconds_sum"), 0)
+            self.assertEqual(2, page.value("etcd_debugging_auth_revision"))
+            self.assertGreaterEqual(page.value("etcd_server_slow_apply_total"), 4)
+            self.assertIn("apply request took too long", server.log())
+            self.assertRegex(server.log(), "request stats.*/etcdserverpb.KV/Put")
+
+    def test_peers_and_their_snapshots_are_counted(self):
+        with Cluster(METASTORE, arguments=["--snapshot-catchup-entries=1", "--backend-batch-limit=1",
+                                           "--election-timeout=5000"]) as cluster:
+            leader = cluster.leader()
+            follower = next(member for member in cluster.members if member is not leader)
+            local, remote = ids(leader)[leader.name], ids(leader)[follower.name]
+            pair, to, of = f'{{Local="{local}",Remote="{remote}"}}', f'{{To="{remote}"}}', f'{{From="{local}"}}'
+            self.wait_for(leader, "etcd_network_active_peers" + pair, 1)
+            self.wait_for_more(leader, "etcd_network_peer_round_trip_time_seconds_sum" + to)
+            self.do(leader, "put", "k", "v" * 50_000)
+            self.wait_for_more(leader, "etcd_network_peer_sent_bytes_total" + to, 50_000)
+            self.wait_for_more(follower, "etcd_network_peer_received_bytes_total" + of, 50_000)
+            follower.kill()
+            self.wait_for(leader, "etcd_network_active_peers" + pair, 0)
+            self.wait_for(leader, "etcd_network_known_peers" + pair, 1)
+            self.wait_for_more(leader, "etcd_network_disconnected_peers_total" + pair)
+            self.wait_for_more(leader, "etcd_network_peer_sent_failures_total" + to)
+            for _ in range(6):
+                checkpoints = scrape(leader).value("etcd_disk_backend_commit_duration_seconds_count")
+                self.do(leader, "put", "k", "v")
+                self.wait_for_more(leader, "etcd_disk_backend_commit_duration_seconds_count", checkpoints)
+            follower.start()
+            self.wait_for_more(follower, "etcd_network_snapshot_receive_success" + of)
+            self.wait_for_more(leader, "etcd_network_snapshot_send_success" + to)
+            self.wait_for(leader, "etcd_network_snapshot_send_inflights_total" + to, 0)
+            leader.signal(signal.SIGSTOP)
+            time.sleep(0.5)
+            leader.signal(signal.SIGCONT)
+            self.wait_for_more(leader, "etcd_server_heartbeat_send_failures_total")
 
     def test_extensive_metrics_have_the_duration_of_calls(self):
         labels = '{grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}'

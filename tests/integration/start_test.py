@@ -129,7 +129,7 @@ class Start(unittest.TestCase):
         member = self.member(environment={"ETCD_DISCOVERY_SRV": "example.com"})
         member.start(wait=False)
         self.assertEqual(1, member.process.wait(timeout=READY_SECONDS))
-        self.assertIn("ETCD_DISCOVERY_SRV is set, but", member.log())
+        self.assertIn("multiple discovery or bootstrap flags", member.log())
         self.assertFalse(os.path.exists(member.data_directory))
 
     def test_an_unreachable_peer_is_logged_with_its_address(self):

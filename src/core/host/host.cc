@@ -31,9 +31,13 @@ void Host::run() {
   const Instant now = loop_.now();
   std::vector<Event> batch = std::exchange(inbox_, {});
   Effects effects;
+  const ReplicaProgress before = replica_->progress();
   if (now >= wake_at_) step(now, Woken{}, effects);
   for (Event& event : batch) step(now, std::move(event), effects);
   step(now, BatchEnded{}, effects);
+  const Duration late = now > wake_at_ ? now - wake_at_ : Duration();
+  if (auto line = times_.record(before, replica_->progress(), late, loop_.now() - now))
+    effects.trace.push_back(*std::move(line));
   execute(std::move(effects));
 }
 
@@ -64,6 +68,9 @@ void Host::execute(Effects effects) {
   }
   if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
   if (effects.leave) executors_->supervisor.member_removed();
+  if (effects.stop_as_corrupt) {
+    storage_failed({"found data inconsistency with peers; remove this member, and add it again without its data"});
+  }
 }
 
 }  // namespace metastore

@@ -1,6 +1,6 @@
 // The loop around a replica: it steps all events of the inbox, then executes the effects once. Production and the
-// simulator use the same code. It has no thread, no policy and no state besides the inbox, and it never looks inside an
-// event.
+// simulator use the same code. It has no thread, no policy and no state besides the inbox and its figures, and it never
+// looks inside an event.
 #ifndef METASTORE_CORE_HOST_HOST_H_
 #define METASTORE_CORE_HOST_HOST_H_
 
@@ -9,6 +9,7 @@
 
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
+#include "core/host/turn_times.h"
 #include "core/replica/replica.h"
 
 namespace metastore {
@@ -27,7 +28,7 @@ struct Executors {
 
 class Host final : public port::Inbox, private port::Task {
  public:
-  explicit Host(port::Loop& loop) : loop_(loop) {}
+  explicit Host(port::Loop& loop, const TurnTimes& times = {}) : loop_(loop), times_(times) {}
   ~Host() override { loop_.cancel(*this); }
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
@@ -40,6 +41,7 @@ class Host final : public port::Inbox, private port::Task {
 
   /// Requires: started.
   const Replica& replica() const { return *replica_; }
+  const TurnTimes& times() const { return times_; }
 
  private:
   void run() override;
@@ -47,6 +49,7 @@ class Host final : public port::Inbox, private port::Task {
   void execute(Effects effects);
 
   port::Loop& loop_;
+  TurnTimes times_;
   std::unique_ptr<Executors> executors_;
   std::unique_ptr<Replica> replica_;
   std::vector<Event> inbox_;

@@ -88,6 +88,9 @@ State::State(const Config& config_, Recovered recovered, Instant now_)
   commit_added_voter();
   // The only voter campaigns at once, because there is no other leader to wait for.
   reset_election_deadline(*this);
+  if (config.advances_first_election && config.pre_vote) {
+    election_deadline = now + deadlines.between(config.heartbeat_interval * 2, config.heartbeat_interval * 4);
+  }
   if (is_only_voter()) election_deadline = now;
 }
 

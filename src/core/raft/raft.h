@@ -32,6 +32,8 @@ struct Config {
   Duration election_timeout = Duration::milliseconds(1000);  ///< T: a deadline is drawn from [T, 1.2 T).
   bool pre_vote = true;
   Limits limits;
+  /// The first pre-vote comes after two to four heartbeat intervals. Unlike a vote, it cannot disturb a leader.
+  bool advances_first_election = false;
 };
 
 /// The log as it was found at startup. Entries follow `compacted` without a gap.

@@ -24,6 +24,13 @@ namespace metastore {
 inline constexpr std::int64_t default_quota_bytes = std::int64_t{2} << 30;
 inline constexpr std::int64_t quota_bytes_advised_max = std::int64_t{8} << 30;
 
+/// When members compare their states, besides every Limits::state_hash_entries entries. A time of 0 means never.
+struct CorruptionChecks {
+  bool at_start = false;  ///< Before this member serves clients.
+  Duration interval;
+  Duration compaction_interval;  ///< After a compaction, and at most this often.
+};
+
 struct Config {
   MemberId member;
   ClusterId cluster;
@@ -40,6 +47,12 @@ struct Config {
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::milliseconds(1000);
   bool pre_vote = true;
+  bool advances_first_election = false;
+  Duration compaction_pause;             ///< Between two steps that free records.
+  std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.
+  CorruptionChecks corruption_checks;
+  bool is_unhealthy_in_defragment = false;  ///< For grpc.health.v1, so that clients turn to other members.
+  bool prefers_revocations = false;         ///< Revocations of leases are accepted up to twice the limits of overload.
   Duration checkpoint_interval = Duration::milliseconds(100);
   Duration watch_progress_interval = Duration::seconds(600);
   Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.

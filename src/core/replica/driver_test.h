@@ -74,6 +74,8 @@ struct Driver {
     for (Chunk& chunk : effects.chunks) chunks.push_back(std::move(chunk));
     for (const StreamEnd& end : effects.stream_ends) stream_ends.push_back(end);
     for (PasswordCheck& check : effects.password_checks) password_checks.push_back(std::move(check));
+    serves = serves || effects.serve;
+    is_corrupt = is_corrupt || effects.stop_as_corrupt;
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
     if (effects.checkpoint.has_value()) {
@@ -247,7 +249,9 @@ struct Driver {
   std::deque<ImageStep> image_steps;            ///< Steps that are not done yet.
   std::size_t image_steps_allowed = 1'000'000;  ///< How many more steps settle() carries out.
   int defragmentations = 0;                     ///< How many were requested.
-  std::uint64_t expected = 0;                   ///< The size of the message that received() is reading.
+  bool serves = false;
+  bool is_corrupt = false;
+  std::uint64_t expected = 0;  ///< The size of the message that received() is reading.
 };
 
 }  // namespace metastore::testing

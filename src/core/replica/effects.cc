@@ -110,6 +110,7 @@ void encode(Encoder& out, const Effects& effects) {
   }
   out.boolean(effects.serve);
   out.boolean(effects.leave);
+  out.boolean(effects.stop_as_corrupt);
   out.instant(effects.wake_at);
 }
 
@@ -135,6 +136,7 @@ std::string describe(const Effects& effects) {
     for (const Peer& peer : *effects.peers) lines += describe(peer) + "\n";
   }
   if (effects.serve) lines += "serve\n";
+  if (effects.stop_as_corrupt) lines += "stop as corrupt\n";
   if (effects.leave) lines += "leave\n";
   if (effects.wake_at != Instant::never()) {
     lines += "wake at " + std::to_string(effects.wake_at.nanoseconds() / 1'000) + " us\n";

@@ -92,8 +92,10 @@ struct Effects {
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
-  Instant wake_at = Instant::never();          ///< The latest value counts. Answered by Woken.
-  std::vector<TraceLine> trace;                ///< Log lines, in order. Not part of the hash.
+  /// The check at the start has found that this member's state differs from that of its peers.
+  bool stop_as_corrupt = false;
+  Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
+  std::vector<TraceLine> trace;        ///< Log lines, in order. Not part of the hash.
   bool operator==(const Effects&) const = default;
 };
 

@@ -13,6 +13,7 @@ replica_lib = static_library('replica',
   'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc', 'snapshots/checkpoint_schedule.cc',
   'snapshots/checkpoints.cc', 'snapshots/image.cc', 'snapshots/image_reader.cc', 'snapshots/snapshot_exchange.cc',
   'snapshots/snapshot_receiver.cc', 'snapshots/snapshot_sender.cc', 'effects.cc', 'input.cc', 'lease_duty.cc',
+  'maintenance/initial_check.cc',
   'peer_messages.cc', 'replica.cc', 'replica_requests.cc', 'replica_state.cc', 'members/command_level.cc',
   'requests/admissions.cc', 'requests/logins.cc',
   include_directories: root_inc, dependencies: [checkpoint_dep, proto_dep, raft_dep, kv_dep, watch_dep, absl_dep])

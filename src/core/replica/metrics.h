@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "core/base/histogram.h"
@@ -18,6 +19,36 @@ namespace metastore {
 /// From 100 ms to a quarter of an hour.
 inline constexpr std::array<std::uint64_t, 14> compaction_bounds = doubling_from<14>(100);
 
+/// In nanoseconds: from 100 ms to seven minutes.
+inline constexpr std::array<std::uint64_t, 13> long_work_bounds = doubling_from<13>(100'000'000);
+
+/// The snapshots to one peer, or from one.
+struct SnapshotCounts {
+  /// Ends the transfer that is under way, if there is one.
+  void end(Instant now, bool has_succeeded) {
+    if (!began.has_value()) return;
+    ++(has_succeeded ? successes : failures);
+    if (has_succeeded) nanoseconds.record(static_cast<std::uint64_t>((now - *began).nanoseconds()));
+    began.reset();
+  }
+  void begin(Instant now) {
+    end(now, false);
+    began = now;
+  }
+
+  std::optional<Instant> began;
+  std::uint64_t successes = 0;
+  std::uint64_t failures = 0;
+  Histogram<long_work_bounds> nanoseconds;
+};
+
+/// Cheap enough to be read in every turn, to tell what the turn did.
+struct ReplicaProgress {
+  LogIndex applied;
+  std::uint64_t records_compacted = 0;
+  bool is_leader = false;
+};
+
 /// What the replica itself counts.
 struct ReplicaCounts {
   std::uint64_t leader_changes = 0;                      ///< How often a new leader became known.
@@ -26,6 +57,9 @@ struct ReplicaCounts {
   std::uint64_t reads_late = 0;                          ///< Reads that were not served by their deadline.
   Histogram<compaction_bounds> compaction_milliseconds;  ///< From applying the entry until all memory was freed.
   std::optional<Instant> compacted_at;                   ///< When the last compaction was complete.
+  Histogram<long_work_bounds> defragment_nanoseconds;
+  std::map<MemberId, SnapshotCounts> snapshots_sent;
+  std::map<MemberId, SnapshotCounts> snapshots_received;
 };
 
 struct ReplicaMetrics {
@@ -40,6 +74,9 @@ struct ReplicaMetrics {
   std::uint64_t watchers = 0;
   std::uint64_t slow_watchers = 0;
   std::uint64_t events_sent = 0;
+  std::uint64_t auth_revision = 0;
+  bool is_defragmenting = false;
+  bool is_installing = false;  ///< A snapshot.
 };
 
 }  // namespace metastore

@@ -53,7 +53,8 @@ struct LeaderReply {
   bool operator==(const LeaderReply&) const = default;
 };
 
-/// A member reports to the leader of `term` the hash of its state after the entry at `index`.
+/// A member reports to the leader of `term` the hash of its state after the entry at `index`. With term 0,
+/// it asks any member for its hash there.
 struct StateHash {
   Term term;
   LogIndex index;

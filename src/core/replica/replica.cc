@@ -51,7 +51,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       logins(state, calls, proposals),
       leases(state, calls, leader_calls),
       space(state, calls, proposals),
-      comparison(state),
+      comparison(state, calls, proposals, now),
       key_hashes(state, calls),
       compactions(state, calls, snapshots, now),
       defragmentation(state, calls, space),
@@ -89,7 +89,7 @@ void Replica::step(const Input& input, Effects& effects) {
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
       [&](const CheckpointWritten& event) { parts_.checkpoints.on_written(event.applied_index); },
-      [&](const Defragmented& event) { parts_.defragmentation.on_done(event, effects); },
+      [&](const Defragmented& event) { parts_.defragmentation.on_done(now, event, effects); },
       [&](const PeerConnected& event) { parts_.changes.on_connected(event.peer, now); },
       [&](const PeerLost& event) { parts_.changes.on_disconnected(event.peer); },
       [&](const PeerUnreachable& event) {
@@ -156,7 +156,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   Calls::send(std::move(responses), effects);
   calls_.ranges.run(state_.store(), now, parts_.proposals.proposed_at(), effects);
   parts_.leader_calls.reply_to_peers(effects);
-  parts_.publication.serve_if_ready(effects);
+  if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
   effects.wake_at = wake_at(now);
 }
 
@@ -312,7 +312,7 @@ void Replica::serve(Instant now, kv::Request request, RequestId id, Instant dead
       if (!std::get<kv::HealthCheckRequest>(request.body()).service.empty()) {
         return calls_.refuse(id, ErrorCode::unknown_service, effects);
       }
-      return reply(health_response(true));
+      return reply(health_response(parts_.defragmentation.health()));
     case kv::Method::range_stream:
       return list(std::move(request), id, deadline, effects);
     case kv::Method::range:
@@ -408,7 +408,10 @@ ReplicaMetrics Replica::metrics() const {
           .watch_streams = calls_.watches.stream_count(),
           .watchers = calls_.watches.watcher_count(),
           .slow_watchers = calls_.watches.slow_watcher_count(),
-          .events_sent = calls_.watches.events_sent()};
+          .events_sent = calls_.watches.events_sent(),
+          .auth_revision = state_.applier->accounts().revision(),
+          .is_defragmenting = parts_.defragmentation.is_under_way(),
+          .is_installing = parts_.snapshots.is_installing()};
 }
 
 void Replica::check_invariants() const {

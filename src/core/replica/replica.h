@@ -62,6 +62,9 @@ class Replica {
 
   ReplicaStatus status() const;
   ReplicaMetrics metrics() const;
+  ReplicaProgress progress() const {
+    return {state_.applied_index, state_.store().freed_records(), state_.is_leader()};
+  }
   const Members& members() const { return state_.members; }
   /// The state of each peer, as this member knows it. Empty unless this member leads.
   std::vector<raft::PeerStatus> peers() const { return state_.raft.peers(); }

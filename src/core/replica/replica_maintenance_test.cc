@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/proto/health.pb.h"
 #include "core/replica/driver_test.h"
 
 namespace metastore {
@@ -155,6 +156,60 @@ TEST_CASE("Hash covers the whole state") {
   driver.turn({driver.request(1, kv::Method::lease_grant, encoded(grant))});
   driver.settle();
   CHECK(hash() != one_key);
+}
+
+TEST_CASE("a member reports that it does not serve during Defragment, if it is told to") {
+  using Response = grpc::health::v1::HealthCheckResponse;
+  for (const bool is_told : {false, true}) {
+    Config config = testing::test_config();
+    config.is_unhealthy_in_defragment = is_told;
+    Driver driver(config);
+    driver.lead();
+    driver.turn(
+        {StreamOpened{.id = RequestId(1), .method = kv::Method::health_watch}, StreamRequest{RequestId(1), {}}});
+    driver.turn({driver.request(2, kv::Method::defragment, {}), driver.request(3, kv::Method::health_check, {})});
+    CHECK(driver.replica.metrics().is_defragmenting);
+    CHECK(driver.answer<Response>(3)->status() == (is_told ? Response::NOT_SERVING : Response::SERVING));
+    driver.turn({Defragmented{}});
+    std::string statuses;
+    for (const Response& response : driver.received<Response>(RequestId(1)))
+      statuses += std::to_string(response.status());
+    CHECK(statuses == (is_told ? "121" : "1"));
+  }
+}
+
+TEST_CASE("a compaction pauses between its steps") {
+  Config config = testing::test_config();
+  config.limits.compact_records_a_step = 2;
+  config.compaction_pause = Duration::milliseconds(10);
+  Driver driver(config);
+  driver.lead();
+  for (std::uint64_t id = 1; id <= 10; ++id) driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(11);
+  request.set_physical(true);
+  driver.turn({driver.request(11, kv::Method::compact, encoded(request))});
+  driver.settle();
+  REQUIRE(!driver.has_answered(11));
+  for (int step = 0; step < 20 && !driver.has_answered(11); ++step) {
+    CHECK(driver.wake_at == driver.now + config.compaction_pause);
+    driver.now = driver.wake_at;
+    driver.settle();
+  }
+  CHECK(driver.replica.metrics().records_compacted == 9);
+}
+
+TEST_CASE("a number of changed records starts a checkpoint before its interval is over") {
+  Config config = testing::test_config();
+  config.checkpoint_records = 3;
+  Driver driver(config);
+  driver.lead();
+  const std::size_t rows = driver.rows.size();
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
+    driver.settle();
+    CHECK((driver.rows.size() > rows) == (id == 3));
+  }
 }
 
 TEST_CASE("Defragment resets dbSize to the size in use") {

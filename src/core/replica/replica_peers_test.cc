@@ -24,6 +24,41 @@ bool put_at(Cluster& cluster, std::uint64_t n, std::uint64_t id, const std::stri
   return cluster.run_until([&] { return cluster.answer<etcdserverpb::PutResponse>(n, id).has_value(); });
 }
 
+TEST_CASE("an advanced first election ends before the election timeout, and a restart does not disturb its leader") {
+  Config config = testing::test_config();
+  config.advances_first_election = true;
+  Cluster cluster(3, config);
+  REQUIRE(cluster.run_until([&] { return cluster.leader() != 0; }, config.election_timeout / 2));
+  const std::uint64_t leader = cluster.leader();
+  const std::uint64_t follower = cluster.follower();
+  cluster.crash(follower);
+  cluster.restart(follower);
+  cluster.loses = [&](const Envelope& sent) { return sent.from.value() == leader && sent.to.value() == follower; };
+  cluster.run(config.election_timeout);
+  CHECK(cluster.at(leader).replica.status().is_leader);
+}
+
+TEST_CASE("an overloaded leader accepts revocations, also forwarded ones, if it prefers them") {
+  for (const bool prefers : {false, true}) {
+    Config config = testing::test_config();
+    config.limits.proposals_pending_max = 8;
+    config.prefers_revocations = prefers;
+    Cluster cluster(3, config);
+    cluster.begin();
+    cluster.run(Duration::seconds(1));
+    cluster.loses = [](const Envelope& sent) { return std::holds_alternative<raft::AppendReply>(sent.message); };
+    for (std::uint64_t id = 1; id <= 8; ++id)
+      cluster.ask(cluster.leader(), id, kv::Method::put, testing::put("k", "v"));
+    for (const std::uint64_t n : {cluster.leader(), cluster.follower()}) {
+      cluster.ask(n, 9, kv::Method::put, testing::put("k", "v"));
+      cluster.ask(n, 10, kv::Method::lease_revoke, {});
+      cluster.run(Duration::milliseconds(10));
+      CHECK(cluster.at(n).error(9) == ErrorCode::too_many_requests);
+      CHECK(cluster.at(n).has_answered(10) == !prefers);
+    }
+  }
+}
+
 TEST_CASE("three members elect one leader, publish themselves, and agree on the member list") {
   Cluster cluster(3);
   cluster.begin();

@@ -98,7 +98,8 @@ void Replica::propose(Instant now, const ClientRequest& client, std::uint64_t ke
   parts_.proposals.on_client_proposal(now);
   LargeTransactions& large = parts_.large_transactions;
   const Limits& limits = state_.config.limits;
-  if (calls_.waiting.size() >= limits.proposals_pending_max || parts_.proposals.is_overloaded() ||
+  const std::uint64_t allowance = parts_.proposals.allowance(client.method == kv::Method::lease_revoke);
+  if (calls_.waiting.size() >= allowance * limits.proposals_pending_max || parts_.proposals.is_overloaded(allowance) ||
       (large.is_large(keys) && large.is_full())) {
     return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
   }
@@ -194,8 +195,10 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
 void Replica::watch_health(const StreamRequest& message, Effects& effects) {
   const Result<kv::Request> request = kv::decode(kv::Method::health_watch, message.message, state_.config.limits);
   if (!request) return calls_.end_stream(message.id, request.error(), effects);
-  // The status never changes. The stream stays open until the client or this member ends it.
-  const Bytes response = health_response(std::get<kv::HealthCheckRequest>(request.value().body()).service.empty());
+  // The stream stays open until the client or this member ends it.
+  const bool is_known = std::get<kv::HealthCheckRequest>(request.value().body()).service.empty();
+  if (is_known) calls_.streams.follow_health(message.id);
+  const Bytes response = health_response(is_known ? parts_.defragmentation.health() : HealthStatus::service_unknown);
   effects.chunks.push_back({message.id, response.size(), {response}});
 }
 

@@ -15,7 +15,8 @@ raft::Config raft_config(const Config& config) {
           .heartbeat_interval = config.heartbeat_interval,
           .election_timeout = config.election_timeout,
           .pre_vote = config.pre_vote,
-          .limits = config.limits};
+          .limits = config.limits,
+          .advances_first_election = config.advances_first_election};
 }
 
 /// Raises the log's commit index to the checkpoint's entry, since a checkpoint holds only committed entries (law 2).

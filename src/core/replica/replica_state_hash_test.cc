@@ -85,6 +85,64 @@ TEST_CASE("a member that lost one put gets the alarm CORRUPT within one interval
   CHECK(cluster.at(cluster.leader()).error(writer.last) == ErrorCode::corrupt);
 }
 
+/// Restarts a follower without one of its puts, and returns it.
+std::uint64_t damage_a_follower(Cluster& cluster) {
+  cluster.begin();
+  Writer{cluster}.put_some(10);
+  const std::uint64_t damaged = cluster.follower();
+  cluster.crash(damaged);
+  drop_put(cluster, damaged, "k7");
+  cluster.restart(damaged);
+  cluster.run(Duration::seconds(2));
+  return damaged;
+}
+
+TEST_CASE("a periodic check finds a corrupt member of an idle cluster") {
+  Config config = often(0);
+  config.corruption_checks.interval = Duration::seconds(10);
+  Cluster cluster(3, config);
+  const std::uint64_t damaged = damage_a_follower(cluster);
+  CHECK(corrupt(cluster, 1).empty());
+  cluster.run(Duration::seconds(10));
+  CHECK(corrupt(cluster, 1) == std::set<std::uint64_t>{damaged});
+}
+
+TEST_CASE("a check after a compaction finds a corrupt member") {
+  Config config = often(0);
+  config.corruption_checks.compaction_interval = Duration::seconds(1);
+  Cluster cluster(3, config);
+  const std::uint64_t damaged = damage_a_follower(cluster);
+  CHECK(corrupt(cluster, 1).empty());
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(3);
+  cluster.ask(cluster.leader(), 1'000, kv::Method::compact, encoded(compaction));
+  cluster.run(Duration::seconds(2));
+  CHECK(corrupt(cluster, 1) == std::set<std::uint64_t>{damaged});
+}
+
+TEST_CASE("the check at the start stops a corrupt member before it serves, and raises no alarm") {
+  Config config = often(0);
+  config.corruption_checks.at_start = true;
+  Cluster cluster(3, config);
+  const std::uint64_t damaged = damage_a_follower(cluster);
+  for (const std::uint64_t n : cluster.up()) {
+    CHECK(cluster.at(n).is_corrupt == (n == damaged));
+    CHECK(cluster.at(n).serves == (n != damaged));
+    CHECK(corrupt(cluster, n).empty());
+  }
+}
+
+TEST_CASE("a member whose peers tell no hash serves after a timeout") {
+  Config config = often(0);
+  config.corruption_checks.at_start = true;
+  Cluster cluster(3, config);
+  cluster.loses = [](const Envelope& envelope) { return std::holds_alternative<StateHash>(envelope.message); };
+  cluster.run(Duration::seconds(5));
+  CHECK(!cluster.at(1).serves);
+  cluster.run(Duration::seconds(5));
+  CHECK(cluster.at(1).serves);
+}
+
 TEST_CASE("a corrupt leader raises the alarm for itself") {
   Cluster cluster(3, often());
   cluster.begin();

@@ -51,6 +51,8 @@ class Engine {
 
   /// The size of the file, for status pages; no decision may depend on it.
   virtual std::uint64_t file_bytes() = 0;
+  /// About how much defragment() would free.
+  virtual StorageResult<std::uint64_t> unused_bytes() { return std::uint64_t{0}; }
 
   /// How long the last write() took; for metrics, never for decisions.
   Duration write_took;

@@ -42,6 +42,8 @@ class File {
 
   /// How long the last sync() took; for metrics, never for decisions.
   Duration sync_took;
+  /// The same for write_at().
+  Duration write_took;
 };
 
 enum class OpenMode : std::uint8_t {

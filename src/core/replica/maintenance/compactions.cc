@@ -1,5 +1,6 @@
 #include "core/replica/maintenance/compactions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/kv/command.h"
@@ -12,13 +13,17 @@ void Compactions::run(Instant now, Effects& effects) {
   if (has_begun) began_ = now;
   revision_ = store.compact_revision();
   const bool was_compacted = store.is_compacted();
-  if (!was_compacted && !calls_.ranges.hold_back(revision_, now, effects) && !snapshots_.hold_back(now)) {
+  if (!was_compacted && !calls_.ranges.hold_back(revision_, now, effects) && !snapshots_.hold_back(now) &&
+      now >= continues_at_) {
     state_.applier->compact_some(state_.config.limits.compact_records_a_step);
+    if (!store.is_compacted()) continues_at_ = now + state_.config.compaction_pause;
   }
   if (!store.is_compacted()) return;
   if (has_begun || !was_compacted) {
     state_.counts.compaction_milliseconds.record(static_cast<std::uint64_t>((now - began_).milliseconds()));
     state_.counts.compacted_at = now;
+    effects.trace.push_back(
+        {TraceLevel::info, "finished scheduled compaction", {{"compact-revision", revision_.value()}}});
   }
   for (Reply& reply : std::exchange(waiting_, {})) calls_.answer(reply.key, std::move(reply.message), effects);
 }
@@ -34,7 +39,7 @@ Instant Compactions::wake_at(Instant now) const {
   const mvcc::Store& store = state_.store();
   const bool can_free = !store.is_compacted() && !calls_.ranges.are_reading_behind(store.compact_revision()) &&
                         !snapshots_.is_reading_behind(store.compact_revision());
-  return can_free ? now : automatic_.wake_at();
+  return can_free ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
 }
 
 }  // namespace metastore

@@ -44,6 +44,7 @@ class Compactions {
   std::vector<Reply> waiting_;
   Revision revision_;  ///< The revision of the last compaction.
   Instant began_;      ///< When the last compaction began.
+  Instant continues_at_ = Instant::from_nanoseconds(0);
 };
 
 }  // namespace metastore

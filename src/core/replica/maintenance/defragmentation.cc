@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/replica/requests/responses.h"
 
 namespace metastore {
 
@@ -13,22 +14,37 @@ void Defragmentation::begin(Instant now, const ClientRequest& client, Effects& e
   }
   waiting_.push_back(calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline));
   if (std::exchange(is_under_way_, true)) return;
+  began_ = now;
+  announce_health(effects);
   effects.defragment = true;
   effects.trace.push_back({TraceLevel::info, "starting defragment", {}});
 }
 
-void Defragmentation::on_done(const Defragmented& event, Effects& effects) {
+void Defragmentation::on_done(Instant now, const Defragmented& event, Effects& effects) {
   ASSERT(is_under_way_);
   is_under_way_ = false;
+  announce_health(effects);
   std::variant<Bytes, ErrorCode> result = Bytes();  // This reply has no header (etcd: Errors).
   if (event.failure.empty()) {
     space_.on_defragmented();
+    state_.counts.defragment_nanoseconds.record(static_cast<std::uint64_t>((now - began_).nanoseconds()));
     effects.trace.push_back({TraceLevel::info, "finished defragment", {}});
   } else {
     result = ErrorCode::not_defragmented;
     effects.trace.push_back({TraceLevel::warn, "failed to defragment", {{"error", event.failure}}});
   }
   for (const Waiting::Key key : std::exchange(waiting_, {})) calls_.answer(key, result, effects);
+}
+
+HealthStatus Defragmentation::health() const {
+  return is_under_way_ && state_.config.is_unhealthy_in_defragment ? HealthStatus::not_serving : HealthStatus::serving;
+}
+
+void Defragmentation::announce_health(Effects& effects) const {
+  if (!state_.config.is_unhealthy_in_defragment) return;
+  const Bytes response = health_response(health());
+  for (const RequestId id : calls_.streams.following_health())
+    effects.chunks.push_back({id, response.size(), {response}});
 }
 
 }  // namespace metastore

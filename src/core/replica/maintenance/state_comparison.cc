@@ -15,20 +15,39 @@ void StateComparison::hash_state(LogIndex index) {
 }
 
 void StateComparison::on_hash(MemberId from, const StateHash& hash) {
-  if (!state_.is_leader() || state_.members.find(from) == nullptr) return;
-  hashes_.report(from, hash.index, hash.hash);
+  if (state_.members.find(from) == nullptr) return;
+  const bool is_comparable = own_.has_value() && own_->index == hash.index;
+  if (hash.term == Term()) {
+    if (is_comparable) state_.send(from, StateHash{state_.raft.term(), own_->index, own_->hash});
+    return;
+  }
+  if (is_comparable) initial_.on_answer(from, *own_, hash);
+  if (state_.is_leader()) hashes_.report(from, hash.index, hash.hash);
 }
 
 void StateComparison::mark_point(Instant now) {
   const std::uint64_t entries = state_.config.limits.state_hash_entries;
   // A single member has nothing to compare with.
-  if (entries == 0 || state_.members.all().size() < 2 || !state_.raft.accepts_proposals()) return;
+  if (state_.members.all().size() < 2 || !state_.raft.accepts_proposals()) return;
   // A point that was marked in an earlier term may be lost.
   LogIndex last = hashed_at_;
   if (marked_.first == state_.raft.term()) last = std::max(last, marked_.second);
-  if (state_.raft.last_index().value() / entries <= last.value() / entries) return;
+  // Heartbeats wake a leader that has peers, so these times need no timer.
+  const auto has_passed = [&](Duration interval, Instant since) {
+    return interval > Duration() && now - since >= std::max(interval, state_.config.heartbeat_interval);
+  };
+  const CorruptionChecks& checks = state_.config.corruption_checks;
+  const bool by_entries = entries > 0 && state_.raft.last_index().value() / entries > last.value() / entries;
+  const bool by_compaction =
+      compacted_ != state_.store().compact_revision() && has_passed(checks.compaction_interval, compaction_marked_at_);
+  if (!by_entries && !by_compaction && !has_passed(checks.interval, marked_at_)) return;
   state_.propose_as_leader(now, kv::encode_state_hash_point(state_.next_proposal_id()));
   marked_ = {state_.raft.term(), state_.raft.last_index()};
+  marked_at_ = now;
+  if (!by_compaction) return;
+  compaction_marked_at_ = now;
+  compacted_ = state_.store().compact_revision();
+  compaction_point_ = marked_.second;
 }
 
 void StateComparison::report() {
@@ -44,7 +63,8 @@ void StateComparison::report() {
 void StateComparison::run(Instant now, Effects& effects) {
   mark_point(now);
   if (!state_.is_leader()) hashes_.clear();
-  report();
+  initial_.run(now, own_, effects);
+  if (may_serve()) report();
   if (!state_.raft.accepts_proposals()) return;
   for (const StateHashes::Suspect& suspect : hashes_.judge(now, state_.raft.conf_state().voters)) {
     const kv::Alarm alarm{kv::AlarmType::corrupt, suspect.member};
@@ -57,6 +77,9 @@ void StateComparison::run(Instant now, Effects& effects) {
     effects.trace.push_back(std::move(line));
     state_.propose_as_leader(now, kv::encode_alarm(state_.next_proposal_id(), alarm));
   }
+  if (!compaction_point_.has_value() || hashes_.agreed() < *compaction_point_) return;
+  compaction_point_.reset();
+  effects.trace.push_back({TraceLevel::info, "finished compaction hash check", {{"revision", compacted_.value()}}});
 }
 
 Instant StateComparison::wake_at(Instant) const {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/replica/effects.h"
+#include "core/replica/maintenance/initial_check.h"
 #include "core/replica/maintenance/state_hashes.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
@@ -16,11 +17,19 @@ namespace metastore {
 
 class StateComparison {
  public:
-  explicit StateComparison(ReplicaState& state) : state_(state), hashes_(state.config.request_timeout()) {}
+  StateComparison(ReplicaState& state, Calls& calls, ProposalRouter& proposals, Instant now)
+      : state_(state),
+        hashes_(state.config.request_timeout()),
+        initial_(state, calls, proposals),
+        marked_at_(now),
+        compaction_marked_at_(now),
+        compacted_(state.store().compact_revision()) {}
+
+  bool may_serve() const { return !initial_.is_pending(); }
 
   /// Hashes the state at a marked point. Called when the point is applied.
   void hash_state(LogIndex index);
-  /// As the leader: takes another member's hash.
+  /// Takes another member's hash, or answers its question.
   void on_hash(MemberId from, const StateHash& hash);
   /// Marks the next point, reports this member's hash, and raises alarms.
   void run(Instant now, Effects& effects);
@@ -36,6 +45,11 @@ class StateComparison {
   std::pair<MemberId, Term> reported_to_;  ///< The leader that received this hash.
   LogIndex hashed_at_;                     ///< The last point that was applied.
   std::pair<Term, LogIndex> marked_;       ///< The last point that this leader has proposed.
+  InitialCheck initial_;
+  Instant marked_at_;
+  Instant compaction_marked_at_;
+  Revision compacted_;                        ///< The last compaction that got a point.
+  std::optional<LogIndex> compaction_point_;  ///< That point, until a majority agrees on it.
 };
 
 }  // namespace metastore

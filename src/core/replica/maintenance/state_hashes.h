@@ -34,6 +34,7 @@ class StateHashes {
   std::vector<Suspect> judge(Instant now, const std::vector<MemberId>& voters);
   /// When the wait for missing reports ends.
   Instant wake_at() const;
+  LogIndex agreed() const { return agreed_; }
   void clear();
 
  private:

@@ -26,7 +26,7 @@ void Logins::on_checked(Instant now, const PasswordChecked& checked, Effects& ef
   if (checked.auth_revision != state_.accounts().revision()) return check(key, effects);
   if (checked.error.has_value()) return refuse(key, *checked.error, effects);
   if (checked.token_digest.empty()) return accept(key, effects);
-  if (proposals_.is_overloaded()) return refuse(key, ErrorCode::too_many_requests, effects);
+  if (proposals_.is_overloaded(1)) return refuse(key, ErrorCode::too_many_requests, effects);
   const kv::AuthRequest issue{.method = kv::Method::authenticate, .user = users_[key], .hash = checked.token_digest};
   const Bytes command =
       kv::encode_command(state_.next_proposal_id(), issue.method, kv::encode_without_password(issue).view(),

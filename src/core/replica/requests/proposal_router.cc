@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/kv/command.h"
 #include "core/kv/origin.h"
 
 namespace metastore {
@@ -32,8 +33,9 @@ void ProposalRouter::forget_committed() {
   while (!uncommitted_.empty() && uncommitted_.front() <= state_.raft.commit_index()) uncommitted_.pop_front();
 }
 
-bool ProposalRouter::is_overloaded() const {
-  return uncommitted_.size() >= state_.config.limits.proposals_pending_max || checkpoints_.is_overloaded();
+bool ProposalRouter::is_overloaded(std::uint64_t allowance) const {
+  return uncommitted_.size() >= allowance * state_.config.limits.proposals_pending_max ||
+         checkpoints_.is_overloaded(allowance);
 }
 
 void ProposalRouter::append_change(Instant now, Proposal proposal, Effects& effects) {
@@ -88,7 +90,11 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
   newest = number;
   proposed_at_ = now;
   if (forward.type == raft::EntryType::normal) {
-    if (is_overloaded()) return refuse(from, forward, ErrorCode::too_many_requests);
+    if (is_overloaded(1)) {
+      const auto command = kv::decode_command(forward.data.view());
+      const bool is_revocation = command && std::holds_alternative<kv::LeaseRevokeRequest>(command.value().body);
+      if (is_overloaded(allowance(is_revocation))) return refuse(from, forward, ErrorCode::too_many_requests);
+    }
     append_as_leader(now, forward.data);
     return;
   }

@@ -45,7 +45,11 @@ class ProposalRouter {
 
   /// Whether proposals of clients must be refused: too many are uncommitted, or applying or checkpoints are too far
   /// behind.
-  bool is_overloaded() const;
+  bool is_overloaded(std::uint64_t allowance) const;
+  /// The factor by which a proposal may exceed the limits of overload.
+  std::uint64_t allowance(bool is_revocation) const {
+    return is_revocation && state_.config.prefers_revocations ? 2 : 1;
+  }
   void forget_committed();
 
   /// When a client last proposed something, directly or through a follower.

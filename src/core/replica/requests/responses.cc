@@ -69,10 +69,8 @@ Bytes hash_response(const kv::Header& header, Revision current, std::uint64_t ha
   });
 }
 
-Bytes health_response(bool is_known) {
-  constexpr std::uint64_t serving = 1;
-  constexpr std::uint64_t service_unknown = 3;
-  return kv::build_message([&](auto& out) { out.varint(1, is_known ? serving : service_unknown); });
+Bytes health_response(HealthStatus status) {
+  return kv::build_message([&](auto& out) { out.varint(1, static_cast<std::uint64_t>(status)); });
 }
 
 Bytes status_response(const kv::Header& header, const ReplicaStatus& status) {

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/kv/applier.h"
 #include "core/mvcc/hash_scan.h"
+#include "core/replica/maintenance/defragmentation.h"
 #include "core/replica/members/members.h"
 #include "core/replica/replica.h"
 
@@ -19,8 +20,7 @@ Bytes member_add_response(const kv::Header& header, const Members& members, Memb
 Bytes hash_kv_response(const kv::Header& header, Revision current, const mvcc::HashOfKeys& hash);
 Bytes downgrade_response(const kv::Header& header, Revision current, std::string_view cluster_version);
 Bytes hash_response(const kv::Header& header, Revision current, std::uint64_t hash);
-/// Of gRPC's health check.
-Bytes health_response(bool is_known);
+Bytes health_response(HealthStatus status);
 Bytes status_response(const kv::Header& header, const ReplicaStatus& status);
 
 }  // namespace metastore

@@ -22,6 +22,7 @@ void Streams::close(RequestId id) {
   if (found == streams_.end()) return;
   deadlines_.erase({found->second.deadline, id});
   requiring_leader_.erase(id);
+  following_health_.erase(id);
   streams_.erase(found);
 }
 

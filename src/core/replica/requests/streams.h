@@ -32,6 +32,9 @@ class Streams {
   std::vector<RequestId> expired(Instant now) const;
   /// The streams that must end when no leader is known.
   const absl::btree_set<RequestId>& requiring_leader() const { return requiring_leader_; }
+  /// The streams that are told when this member's health changes.
+  const absl::btree_set<RequestId>& following_health() const { return following_health_; }
+  void follow_health(RequestId id) { following_health_.insert(id); }
   std::vector<RequestId> all() const;
 
   Instant next_deadline() const { return deadlines_.empty() ? Instant::never() : deadlines_.begin()->first; }
@@ -46,6 +49,7 @@ class Streams {
   absl::btree_map<RequestId, Stream> streams_;
   absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Only of streams that have one.
   absl::btree_set<RequestId> requiring_leader_;
+  absl::btree_set<RequestId> following_health_;
 };
 
 }  // namespace metastore

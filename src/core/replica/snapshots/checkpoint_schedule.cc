@@ -7,7 +7,9 @@ CheckpointSchedule::CheckpointSchedule(ReplicaState& state)
 
 void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
   if (wake_at(now) == Instant::never()) return;
-  if (!checkpoints_.is_due(now, state_.applied_index, state_.store())) return;
+  const std::uint64_t records = state_.config.checkpoint_records;
+  const bool is_full = records > 0 && state_.store().unsaved_count() >= records;
+  if (!is_full && !checkpoints_.is_due(now, state_.applied_index, state_.store())) return;
   effects.checkpoint = checkpoints_.take(now, state_.raft.mark_at(state_.applied_index), *state_.applier,
                                          state_.members, state_.cluster_version);
 }
@@ -17,9 +19,9 @@ void CheckpointSchedule::on_replaced() {
   checkpoints_.on_replaced(state_.applied_index);
 }
 
-bool CheckpointSchedule::is_overloaded() const {
+bool CheckpointSchedule::is_overloaded(std::uint64_t allowance) const {
   const std::uint64_t unapplied = state_.raft.commit_index().value() - state_.applied_index.value();
-  return unapplied > state_.config.limits.unapplied_entries_max || checkpoints_.is_overdue(state_.store());
+  return unapplied > allowance * state_.config.limits.unapplied_entries_max || checkpoints_.is_overdue(state_.store());
 }
 
 Instant CheckpointSchedule::wake_at(Instant) const {

@@ -4,6 +4,8 @@
 #ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_SCHEDULE_H_
 #define METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_SCHEDULE_H_
 
+#include <cstdint>
+
 #include "core/replica/effects.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/snapshots/checkpoints.h"
@@ -23,7 +25,8 @@ class CheckpointSchedule {
   LogIndex written() const { return checkpoints_.written(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
   /// Whether too many entries wait to be applied, or too many changes wait for the engine.
-  bool is_overloaded() const;
+  /// `allowance` multiplies the limit of entries.
+  bool is_overloaded(std::uint64_t allowance) const;
   Instant wake_at(Instant now) const;
 
  private:

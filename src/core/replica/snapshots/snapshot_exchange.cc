@@ -18,24 +18,39 @@ SnapshotExchange::SnapshotExchange(ReplicaState& state, CheckpointSchedule& chec
 void SnapshotExchange::on_reply(Instant now, MemberId from, const raft::SnapshotReply& reply) {
   if (!sender_.on_reply(now, from, reply)) return;
   sender_.close(from);
+  state_.counts.snapshots_sent[from].end(now, true);
   state_.raft.on_snapshot_sent(now, from, true);
 }
 
 void SnapshotExchange::run(Instant now, Effects& effects) {
   send(now);
   receive(now, effects);
+  count(now);
+}
+
+void SnapshotExchange::count(Instant now) {
+  for (auto& [peer, counts] : state_.counts.snapshots_sent) {
+    if (counts.began.has_value() && std::ranges::count(sender_.peers(), peer) == 0) counts.end(now, false);
+  }
+  if (receiver_.image() == counted_image_) return;
+  for (auto& [peer, counts] : state_.counts.snapshots_received) counts.end(now, counted_image_ == installed_image_);
+  counted_image_ = receiver_.image();
+  if (receiver_.sender() != MemberId()) state_.counts.snapshots_received[receiver_.sender()].begin(now);
 }
 
 void SnapshotExchange::send(Instant now) {
   if (!state_.is_leader()) sender_.close_all();
   if (!sender_.empty()) {
     for (const raft::PeerStatus& peer : state_.raft.peers()) {
-      if (!peer.is_snapshotted) sender_.close(peer.id);
+      if (peer.is_snapshotted) continue;
+      sender_.close(peer.id);
+      state_.counts.snapshots_sent[peer.id].end(now, true);
     }
   }
   for (const MemberId peer : sender_.take_lost(now)) state_.raft.on_snapshot_sent(now, peer, false);
   for (const MemberId peer : std::exchange(state_.raft_output.snapshots_wanted, {})) {
     if (!state_.raft.on_snapshot_opened(peer, state_.applied_index)) continue;
+    state_.counts.snapshots_sent[peer].begin(now);
     sender_.open(
         now, state_.raft.term(), peer,
         ImageReader(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members, state_.cluster_version),
@@ -72,6 +87,7 @@ void SnapshotExchange::receive(Instant now, Effects& effects) {
 Image SnapshotExchange::take_installed(const ImageInstalled& event) {
   ASSERT(is_installing());
   ASSERT(event.image == receiver_.image());
+  installed_image_ = event.image;
   installs_at_.reset();
   is_engine_told_ = false;
   state_.raft.on_snapshot_installed();

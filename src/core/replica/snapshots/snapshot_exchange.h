@@ -41,6 +41,8 @@ class SnapshotExchange {
  private:
   void send(Instant now);
   void receive(Instant now, Effects& effects);
+  /// For metrics: notes which transfers have begun, or ended without being counted.
+  void count(Instant now);
 
   ReplicaState& state_;
   CheckpointSchedule& checkpoints_;
@@ -49,6 +51,8 @@ class SnapshotExchange {
   std::optional<LogWriteId> installs_at_;  ///< Once this log write is durable, the engine may replace its file.
   bool is_engine_told_ = false;            ///< The engine has been asked to replace its file.
   LogWriteId log_written_;
+  std::uint64_t counted_image_ = 0;
+  std::uint64_t installed_image_ = 0;
 };
 
 }  // namespace metastore

@@ -46,6 +46,8 @@ class SnapshotReceiver {
   /// This member's own number for the image that it receives. 0 if there is none. The leaders' numbers are not used,
   /// because two leaders may use the same one.
   std::uint64_t image() const { return transfer_ ? transfer_->number : 0; }
+  /// The sender of the image. 0 if there is none, or if it was refused.
+  MemberId sender() const { return transfer_ && transfer_->refusal.empty() ? transfer_->from : MemberId(); }
   /// The log index of the image's mark.
   LogIndex index() const { return transfer_ ? transfer_->offer.mark.index : LogIndex(); }
   /// The size of the received parts that were not processed yet.
