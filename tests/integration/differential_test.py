@@ -1,35 +1,60 @@
-"""Random requests to MetaStore and to Debian's etcd get the same answers: responses, codes, texts, revisions.
+"""Random histories get the same answers from MetaStore and from etcd: responses, errors, revisions and streams."""
 
-Usage: differential_test.py METASTORE ETCD DRAWN_CLIENT WATCH_CLIENT [FIRST_SEED LAST_SEED]"""
-
+import argparse
+import collections
+import contextlib
 import os
+import shutil
 import subprocess
 import sys
-import unittest
 
+from drawn_history import History
+from drawn_requests import REQUEST_BYTES_MAX
 from servers import Server
+from transports import Grpc, Json, methods_of
 
-METASTORE, ETCD, DRAWN_CLIENT, WATCH_CLIENT = map(os.path.abspath, sys.argv[1:5])
-FIRST_SEED, LAST_SEED = map(int, sys.argv[5:7]) if len(sys.argv) > 5 else (1, 3)
-REQUESTS = 2000
-WATCH_ROUNDS = 5
+FLAGS = ["--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=100",
+         f"--max-request-bytes={REQUEST_BYTES_MAX}"]
+SKIPPED = 77
 
 
-class Differential(unittest.TestCase):
-    def test_the_same_requests_get_the_same_answers(self):
-        for seed in range(FIRST_SEED, LAST_SEED + 1):
-            with self.subTest(seed=seed), Server(METASTORE) as ours, Server(ETCD) as theirs:
-                done = subprocess.run([DRAWN_CLIENT, ours.endpoint, theirs.endpoint, str(seed), str(REQUESTS)],
-                                      capture_output=True, text=True, timeout=120, check=False)
-                self.assertEqual((0, ""), (done.returncode, done.stderr))
+def etcd_of(path):
+    """`path` is etcd, or the Go module that has it as a tool."""
+    if not os.path.isdir(path):
+        return path
+    if not shutil.which("go"):
+        print("skipped: the current etcd needs a Go toolchain")
+        sys.exit(SKIPPED)
+    # The first call builds the tool, and only the second one is sure to name the file in Go's cache.
+    return [subprocess.check_output(["go", "-C", path, "tool", "-n", "server"], text=True) for _ in range(2)][1].strip()
 
-    def test_the_same_watches_get_the_same_events(self):
-        for seed in range(FIRST_SEED, LAST_SEED + 1):
-            with self.subTest(seed=seed), Server(METASTORE) as ours, Server(ETCD) as theirs:
-                done = subprocess.run([WATCH_CLIENT, ours.endpoint, theirs.endpoint, str(seed), str(WATCH_ROUNDS)],
-                                      capture_output=True, text=True, timeout=150, check=False)
-                self.assertEqual((0, ""), (done.returncode, done.stderr))
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    for path in "metastore", "descriptors", "etcd":
+        parser.add_argument(path, type=os.path.abspath)
+    parser.add_argument("--json", action="store_true", help="use the JSON gateway instead of gRPC")
+    parser.add_argument("--seeds", type=int, nargs=2, default=(1, 3), metavar=("FIRST", "LAST"))
+    parser.add_argument("--operations", type=int, default=500, help="at least so many for each seed")
+    options = parser.parse_args()
+    options.etcd = etcd_of(options.etcd)
+    is_3_4 = "Version: 3.4." in subprocess.check_output([options.etcd, "--version"], text=True)
+    methods = methods_of(options.descriptors)
+    counts = collections.Counter()
+    for seed in range(options.seeds[0], options.seeds[1] + 1):
+        with contextlib.ExitStack() as stack:
+            servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (options.metastore, options.etcd)]
+            sides = [Json(server.endpoint) if options.json else Grpc(server.endpoint, methods) for server in servers]
+            history = History(*(stack.enter_context(contextlib.closing(side)) for side in sides), seed, is_3_4)
+            try:
+                history.run(options.operations)
+            except AssertionError as difference:
+                print(f"seed {seed} differs: {difference}")
+                counts["differences"] += 1
+            counts += history.counts
+        print(f"up to seed {seed}:", ", ".join(f"{count} {what}" for what, count in counts.items()), flush=True)
+    return counts["differences"] > 0
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    sys.exit(main())

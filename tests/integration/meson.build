@@ -3,21 +3,29 @@ integration = files('etcdctl_session_test.py', 'process_test.py', 'durability_te
   'differential_test.py', 'hostile_test.py', 'metrics_test.py', 'broken_machine_test.py', 'lists_test.py')
 metrics_absent = files('metrics_absent.txt')
 etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', required: false)
+# Debian's own Python, since another one on the path does not see Debian's gRPC module.
+grpc_python = find_program('/usr/bin/python3', 'python3')
+descriptors = custom_target('descriptors', input: meson.project_source_root() / 'src/core/proto/rpc.proto',
+  output: 'rpc.descriptors',
+  command: [protoc, '-I', meson.project_source_root() / 'src', '--include_imports', '-o', '@OUTPUT@',
+    'core/proto/rpc.proto'])
+differential = [integration[3], metastore, descriptors]
+foreach name, options : {'gRPC': [], 'JSON': ['--json']}
+  test('differential, current etcd by ' + name, grpc_python, suite: 'ecosystem', timeout: 900,
+    args: [differential, meson.project_source_root() / 'tests/bench/etcd', '--seeds', '1', '20', options])
+endforeach
 if have_grpc and etcd.found()
   # Not optimized: gRPC's headers compile slowly, and these programs do little work.
   plain_client = {'dependencies': stub_dep, 'build_by_default': false,
     'override_options': ['optimization=0', 'debug=false']}
   grpc_client = executable('grpc_client', 'grpc_client.cc', kwargs: plain_client)
-  drawn_client = executable('drawn_client', 'drawn_client.cc', kwargs: plain_client)
   list_client = executable('list_client', 'list_client.cc', kwargs: plain_client)
-  watch_client = executable('watch_client', 'watch_client.cc', kwargs: plain_client)
   sessions = files('sessions/kv.txt', 'sessions/txn.txt', 'sessions/compact.txt', 'sessions/cluster.txt',
     'sessions/lease.txt', 'sessions/watch.txt', 'sessions/alarm.txt', 'sessions/auth.txt')
   foreach engine : ['lmdb', 'memory']
     test('etcdctl session, ' + engine, python, args: [integration[0], metastore, etcd.full_path(), sessions],
       env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 120)
-    test('differential, ' + engine, python,
-      args: [integration[3], metastore, etcd.full_path(), drawn_client, watch_client],
+    test('differential, ' + engine, grpc_python, args: [differential, etcd.full_path()],
       env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 180)
     # With the memory engine, the tests that restart a member are skipped.
     foreach name, script : {'cluster': files('cluster_test.py'), 'membership': files('membership_test.py'),
