@@ -58,7 +58,7 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
 
 /// Decides that a run fails if it kills a member after two certain puts, with keys=3, and with an odd seed for the
 /// noise.
-struct Judge {
+struct ScriptJudge {
   std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>& runs) {
     for (std::size_t i = 0; i < runs.size(); ++i) {
       std::string lines;
@@ -86,7 +86,7 @@ TEST_CASE("a failing run is minimized: what it needs stays, in order") {
     run.actions.push_back({Instant() + Duration::seconds(i), *parse_action(split_words(put), reason)});
     if (i % 10 == 5) run.actions.push_back({run.actions.back().at, Kill{1}});
   }
-  Judge judge;
+  ScriptJudge judge;
   REQUIRE(judge.first_failing({run}));
   const ShrinkableRun small = Shrinker(run, judge).shrink();
   CHECK(small.events() == 2);
@@ -108,7 +108,7 @@ std::vector<Action> actions_of(const std::vector<std::string>& lines) {
 }
 
 /// Decides that a run fails if it reads the revision of its last put.
-struct RevisionJudge : Judge {
+struct RevisionJudge : ScriptJudge {
   std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>& runs) {
     for (std::size_t i = 0; i < runs.size(); ++i) {
       std::int64_t revision = 1;

@@ -61,7 +61,8 @@ struct Rig {
   const Plan plan = draw_plan(1, 1);
   World world;
   NetworkSim network{world, Prng(1, "network"), plan.network};
-  ClientTransport transport{world, plan, nullptr, 1};
+  std::vector<port::Credentials> credentials{1};
+  ClientTransport transport{world, plan, nullptr, 1, credentials};
   Judge judge{plan, Duration::seconds(100)};
   History history;
   RollingHash hash;

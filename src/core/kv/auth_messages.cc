@@ -72,9 +72,10 @@ bool has_password(Method method) { return is_auth(method) && layout_of(method).p
 
 Bytes encode_without_password(const AuthRequest& request) {
   const Layout& at = layout_of(request.method);
+  constexpr BytesView no_password_option = "\x08\x01";
   return build_message([&](auto& out) {
     out.text(at.user, request.user);
-    if (request.has_no_password) out.message(at.options, [&] { out.varint(1, true); });
+    if (request.has_no_password) out.part(at.options, no_password_option);
     out.text(at.hash, request.hash);
   });
 }

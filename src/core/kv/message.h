@@ -33,6 +33,11 @@ std::uint64_t to_varint(Value value) {
   }
 }
 
+// g++ 12 believes that InlinedVector's destructor reads a capacity that was never set.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 class MessageSizer {
  public:
   /// A zero is not written.
@@ -70,6 +75,7 @@ class MessageSizer {
   std::size_t size_ = 0;
   InnerSizes inner_;
 };
+#pragma GCC diagnostic pop
 
 /// Has the functions of MessageSizer.
 class MessageWriter {
