@@ -4,7 +4,7 @@
 verify_stages=(format lint build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz build_pure equal_hashes build_tsan threads fresh_seeds
-  power_loss mutants upgrade crash docs_deep)
+  long_runs mutants upgrade ecosystem crash docs_deep)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -155,7 +155,7 @@ fresh_seeds() {  # FIRST SECONDS OPTION...
   grep -q ' failed=0 ' "$table"
 }
 
-stage_power_loss() { tests_in gcc deep; }
+stage_long_runs() { tests_in gcc deep; }
 stage_mutants() { tests/mutants/run --rotating; }
 # Three members of the first release become this version, one after the other and under load.
 stage_upgrade() {
@@ -173,6 +173,8 @@ stage_upgrade() {
 }
 # They wait for timeouts and elections most of the time.
 stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
+# Clients and tools that need other toolchains. A missing one is a skip.
+stage_ecosystem() { tests_in gcc ecosystem; }
 stage_crash() { crash --kills 300; }
 stage_docs() { METASTORE_DOCS_TEST=quick tests_in gcc docs; }
 # The same commands, those that need the sanitizers' build included.

@@ -1,0 +1,82 @@
+"""etcd's client libraries work unchanged, with a certificate and a user. Each program here watches a key, puts it with
+a lease under a lock, reads it, and is denied another key. A library that cannot be installed is skipped.
+
+Usage: clients_test.py METASTORE BUILD_DIRECTORY"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "integration"))
+from authority import Authority
+from servers import HOST, Server, etcdctl, free_ports
+
+METASTORE, BUILD = map(os.path.abspath, sys.argv[1:3])
+GO_MODULE = HERE.parent / "bench" / "etcd"
+
+
+class Clients(unittest.TestCase):
+    def setUp(self):
+        self.ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-clients-")))
+        self.ca.issue("server", (f"IP:{HOST}", "DNS:server"))
+        self.ca.issue("client")
+        *ports, port = free_ports(3)
+        self.url = f"https://{HOST}:{port}"
+        server = self.enterContext(Server(METASTORE, [
+            f"--listen-client-urls=http://{HOST}:{ports[0]},{self.url}", "--client-cert-auth", "--bcrypt-cost=4",
+            f"--trusted-ca-file={self.ca.path('ca.pem')}", *self.ca.flags("server")], ports=ports))
+        for command in ("user add root:r", "user add alice:secret", "role add app", "user grant-role alice app",
+                        "role grant-permission app --prefix readwrite /", "auth enable"):
+            self.assertEqual(0, etcdctl(server.endpoint, *command.split())[0], command)
+
+    def install(self, language, *commands):
+        """Runs the commands in a copy of the language's folder, which keeps what they build for the next run."""
+        self.folder = shutil.copytree(HERE / language, Path(BUILD, language), dirs_exist_ok=True)
+        if not shutil.which(commands[0][0]):
+            self.skipTest(f"{commands[0][0]} is not installed")
+        for command in commands:
+            done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True)
+            if done.returncode != 0:
+                self.skipTest("the library cannot be installed: " + (done.stdout + done.stderr)[-500:])
+
+    def output_of(self, *command):
+        done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=1500)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        return done.stdout
+
+    def check(self, *command):
+        output = self.output_of(*command, self.url, *map(self.ca.path, ("ca.pem", "client.pem", "client.key")))
+        self.assertRegex(output, r"(?s)^watched hello\nread hello\ndenied .*etcdserver: permission denied")
+
+    def test_go_and_the_current_etcdctl(self):
+        self.install("go", ["go", "-C", GO_MODULE, "mod", "download"])
+        self.check("go", "-C", GO_MODULE, "run", HERE / "go" / "main.go")
+        self.assertEqual("/key\nhello\n", self.output_of(
+            "go", "-C", GO_MODULE, "tool", "etcdctl", f"--endpoints={self.url}", *self.ca.client_flags("client"),
+            "--dial-timeout=30s", "--user=alice:secret", "get", "/key"))
+
+    def test_python(self):
+        self.install("python", [sys.executable, "-m", "venv", "venv"],
+                     ["venv/bin/python", "-m", "pip", "install", "--no-compile", "-r", "requirements.txt"])
+        self.check("venv/bin/python", "main.py")
+
+    def test_node(self):
+        self.install("node", ["npm", "install", "--ignore-scripts"])
+        self.check("node", "main.js")
+
+    def test_java(self):
+        self.install("java", ["mvn", "-B", "-q", "dependency:copy-dependencies"])
+        self.check("java", "-cp", "target/dependency/*", "Main.java")
+
+    def test_rust(self):
+        self.install("rust", ["cargo", "fetch"])
+        self.check("cargo", "run", "--quiet", "--")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
