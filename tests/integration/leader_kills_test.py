@@ -79,6 +79,9 @@ class LeaderKills(unittest.TestCase):
             pauses = []
             last = 1
             for number in range(KILLS or 3):
+                if FIRST_METASTORE != METASTORE:
+                    for member in (one for one in cluster.members if one.binary == METASTORE):
+                        self.assertIn("etcdserver: not capable", etcdctl(member.endpoint, "user", "add", "root:r")[2])
                 pauses.append(self.kill(cluster, number))
                 last = cluster.status(cluster.leader())["header"]["revision"]
                 # etcdctl's watch ends if it reconnects to a member without a leader, as with etcd. So all watches must
@@ -90,6 +93,10 @@ class LeaderKills(unittest.TestCase):
                 # Each put had its own key.
                 found = etcdctl(member.endpoint, "get", "", "--prefix", "--limit=1", "-w", "json")[1]
                 self.assertEqual(last - 1, json.loads(found)["count"])
+            if FIRST_METASTORE != METASTORE:
+                commands = ("user add root:r", "auth enable", "--user=root:r put k v")
+                for member, command in zip(cluster.members, commands, strict=True):
+                    self.assertEqual(0, etcdctl(member.endpoint, *command.split())[0], command)
         if KILLS:
             median, worst = statistics.median(pauses), max(pauses)
             print(f"{KILLS} kills, {last - 1} puts, without service: median {median:.2f} s, at most {worst:.2f} s")
