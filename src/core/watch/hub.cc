@@ -92,8 +92,8 @@ void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store
   watcher->key = request.range().key;
   watcher->range_end = request.range_end;
   const mvcc::KeyRange range = watcher->range();
-  if (!range.is_single() && !range.is_open() && range.end <= range.key) return refuse(range_is_empty);
   if (request.start_revision < 0) return refuse(required_revision_compacted);
+  if (!range.is_single() && !range.is_open() && range.end <= range.key) return refuse(range_is_empty);
   if (request.watch_id != 0 && stream.watchers.contains(request.watch_id)) return refuse(duplicate_id);
   if (watchers_bytes_ + watcher->held_bytes() > limits_.watchers_bytes_max) return refuse(too_many_watchers);
   watcher->id = request.watch_id;

@@ -190,11 +190,13 @@ TEST_CASE("invalid watches are created and canceled at once, and the stream cont
   Driver driver;
   driver.hub.open(stream);
   driver.watch({.key = "a", .start_revision = -1});
+  driver.watch({.key = "b", .range_end = "a", .start_revision = -1});
   driver.watch({.key = "b", .range_end = "a"});
   driver.watch({.key = "a", .watch_id = 5});
   driver.watch({.key = "a", .watch_id = 5});
   driver.watch({.key = "a"});
   CHECK(described(driver.flush()) ==
+        "-1: created canceled (etcdserver: mvcc: required revision has been compacted) header@1\n"
         "-1: created canceled (etcdserver: mvcc: required revision has been compacted) header@1\n"
         "-1: created canceled (mvcc: watcher range is empty) header@1\n"
         "5: created header@1\n"

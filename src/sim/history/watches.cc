@@ -15,8 +15,8 @@ using Change = Model::Change;
 std::string_view refusal_due(const WatchSession& session) {
   const KeyRange& keys = session.keys;
   const bool is_range = !keys.end.empty() && keys.end != std::string_view("\0", 1);
-  if (is_range && keys.end <= keys.begin) return "mvcc: watcher range is empty";
   if (session.asked_start < 0) return "etcdserver: mvcc: required revision has been compacted";
+  if (is_range && keys.end <= keys.begin) return "mvcc: watcher range is empty";
   if (session.is_id_taken) return "mvcc: duplicate watch ID provided on the WatchStream";
   return "";
 }
