@@ -44,6 +44,7 @@ script_dep = declare_dependency(include_directories: include_directories('.'))
 
 subdir('src/core')
 subdir('src/storage')
+subdir('src/backup')
 subdir('src/api')
 subdir('src/net')
 subdir('src/login')

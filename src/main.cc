@@ -20,6 +20,8 @@
 #include "net/signals_asio.h"
 #include "net/tls_network_openssl.h"
 #include "net/worker_asio.h"
+#include "server/backup_commands_posix.h"
+#include "server/backup_flags.h"
 #include "server/bootstrap.h"
 #include "server/config_file_posix.h"
 #include "server/configuration.h"
@@ -183,6 +185,7 @@ bool has_begun(const Configuration& configuration) {
   if (!configuration.keeps_state) return false;
   const auto files = storage::PosixFiles::open_existing(configuration.data_dir);
   if (!files) return false;
+  if (!configuration.wal_dir.empty()) return files.value()->exists("member");
   const auto found = storage::holds_member(*files.value());
   return !found || found.value();
 }
@@ -223,6 +226,9 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   if (configuration.keeps_state) {
     auto files = storage::PosixFiles::open_exclusively(configuration.data_dir);
     if (!files) return cannot_start(files.error().message);
+    const auto has_moved = files.value()->keep_log_in(configuration.wal_dir);
+    if (!has_moved) return cannot_start(has_moved.error().message);
+    if (!has_moved.value()) log.trace({{TraceLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
     directory = std::make_unique<Directory>(std::move(files).value(), configuration);
     ports.storage.emplace(StoragePorts{.files = *directory->files,
                                        .engines = directory->engines,
@@ -272,6 +278,7 @@ int main(int argc, char** argv) {
   hold_freed_memory();
   open_standard_descriptors();
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
+  if (is_backup_command(arguments)) return leave(run_backup_command(arguments));
   if (!arguments.empty() && arguments[0] == "wal") {
     if (arguments.size() == 3 && arguments[1] == "dump") return dump_wal(argv[3]);
     return leave({2, {}, "usage: metastore wal dump DIR\n"});

@@ -13,7 +13,6 @@ namespace metastore::server {
 
 enum class Absence : std::uint8_t {
   ignored,
-  refused,
   bootstrap,  ///< Refused at a first start, and ignored once there is data.
 };
 

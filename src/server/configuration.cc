@@ -351,8 +351,7 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   if (!flags.given.contains("data-dir")) flags.data_dir = flags.name + ".metastore";
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
   flags.name = trimmed(flags.name);
-  for (const Verdict& verdict : {check_absent(flags, Absence::refused), check_timing(flags), check_limits(flags),
-                                 check_engine(flags), check_choices(flags)}) {
+  for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags)}) {
     if (!verdict) return verdict.error();
   }
   if (flags.name.empty()) return std::string("--name must not be empty");

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "backup/exporter.h"
 #include "core/base/assert.h"
 #include "core/base/urls.h"
 #include "core/base/version.h"
@@ -110,7 +111,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
 
 LocalMember::~LocalMember() {
   ports_.loop.cancel(*this);
-  // The log store and the checkpointer must outlive the workers' last jobs.
+  // The log store, the checkpointer and the exporter must outlive the workers' last jobs.
   ports_.storage.reset();
 }
 
@@ -184,9 +185,13 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
       options.initial_peers_cluster != ClusterId() && options.initial_peers_cluster != config.cluster;
   if (knows_others) config.initial_peers.clear();
   config.incarnation = recovery.identity.incarnation;
+  config.has_engine = ports_.storage.has_value();
   config.data_id = recovery.identity.data_id;
   config.seed = ports_.loop.entropy()[0];
   announce(options, config, recovery);
+  exporter_ = std::make_unique<backup::Exporter>(recovery.engine.get(),
+                                                 ports_.storage ? ports_.storage->engine_worker.get() : nullptr, host_,
+                                                 config.limits.backup_slice_bytes);
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
@@ -199,6 +204,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   auto replica = std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
+               .backups = *exporter_,
                .clients = authenticator_,
                .passwords = authenticator_,
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),

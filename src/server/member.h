@@ -148,6 +148,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   storage::LogMemory log_memory_;
   std::unique_ptr<storage::LogStore> log_store_;  ///< Null if nothing is stored, like the checkpointer.
   std::unique_ptr<storage::Checkpointer> checkpointer_;
+  std::unique_ptr<port::BackupExecutor> exporter_;
   port::Task* drained_ = nullptr;
   Instant announced_by_;
   Instant drained_by_;

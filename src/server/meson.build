@@ -1,5 +1,5 @@
 # The simulator runs the same member over its own ports.
-member_deps = [api_dep, host_dep, login_dep, peer_dep, storage_dep]
+member_deps = [api_dep, host_dep, login_dep, peer_dep, backup_dep]
 member_lib = static_library('member', 'log_lines.cc', 'member.cc', 'metrics.cc', 'metrics_page.cc',
   include_directories: root_inc, dependencies: member_deps)
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
@@ -15,7 +15,7 @@ if part != 'pure'
     'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', 'config_file.cc',
     'config_file_posix.cc', 'discovery_flags.cc', 'log_file_posix.cc', 'log_flags.cc', 'yaml_settings.cc',
     'feature_gates.cc', 'tuning_flags.cc',
-    build_version,
+    'backup_flags.cc', build_version,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
   discovery_dep = declare_dependency(link_with: static_library('discovery',

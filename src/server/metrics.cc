@@ -259,6 +259,7 @@ void write_durations(MetricsPage& page, const api::CallCounts& calls) {
   };
   write("etcd_mvcc_hash_duration_seconds", "Duration of Hash calls.", kv::Method::hash);
   write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", kv::Method::hash_kv);
+  write("etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot calls.", kv::Method::snapshot);
   const auto& promotions = calls.of(kv::Method::member_promote).handled;
   page.counter("etcd_server_learner_promote_successes", "Promotions that this member was asked for.")
       .sample(promotions[0]);

@@ -57,7 +57,8 @@ class Workload {
       : options_(options), prng_(options["seed"], "bench"), value_(static_cast<std::size_t>(options["value"]), 'v') {}
 
   Call next() {
-    const std::string& kind = options_.workload;
+    std::string kind = options_.workload;
+    if (kind == "mixed") kind = prng_.chance(1, 2) ? "put" : "range";
     const std::uint64_t key = prng_.below(options_["keys"]);
     if (kind == "put") return {"/etcdserverpb.KV/Put", put_request(key, value_)};
     if (kind == "range") return {"/etcdserverpb.KV/Range", bytes_field(1, key_name(key))};

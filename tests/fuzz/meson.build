@@ -4,6 +4,7 @@ foreach name, dependencies : {
   'http2_session': [api_dep],
   'peer': [peer_dep],
   'request': [kv_dep, watch_dep, proto_dep],
+  'snapshot': [backup_dep],
   'tls': [tls_dep],
   'wal': [storage_dep],
 }

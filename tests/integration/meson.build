@@ -40,6 +40,11 @@ if have_grpc and etcd.found()
     timeout: 120)
   test('tls', python, args: [files('tls_test.py'), metastore, grpc_client, load_client], suite: 'integration',
     timeout: 180)
+  backup_test = [files('backup_test.py'), metastore, load_client]
+  test('backups', python, args: backup_test + [etcd.full_path(), '2000'], suite: 'integration', timeout: 300)
+  foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
+    test('backups, etcd ' + name, python, args: backup_test + [tools, '100000'], suite: 'ecosystem', timeout: 900)
+  endforeach
   test('lists', python, args: [integration[7], metastore, etcd.full_path(), list_client], suite: 'integration',
     timeout: 120)
   test('metrics', python, args: [integration[5], metastore, etcd.full_path(), metrics_absent], suite: 'integration',

@@ -18,10 +18,11 @@ MAY_INCLUDE = {
     "core/host": ["core"],
     "net": ["core"],
     "storage": ["core"],
+    "backup": ["core", "storage"],
     "api": ["core"],
     "login": ["core", "net"],
-    "server": ["core", "net", "storage", "api", "login"],
-    "sim": ["core", "net", "storage", "api", "login", "server"],
+    "server": ["core", "net", "storage", "backup", "api", "login"],
+    "sim": ["core", "net", "storage", "backup", "api", "login", "server"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or

@@ -18,6 +18,7 @@ namespace metastore {
 struct Executors {
   port::LogExecutor& log;
   port::CheckpointExecutor& checkpoints;
+  port::BackupExecutor& backups;
   port::ClientExecutor& clients;
   port::PasswordExecutor& passwords;
   port::PeerExecutor& peers;

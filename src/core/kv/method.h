@@ -68,7 +68,8 @@ enum class Kind : std::uint8_t {
   X(proclaim, stream, "/v3electionpb.Election/Proclaim")                                                     \
   X(leader, stream, "/v3electionpb.Election/Leader")                                                         \
   X(observe, stream, "/v3electionpb.Election/Observe")                                                       \
-  X(resign, stream, "/v3electionpb.Election/Resign")
+  X(resign, stream, "/v3electionpb.Election/Resign")                                                         \
+  X(snapshot, stream, "/etcdserverpb.Maintenance/Snapshot")
 
 enum class Method : std::uint8_t {
 #define METASTORE_METHOD_NAME(name, kind, path) name,

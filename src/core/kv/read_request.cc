@@ -141,6 +141,7 @@ bool read(BytesView message, AlarmRequest& out) {
 
 bool read(BytesView message, StatusRequest&) { return read_fields(message); }
 bool read(BytesView message, DefragmentRequest&) { return read_fields(message); }
+bool read(BytesView message, SnapshotRequest&) { return read_fields(message); }
 bool read(BytesView message, HashRequest&) { return read_fields(message); }
 bool read(BytesView message, HealthCheckRequest& out) { return read_fields(message, field(1, out.service)); }
 bool read(BytesView message, HashKvRequest& out) { return read_fields(message, field(1, out.revision)); }

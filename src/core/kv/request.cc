@@ -95,6 +95,7 @@ Refusal check(const MemberPromoteRequest&) { return std::nullopt; }
 Refusal check(const StatusRequest&) { return std::nullopt; }
 Refusal check(const AlarmRequest&) { return std::nullopt; }
 Refusal check(const DefragmentRequest&) { return std::nullopt; }
+Refusal check(const SnapshotRequest&) { return std::nullopt; }
 Refusal check(const HashRequest&) { return std::nullopt; }
 Refusal check(const HealthCheckRequest&) { return std::nullopt; }
 Refusal check(const HashKvRequest&) { return std::nullopt; }
@@ -162,6 +163,8 @@ Request::Body empty_body(Method method) {
       return DefragmentRequest{};
     case Method::hash:
       return HashRequest{};
+    case Method::snapshot:
+      return SnapshotRequest{};
     case Method::health_check:
     case Method::health_watch:
       return HealthCheckRequest{};
@@ -231,6 +234,7 @@ Consistency Request::consistency() const {
       [](const StatusRequest&) { return Consistency::local; },
       [](const AlarmRequest&) { return Consistency::proposed; },
       [](const DefragmentRequest&) { return Consistency::local; },
+      [](const SnapshotRequest&) { return Consistency::local; },
       [](const HashRequest&) { return Consistency::local; },
       [](const HealthCheckRequest&) { return Consistency::local; },
       [](const HashKvRequest&) { return Consistency::local; },

@@ -135,6 +135,8 @@ struct AlarmRequest {
 struct DefragmentRequest {};
 
 struct HashRequest {};
+
+struct SnapshotRequest {};
 /// gRPC's own health check. The member as a whole is the service "", and no other is known.
 struct HealthCheckRequest {
   BytesView service;
@@ -171,7 +173,7 @@ class Request {
                    LeaseRevokeRequest, LeaseTimeToLiveRequest, LeaseLeasesRequest, LeaseKeepAliveRequest,
                    MemberListRequest, MemberAddRequest, MemberRemoveRequest, MemberUpdateRequest, MemberPromoteRequest,
                    StatusRequest, AlarmRequest, DefragmentRequest, HashRequest, HashKvRequest, MoveLeaderRequest,
-                   DowngradeRequest, HealthCheckRequest, AuthRequest>;
+                   DowngradeRequest, HealthCheckRequest, AuthRequest, SnapshotRequest>;
 
   Request(Method method, Bytes message, Body body)
       : method_(method), message_(std::move(message)), body_(std::move(body)) {}
@@ -212,6 +214,7 @@ bool read(BytesView message, StatusRequest& out);
 bool read(BytesView message, AlarmRequest& out);
 bool read(BytesView message, DefragmentRequest& out);
 bool read(BytesView message, HashRequest& out);
+bool read(BytesView message, SnapshotRequest& out);
 bool read(BytesView message, HealthCheckRequest& out);
 bool read(BytesView message, HashKvRequest& out);
 bool read(BytesView message, MoveLeaderRequest& out);

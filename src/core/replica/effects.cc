@@ -56,6 +56,18 @@ std::string describe(const ImageStep& step) {
          (step.kind == ImageStep::Kind::last_rows ? ", the last" : "");
 }
 
+void encode(Encoder& out, const BackupStep& step) {
+  out.u64(static_cast<std::uint64_t>(step.kind));
+  out.tagged(step.id);
+  out.bytes(step.rows);
+}
+
+std::string describe(const BackupStep& step) {
+  const std::string backup = "backup #" + std::to_string(step.id.value());
+  if (step.kind == BackupStep::Kind::rows) return backup + ": " + std::to_string(step.rows.size()) + " bytes of rows";
+  return backup + (step.kind == BackupStep::Kind::read ? ": read" : ": drop");
+}
+
 void encode(Encoder& out, const Peer& peer) {
   out.tagged(peer.id);
   out.u64(peer.urls.size());
@@ -102,6 +114,8 @@ void encode(Encoder& out, const Effects& effects) {
   }
   out.u64(effects.image_steps.size());
   for (const ImageStep& step : effects.image_steps) encode(out, step);
+  out.u64(effects.backup_steps.size());
+  for (const BackupStep& step : effects.backup_steps) encode(out, step);
   out.boolean(effects.defragment);
   out.boolean(effects.peers.has_value());
   if (effects.peers.has_value()) {
@@ -130,6 +144,7 @@ std::string describe(const Effects& effects) {
              std::to_string(effects.checkpoint->rows.size()) + " bytes\n";
   }
   for (const ImageStep& step : effects.image_steps) lines += describe(step) + "\n";
+  for (const BackupStep& step : effects.backup_steps) lines += describe(step) + "\n";
   if (effects.defragment) lines += "defragment\n";
   if (effects.peers.has_value()) {
     lines += "peers: " + std::to_string(effects.peers->size()) + "\n";

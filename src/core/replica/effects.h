@@ -79,6 +79,19 @@ struct PasswordCheck {
   bool operator==(const PasswordCheck&) const = default;
 };
 
+/// A step in making the file for a Snapshot call. None follows a read before its answer.
+struct BackupStep {
+  enum class Kind : std::uint8_t {
+    rows,  ///< Keep these rows, because there is no engine to read them from.
+    read,  ///< Make the next slice of the file. Answered by BackupRead.
+    drop,  ///< The call is over.
+  };
+  Kind kind = Kind::read;
+  RequestId id;
+  Bytes rows = {};
+  bool operator==(const BackupStep&) const = default;
+};
+
 struct Effects {
   std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
   std::vector<Envelope> messages;              ///< In any order; may be lost.
@@ -88,6 +101,7 @@ struct Effects {
   std::vector<PasswordCheck> password_checks;  ///< In any order. Answered by PasswordChecked.
   std::optional<Checkpoint> checkpoint;        ///< At most one is under way. Answered by CheckpointWritten.
   std::vector<ImageStep> image_steps;          ///< In order. Rows are answered by ImageStaged.
+  std::vector<BackupStep> backup_steps;        ///< In order, after the checkpoint and before the image steps.
   bool defragment = false;                     ///< Rewrite the engine's file, one at a time. Answered by Defragmented.
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.

@@ -46,6 +46,12 @@ struct EventEncoder {
     out.u64(event.image);
     out.u64(event.parts);
   }
+  void operator()(const BackupRead& event) {
+    out.tagged(event.id);
+    out.bytes(event.pages);
+    out.u64(event.remaining_bytes);
+    out.bytes(event.digest);
+  }
   void operator()(const ImageInstalled& event) { out.u64(event.image); }
   void operator()(const PasswordChecked& event) {
     out.u64(event.login);
@@ -95,6 +101,9 @@ struct EventDescriber {
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const ImageStaged& event) {
     return "image " + std::to_string(event.image) + ": " + std::to_string(event.parts) + " parts staged";
+  }
+  std::string operator()(const BackupRead& event) {
+    return "backup #" + std::to_string(event.id.value()) + ": " + std::to_string(event.pages.size()) + " bytes read";
   }
   std::string operator()(const ImageInstalled& event) { return "image " + std::to_string(event.image) + " installed"; }
   std::string operator()(const PasswordChecked& event) {

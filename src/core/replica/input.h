@@ -140,6 +140,15 @@ struct PasswordChecked {
   bool operator==(const PasswordChecked&) const = default;
 };
 
+/// The next slice of the file for a Snapshot call.
+struct BackupRead {
+  RequestId id;
+  Bytes pages;                        ///< May be empty.
+  std::uint64_t remaining_bytes = 0;  ///< Of the pages after these.
+  Bytes digest;                       ///< The hash of all pages, in the last slice only.
+  bool operator==(const BackupRead&) const = default;
+};
+
 /// The end of a turn: the host has stepped all waiting events. The proposals, reads and acknowledgements that they
 /// gathered now leave together, as one log write, one message per peer and one ReadIndex round.
 struct BatchEnded {
@@ -149,7 +158,7 @@ struct BatchEnded {
 using Event =
     std::variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                  StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
-                 PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked>;
+                 PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead>;
 
 struct Input {
   Instant now;

@@ -3,7 +3,8 @@ checkpoint_lib = static_library('checkpoint', 'snapshots/checkpoint.cc',
   include_directories: root_inc, dependencies: base_dep)
 checkpoint_dep = declare_dependency(link_with: checkpoint_lib, dependencies: base_dep)
 replica_lib = static_library('replica',
-  'maintenance/auto_compaction.cc', 'maintenance/compactions.cc', 'maintenance/defragmentation.cc',
+  'maintenance/auto_compaction.cc', 'maintenance/backups.cc',
+  'maintenance/compactions.cc', 'maintenance/defragmentation.cc',
   'maintenance/key_hashes.cc', 'maintenance/space_alarm.cc', 'maintenance/state_comparison.cc',
   'maintenance/state_hashes.cc', 'members/cluster_version.cc', 'members/forced_cluster.cc',
   'members/leader_observer.cc', 'members/leader_transfers.cc', 'members/member_changes.cc', 'members/member_id.cc',

@@ -53,7 +53,8 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       space(state, calls, proposals),
       comparison(state, calls, proposals, now),
       key_hashes(state, calls),
-      compactions(state, calls, snapshots, now),
+      backups(state, calls, checkpoints),
+      compactions(state, calls, snapshots, backups, now),
       defragmentation(state, calls, space),
       transfers(state, calls),
       publication(state, calls, proposals, leader),
@@ -86,6 +87,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const StreamDrained& event) {
         if (calls_.streams.find(event.id) == kv::Method::watch) return calls_.watches.drained(event.id, event.bytes);
         calls_.ranges.drained(event.id, event.bytes);
+        parts_.backups.on_drained(event);
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
       [&](const CheckpointWritten& event) { parts_.checkpoints.on_written(event.applied_index); },
@@ -97,6 +99,7 @@ void Replica::step(const Input& input, Effects& effects) {
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
       [&](const Expelled&) { parts_.peers.on_expelled(); },
+      [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
       [&](const PasswordChecked& event) { parts_.logins.on_checked(now, event, effects); },
@@ -138,6 +141,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.peers.announce(effects);
   parts_.peers.leave_if_removed(effects);
   parts_.leader.observe(now);
+  parts_.backups.run(now, effects);
   parts_.checkpoints.take_if_due(now, effects);
 
   // Answer requests and streams, within this step's budget.
@@ -169,11 +173,12 @@ Instant Replica::wake_at(Instant now) const {
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-               space, comparison, key_hashes, compactions, defragmentation, transfers, publication, peers] = parts_;
+               space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers] =
+      parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min(
       {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-                space, comparison, key_hashes, compactions, defragmentation, transfers, publication, peers),
+                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
        calls_.ranges.wake_at()});
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/replica/lease_duty.h"
+#include "core/replica/maintenance/backups.h"
 #include "core/replica/maintenance/compactions.h"
 #include "core/replica/maintenance/defragmentation.h"
 #include "core/replica/maintenance/key_hashes.h"
@@ -95,6 +96,7 @@ class Replica {
     SpaceAlarm space;
     StateComparison comparison;
     KeyHashes key_hashes;
+    Backups backups;
     Compactions compactions;
     Defragmentation defragmentation;
     LeaderTransfers transfers;

@@ -134,7 +134,9 @@ void Replica::change_members(Instant now, const ClientRequest& client, const kv:
 
 void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effects) {
   if (is_stopping_) return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
-  if (state_.is_learner()) return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
+  if (state_.is_learner() && stream.method != kv::Method::snapshot) {
+    return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
+  }
   if (stream.require_leader && !state_.has_leader()) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::no_leader});
   }
@@ -146,6 +148,7 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
       calls_.keep_alives.open(stream.id);
       break;
     case kv::Method::health_watch:
+    case kv::Method::snapshot:
       break;
     default:
       UNREACHABLE();
@@ -164,6 +167,7 @@ void Replica::on_stream_request(Instant now, const StreamRequest& message, Effec
   }
   if (*method == kv::Method::lease_keep_alive) return parts_.leases.keep_alive(now, message, effects);
   if (*method == kv::Method::health_watch) return watch_health(message, effects);
+  if (*method == kv::Method::snapshot) return parts_.backups.begin(now, message, effects);
   ASSERT(*method == kv::Method::watch);
   request_watch(now, message, effects);
 }

@@ -58,6 +58,12 @@ class CheckpointExecutor {
   virtual void stage(std::vector<ImageStep> steps) = 0;
 };
 
+class BackupExecutor {
+ public:
+  virtual ~BackupExecutor() = default;
+  virtual void take(std::vector<BackupStep> steps) = 0;
+};
+
 /// Talks to the other members. It reports events as Envelope, PeerConnected and PeerUnreachable.
 class PeerExecutor {
  public:

@@ -14,7 +14,7 @@ void Compactions::run(Instant now, Effects& effects) {
   revision_ = store.compact_revision();
   const bool was_compacted = store.is_compacted();
   if (!was_compacted && !calls_.ranges.hold_back(revision_, now, effects) && !snapshots_.hold_back(now) &&
-      now >= continues_at_) {
+      backups_.may_free() && now >= continues_at_) {
     state_.applier->compact_some(state_.config.limits.compact_records_a_step);
     if (!store.is_compacted()) continues_at_ = now + state_.config.compaction_pause;
   }
@@ -38,7 +38,7 @@ void Compactions::propose_if_due(Instant now, Effects& effects) {
 Instant Compactions::wake_at(Instant now) const {
   const mvcc::Store& store = state_.store();
   const bool can_free = !store.is_compacted() && !calls_.ranges.are_reading_behind(store.compact_revision()) &&
-                        !snapshots_.is_reading_behind(store.compact_revision());
+                        !snapshots_.is_reading_behind(store.compact_revision()) && backups_.may_free();
   return can_free ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/replica/maintenance/auto_compaction.h"
+#include "core/replica/maintenance/backups.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
@@ -15,10 +16,11 @@ namespace metastore {
 
 class Compactions {
  public:
-  Compactions(ReplicaState& state, Calls& calls, SnapshotExchange& snapshots, Instant now)
+  Compactions(ReplicaState& state, Calls& calls, SnapshotExchange& snapshots, const Backups& backups, Instant now)
       : state_(state),
         calls_(calls),
         snapshots_(snapshots),
+        backups_(backups),
         automatic_(state.config.retention, state.config.limits, now),
         revision_(state.store().compact_revision()) {}
 
@@ -40,6 +42,7 @@ class Compactions {
   ReplicaState& state_;
   Calls& calls_;
   SnapshotExchange& snapshots_;
+  const Backups& backups_;
   AutoCompaction automatic_;
   std::vector<Reply> waiting_;
   Revision revision_;  ///< The revision of the last compaction.

@@ -9,9 +9,14 @@ void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
   if (wake_at(now) == Instant::never()) return;
   const std::uint64_t records = state_.config.checkpoint_records;
   const bool is_full = records > 0 && state_.store().unsaved_count() >= records;
-  if (!is_full && !checkpoints_.is_due(now, state_.applied_index, state_.store())) return;
+  if (is_full || checkpoints_.is_due(now, state_.applied_index, state_.store())) take_now(now, effects);
+}
+
+bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
+  if (!is_allowed() || is_under_way() || state_.applied_index == LogIndex()) return false;
   effects.checkpoint = checkpoints_.take(now, state_.raft.mark_at(state_.applied_index), *state_.applier,
                                          state_.members, state_.cluster_version);
+  return true;
 }
 
 void CheckpointSchedule::on_replaced() {
@@ -24,8 +29,12 @@ bool CheckpointSchedule::is_overloaded(std::uint64_t allowance) const {
   return unapplied > allowance * state_.config.limits.unapplied_entries_max || checkpoints_.is_overdue(state_.store());
 }
 
+bool CheckpointSchedule::is_allowed() const {
+  return !is_paused_ && state_.applied_index <= state_.raft.persisted_index();
+}
+
 Instant CheckpointSchedule::wake_at(Instant) const {
-  if (is_paused_ || state_.applied_index > state_.raft.persisted_index()) return Instant::never();
+  if (!is_allowed()) return Instant::never();
   return checkpoints_.due_at(state_.applied_index);
 }
 

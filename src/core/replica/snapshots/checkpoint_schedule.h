@@ -4,6 +4,7 @@
 #ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_SCHEDULE_H_
 #define METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_SCHEDULE_H_
 
+#include <cstddef>
 #include <cstdint>
 
 #include "core/replica/effects.h"
@@ -17,10 +18,18 @@ class CheckpointSchedule {
   explicit CheckpointSchedule(ReplicaState& state);
 
   void take_if_due(Instant now, Effects& effects);
+  /// Takes a checkpoint even if nothing has changed. Returns false if none can be taken yet.
+  bool take_now(Instant now, Effects& effects);
   void on_written(LogIndex applied_index) { checkpoints_.on_written(applied_index); }
   /// A snapshot is about to replace the engine's file: no checkpoint until on_replaced().
   void pause() { is_paused_ = true; }
   void on_replaced();
+  bool is_paused() const { return is_paused_; }
+
+  /// For a reader of the engine's rows; see Checkpoints.
+  void keep_erases(bool is_on) { checkpoints_.keep_erases(is_on); }
+  std::size_t kept_erases() const { return checkpoints_.kept_erases(); }
+  bool may_free() const { return checkpoints_.may_free(state_.store()); }
 
   LogIndex written() const { return checkpoints_.written(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
@@ -30,6 +39,8 @@ class CheckpointSchedule {
   Instant wake_at(Instant now) const;
 
  private:
+  bool is_allowed() const;
+
   ReplicaState& state_;
   Checkpoints checkpoints_;
   bool is_paused_ = false;

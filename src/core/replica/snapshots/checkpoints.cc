@@ -119,11 +119,13 @@ void Checkpoints::on_written(LogIndex applied_index) {
   ASSERT(is_under_way());
   ASSERT(applied_index == emitted_);
   written_ = applied_index;
+  is_under_way_ = false;
 }
 
 void Checkpoints::on_replaced(LogIndex applied_index) {
   ASSERT(!is_under_way());
   written_ = emitted_ = applied_index;
+  kept_erases_.clear();
   members_version_ = 0;
   cluster_version_.clear();
 }
@@ -144,7 +146,9 @@ bool Checkpoints::is_overdue(const mvcc::Store& store) const {
 Checkpoint Checkpoints::take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,
                              std::string_view cluster_version) {
   ASSERT(!is_under_way());
-  ASSERT(applied.index > emitted_);
+  ASSERT(applied.index >= emitted_);
+  is_under_way_ = true;
+  revision_ = applier.store().current_revision();
   emitted_ = applied.index;
   emitted_at_ = now;
   put_applied(rows_, applied);
@@ -153,9 +157,11 @@ Checkpoint Checkpoints::take(Instant now, const raft::Mark& applied, kv::Applier
     cluster_version_ = cluster_version;
     put_cluster_version(rows_, cluster_version);
   }
-  applier.store().take_changes(
-      [&](mvcc::Record record) { put_record(rows_, record); },
-      [&](mvcc::RevisionPair revision) { rows_.erase(Table::records, NumberKey(revision).view()); });
+  applier.store().take_changes([&](mvcc::Record record) { put_record(rows_, record); },
+                               [&](mvcc::RevisionPair revision) { kept_erases_.push_back(revision); });
+  for (; !keeps_erases_ && !kept_erases_.empty(); kept_erases_.pop_front()) {
+    rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
+  }
   applier.lessor().take_changes(
       [&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
         put_lease(rows_, id, ttl_seconds, remaining_seconds);

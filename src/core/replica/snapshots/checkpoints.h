@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -75,7 +76,7 @@ class Checkpoints {
   /// The last applied entry in the engine's durable state.
   LogIndex written() const { return written_; }
   void on_written(LogIndex applied_index);
-  bool is_under_way() const { return emitted_ > written_; }
+  bool is_under_way() const { return is_under_way_; }
   /// A snapshot has replaced the engine's state. Requires: !is_under_way().
   void on_replaced(LogIndex applied_index);
 
@@ -86,7 +87,15 @@ class Checkpoints {
   /// Whether too many changes wait for the checkpoint under way, so that new proposals must be refused.
   bool is_overdue(const mvcc::Store& store) const;
 
-  /// Requires: is_due().
+  /// While this is on, checkpoints erase no records, so that a reader of the engine finds all that it began with. The
+  /// first checkpoint after that erases them. Requires, to turn it on: nothing was applied or freed since take().
+  void keep_erases(bool is_on) { keeps_erases_ = is_on; }
+  std::size_t kept_erases() const { return kept_erases_.size(); }
+  /// Whether a compaction may free records. While erases are kept, a tombstone must be in a checkpoint before it is
+  /// freed. Otherwise the engine would keep the records before it without it, and a restart would bring the key back.
+  bool may_free(const mvcc::Store& store) const { return !keeps_erases_ || store.compact_revision() <= revision_; }
+
+  /// Requires: !is_under_way().
   Checkpoint take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,
                   std::string_view cluster_version);
 
@@ -96,6 +105,10 @@ class Checkpoints {
   LogIndex written_;
   LogIndex emitted_;
   Instant emitted_at_;
+  bool is_under_way_ = false;
+  Revision revision_;  ///< Of the last checkpoint.
+  bool keeps_erases_ = false;
+  std::deque<mvcc::RevisionPair> kept_erases_;
   RowWriter rows_;
   std::uint64_t members_version_ = 0;
   std::string cluster_version_;

@@ -6,7 +6,6 @@
 #include "core/replica/snapshots/checkpoints.h"
 
 namespace metastore {
-namespace {
 
 Bytes small_tables(const kv::Applier& applier, const Members& members, std::string_view cluster_version) {
   RowWriter rows;
@@ -20,8 +19,6 @@ Bytes small_tables(const kv::Applier& applier, const Members& members, std::stri
   for (const kv::Alarm& alarm : applier.alarms().list(kv::AlarmType::none)) put_alarm(rows, alarm);
   return rows.take();
 }
-
-}  // namespace
 
 ImageReader::ImageReader(raft::Mark applied, const kv::Applier& applier, const Members& members,
                          std::string_view cluster_version)

@@ -21,6 +21,9 @@
 
 namespace metastore {
 
+/// All rows of a state but its records and its applied entry.
+Bytes small_tables(const kv::Applier& applier, const Members& members, std::string_view cluster_version);
+
 class ImageReader {
  public:
   /// Requires: `applied` is the last applied entry. Bounds: O(leases + members).

@@ -1,0 +1,333 @@
+#include <doctest/doctest.h>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "backup/each_row.h"
+#include "backup/etcd_log.h"
+#include "backup/etcd_schema.h"
+#include "backup/exporter.h"
+#include "backup/memory_test.h"
+#include "backup/status_text.h"
+#include "core/kv/command.h"
+#include "core/kv/fields.h"
+#include "core/kv/message.h"
+#include "core/replica/replica.h"
+
+namespace metastore::backup {
+namespace {
+
+constexpr std::uint64_t proposal = std::uint64_t{1} << 63;
+using Rows = std::map<std::string, std::string>;
+
+Bytes texts(BytesView first, BytesView second = "") {
+  return kv::build_message([&](auto& out) {
+    out.text(1, first);
+    out.text(2, second);
+  });
+}
+
+std::string bolt_file(const std::map<std::string, Rows>& all) {
+  BoltWriter writer;
+  for (const auto& [name, rows] : all) {
+    for (const auto& [key, value] : rows) writer.add(key, value);
+    writer.end_bucket(name);
+  }
+  const std::string first = writer.finish();
+  return first + writer.take_pages();
+}
+
+Rows::value_type change(std::int64_t revision, BytesView key, std::int64_t lease = 0) {
+  const Bytes message = kv::build_message([&](auto& out) {
+    out.text(1, key);
+    out.varint(2, revision);
+    out.varint(3, revision);
+    out.varint(4, 1);
+    out.varint(6, lease);
+  });
+  return {std::string(mvcc::EtcdKey({Revision(revision)}, false).view()), std::string(message.view())};
+}
+
+port::StorageResult<Database> load_changes(const Rows& changes) {
+  return load_bytes(bolt_file({{"key", changes}, {"meta", {}}}), HashCheck::skipped);
+}
+
+/// A restored member whose disk takes no time, with one Snapshot call whose client reads only when told to.
+struct Rig final : port::Inbox {
+  static constexpr RequestId call{1};
+
+  explicit Rig(Limits limits = {}, bool has_engine = true)
+      : engine(disk.engines.open().value()), exporter(has_engine ? engine.get() : nullptr, nullptr, *this, 100) {
+    REQUIRE(disk.restore(kv::Applier()).ok());
+    Config config{.member = MemberId(7), .cluster = ClusterId(9), .incarnation = 2, .name = "m", .limits = limits};
+    config.limits.stream_credit_bytes = 1;
+    config.has_engine = has_engine;
+    replica.emplace(config, recover(), now);
+    pass(Duration::seconds(3));
+    for (int i = 0; i < 20; ++i) ask(kv::Method::put, texts("k" + std::to_string(i % 10), std::string(1'000, 'v')));
+  }
+
+  Recovered recover() {
+    storage::MemoryFiles files = disk.files;
+    return storage::recover(files, disk.engines, {}, {}).value().recovered;
+  }
+  void post(Event event) override { inbox.push_back(std::move(event)); }
+  void storage_failed(const port::StorageError& error) override { FAIL(error.message); }
+
+  void pass(Duration time = {}) {
+    now = now + time;
+    for (post(Woken{}); !inbox.empty();) {
+      Effects effects;
+      post(BatchEnded{});
+      for (Event& event : std::exchange(inbox, {})) replica->step({now, std::move(event)}, effects);
+      if (!effects.log_writes.empty()) post(LogWritten{effects.log_writes.back().id});
+      if (effects.checkpoint) {
+        REQUIRE(engine->write(*effects.checkpoint).ok());
+        post(CheckpointWritten{effects.checkpoint->applied_index});
+      }
+      exporter.take(std::move(effects.backup_steps));
+      for (const Chunk& chunk : effects.chunks) {
+        BytesView blob;
+        REQUIRE(kv::read_fields(chunk.parts[0].view(), kv::field(3, blob)));
+        if (chunk.id != call) continue;
+        file += blob;
+        undrained += chunk.message_bytes;
+      }
+      for (const StreamEnd& end : effects.stream_ends) ends[end.id] = end.error;
+      if (effects.wake_at <= now) post(Woken{});
+    }
+  }
+  void ask(kv::Method method, Bytes message) {
+    post(ClientRequest{RequestId(++requests), method, std::move(message)});
+    pass();
+  }
+  void compact() {
+    ask(kv::Method::compact, kv::build_message([&](auto& out) { out.varint(1, replica->status().revision); }));
+    pass(Duration::seconds(1));
+  }
+  /// Makes the next checkpoint, which has the erases of a compaction.
+  void write_on() {
+    ask(kv::Method::put, texts("later"));
+    pass(Duration::seconds(1));
+  }
+  void open(RequestId id = call) {
+    post(StreamOpened{id, kv::Method::snapshot});
+    post(StreamRequest{id, {}});
+    pass();
+  }
+  std::optional<ErrorCode> read_to_end() {
+    for (int i = 0; i < 1'000 && !ends.contains(call); ++i) {
+      post(StreamDrained{call, std::exchange(undrained, 0)});
+      pass(Duration::milliseconds(10));
+    }
+    return ends.at(call);
+  }
+  std::size_t stored_records() { return disk.engines.tables[Table::records].size(); }
+
+  MemoryDisk disk;
+  std::unique_ptr<port::Engine> engine;
+  Exporter exporter;
+  std::optional<Replica> replica;
+  Instant now;
+  std::vector<Event> inbox;
+  std::uint64_t requests = 100;
+  std::string file;
+  std::uint64_t undrained = 0;
+  std::map<RequestId, std::optional<ErrorCode>> ends;
+};
+
+TEST_CASE("trees of any depth are read back, and each branch has two children") {
+  for (std::size_t count = 0; count < 70; ++count) {
+    Rows rows;
+    // Four such keys fill a page.
+    for (std::size_t i = 0; i < count; ++i) rows[std::to_string(i) + std::string(990, 'k')].resize(i == 9 ? 9'000 : 0);
+    storage::MemoryFiles files;
+    const BytesView bytes = files.contents["file"] = bolt_file({{"rows", rows}});
+    const auto file = files.open("file", port::OpenMode::read);
+    Rows found;
+    EachRow collect([&](BytesView key, BytesView value) {
+      found.emplace(key, value);
+      return Done{};
+    });
+    REQUIRE(BoltReader::open(*file.value(), "file", nullptr).value().read("rows", collect).ok());
+    CHECK(found == rows);
+    for (std::size_t at = 0; at < bytes.size();) {
+      const bolt::Header node = bolt::decode_header(bytes.substr(at));
+      if (node.kind == bolt::Kind::branch) CHECK(node.count >= 2);
+      at += (1 + node.overflow) * BoltWriter::page_bytes;
+    }
+  }
+}
+
+TEST_CASE("values of half a page waste little space") {
+  Rows rows;
+  for (int i = 0; i < 200; ++i) rows[std::to_string(i)].resize(2'100);
+  CHECK(bolt_file({{"rows", rows}}).size() < 200 * 2'100 * 5 / 4);
+}
+
+TEST_CASE("a snapshot has the state at its call, whatever is written and compacted meanwhile") {
+  for (const bool has_engine : {true, false}) {
+    Rig rig({}, has_engine);
+    rig.ask(kv::Method::delete_range, texts("k3"));
+    const std::uint64_t hash = rig.replica->store().hash();
+    const std::uint64_t bytes = rig.replica->store().encoded_bytes();
+    rig.open();
+    CHECK(rig.file.size() == 3 * BoltWriter::page_bytes);
+    rig.ask(kv::Method::delete_range, texts("k", "l"));
+    rig.write_on();
+    rig.compact();
+    CHECK(rig.replica->store().is_compacted());
+    rig.write_on();
+    REQUIRE(!rig.read_to_end());
+    const Database database = load_bytes(rig.file).value();
+    CHECK(database.state->store().hash() == hash);
+    CHECK(database.state->store().encoded_bytes() == bytes);
+    rig.write_on();
+    CHECK(rig.stored_records() == 3);
+  }
+}
+
+TEST_CASE("a key that is deleted and compacted during a snapshot stays deleted in the checkpoint") {
+  Rig rig;
+  rig.open();
+  rig.ask(kv::Method::delete_range, texts("k3"));
+  rig.ask(kv::Method::put, texts("other"));
+  rig.compact();
+  CHECK(load_bytes(rig.disk.snapshot(100)).value().state->store().hash() == rig.replica->store().hash());
+}
+
+TEST_CASE("a snapshot ends when too many erases wait for it") {
+  Rig rig({.backup_erases_max = 5});
+  rig.open();
+  rig.compact();
+  rig.write_on();
+  CHECK(rig.read_to_end() == ErrorCode::compacted);
+  rig.write_on();
+  CHECK(rig.stored_records() == 12);
+}
+
+TEST_CASE("calls beyond the limit are refused until a client leaves") {
+  Rig rig({.backups_max = 1});
+  rig.open(RequestId(2));
+  rig.open(RequestId(3));
+  CHECK(rig.ends.at(RequestId(3)) == ErrorCode::too_many_requests);
+  rig.post(StreamClosed{RequestId(2)});
+  rig.pass();
+  rig.open();
+  CHECK(!rig.read_to_end());
+}
+
+TEST_CASE("a file that is cut, has a flipped byte or lacks a page is refused") {
+  Rig rig;
+  rig.write_on();
+  const std::string whole = rig.disk.snapshot(1);
+  CHECK(whole == rig.disk.snapshot(1'000'000));
+  for (std::size_t at = 0; at < whole.size(); at += at % BoltWriter::page_bytes < 32 ? 1 : 1'016) {
+    std::string flipped = whole;
+    flipped[at] ^= 1;
+    REQUIRE(!load_bytes(flipped));
+    REQUIRE(!load_bytes(whole.substr(0, at)));
+  }
+  // Without the hash, the structure shows it. The pages of the keys are the last.
+  for (std::size_t pages = 1; pages <= 6; ++pages) {
+    std::string holed = whole.substr(0, whole.size() - Sha256::digest_bytes);
+    holed.replace(holed.size() - pages * BoltWriter::page_bytes, BoltWriter::page_bytes, BoltWriter::page_bytes, '\0');
+    CHECK(!load_bytes(holed, HashCheck::skipped));
+  }
+}
+
+TEST_CASE("another program's bbolt file, and a history with a gap, are refused") {
+  CHECK(load_bytes(bolt_file({{"images", {}}})).error().message ==
+        "file is not a snapshot: it is a bbolt file without etcd's buckets");
+  CHECK(load_changes({change(2, "a"), change(4, "b")}).error().message ==
+        "file is damaged: row 2 of the bucket 'key' is missing or not valid");
+}
+
+TEST_CASE("a key whose lease is missing is kept, with a note") {
+  const Database database = load_changes({change(2, "a", 5)}).value();
+  CHECK(database.state->lessor().keys(LeaseId(5)).value() == std::vector<std::string>{"a"});
+  CHECK(database.notes.size() == 1);
+}
+
+TEST_CASE("alarms and the remaining times of leases survive a snapshot") {
+  kv::Applier state;
+  state.alarms().raise({kv::AlarmType::nospace, MemberId(3)});
+  REQUIRE(state.lessor().restore(LeaseId(-4), 600, 70));
+  MemoryDisk disk;
+  REQUIRE(disk.restore(state).ok());
+  CHECK(load_bytes(disk.snapshot(100)).value().state->hash() == state.hash());
+}
+
+TEST_CASE("sizes are rounded as by etcdutl") {
+  const std::pair<std::uint64_t, std::string> sizes[] = {
+      {20'480, "20 kB"}, {53'500, "54 kB"}, {24'576, "25 kB"}, {2'150'400, "2.2 MB"}, {9'990'000'000, "10 GB"}};
+  for (const auto& [bytes, text] : sizes) {
+    CHECK(describe({0xab, Revision(2), 1, bytes, ""}, "simple") == "ab, 2, 1, " + text + ", \n");
+  }
+}
+
+TEST_CASE("migration applies what etcd's log has behind the database") {
+  storage::FrameBuffer frames(0);
+  const auto add = [&](std::uint64_t term, std::uint64_t index, const Bytes& data) {
+    frames.add(raft::Entry{Term(term), LogIndex(index), raft::EntryType::normal, data});
+  };
+  const auto put = [](BytesView key) { return kv::encode_command(proposal, kv::Method::put, texts(key).view()); };
+  frames.add_crc();
+  frames.add(storage::Metadata{MemberId(1), ClusterId(2)});
+  frames.add(raft::Mark{});
+  add(1, 1, put("applied"));
+  frames.add(raft::HardState{Term(1), MemberId(), LogIndex(1)});
+  Database database{std::make_unique<kv::Applier>(), LogIndex(1), {}};
+  const mvcc::Store& store = database.state->store();
+  const auto migrate = [&](std::size_t cut = 0) {
+    storage::MemoryFiles log;
+    std::string& bytes = log.contents[storage::file_name({})];
+    for (const BytesView part : frames.parts()) bytes += part;
+    bytes.resize(bytes.size() - cut);
+    return apply_etcd_log(
+        log, database, [](BytesView password) { return "hash of " + std::string(password); }, nullptr);
+  };
+
+  SUBCASE("uncommitted entries count, replaced and torn ones do not") {
+    add(1, 2, put("replaced"));
+    add(1, 3, put("dropped"));
+    add(2, 2, put("kept"));
+    add(2, 3, put("torn"));
+    const LogEnd end = migrate(16).value();
+    CHECK((end.term == Term(2) && end.index == LogIndex(2)));
+    CHECK(store.live_keys() == 1);
+    CHECK(store.get("kept", Revision(2)));
+  }
+  SUBCASE("a clear password is hashed, and only etcd's checks refuse an anonymous entry") {
+    add(1, 2, kv::encode_command(proposal, kv::Method::user_add, texts("root", "pw").view()));
+    add(1, 3, kv::encode_command(proposal, kv::Method::user_grant_role, texts("root", "root").view()));
+    add(1, 4, kv::encode_command(proposal, kv::Method::auth_enable, ""));
+    add(1, 5, put("denied"));
+    add(1, 6, kv::encode_command(proposal, kv::Method::lease_grant, kv::with_lease("", LeaseId(5), 60).view()));
+    add(1, 7, kv::with_caller(kv::encode_compaction(proposal, Revision(1)).view(), {}));
+    add(1, 8, kv::with_caller(kv::encode_alarm(proposal, {kv::AlarmType::nospace, MemberId(1)}).view(), {}));
+    REQUIRE(migrate().ok());
+    CHECK(database.state->accounts().find_user("root")->password_hash == "hash of pw");
+    CHECK(store.live_keys() == 0);
+    CHECK(store.compact_revision() == Revision(1));
+    CHECK(database.state->lessor().exists(LeaseId(5)));
+    CHECK(database.state->alarms().is_raised(kv::AlarmType::nospace));
+  }
+  SUBCASE("a snapshot of the leader must be in the database") {
+    frames.add(raft::Mark{LogIndex(9), Term(2), {}});
+    frames.add(raft::HardState{Term(2), MemberId(), LogIndex(9)});
+    CHECK(migrate().error().message.starts_with("the log lacks entries after 1"));
+    database.applied = LogIndex(9);
+    CHECK(migrate().value().index == LogIndex(9));
+  }
+  SUBCASE("an unknown request is refused") {
+    add(1, 2, kv::build_message([](auto& out) { out.text(77, "x"); }));
+    CHECK(migrate().error().message.starts_with("entry 2 cannot be applied"));
+  }
+}
+
+}  // namespace
+}  // namespace metastore::backup

@@ -1,0 +1,143 @@
+#include "backup/bolt_reader.h"
+
+#include <optional>
+#include <utility>
+
+#include "backup/each_row.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+/// A branch has at least two children, so no file is large enough for a deeper tree.
+constexpr std::size_t depth_max = 64;
+
+StorageResult<bolt::Meta> read_meta(port::File& file, const std::string& name, std::uint64_t offset) {
+  std::string page(bolt::meta_bytes, '\0');
+  const StorageResult<std::size_t> got = file.read_at(offset, page);
+  if (!got) return got.error();
+  if (offset == 0 && !bolt::has_magic(page)) {
+    return StorageError{name + " is not a snapshot: it does not begin like a database of etcd"};
+  }
+  if (got.value() < page.size()) return StorageError{name + " is cut short: it ends within its meta pages"};
+  // bbolt would use the other meta page, which may silently lack the last transaction.
+  const std::optional<bolt::Meta> meta = bolt::decode_meta(page);
+  if (!meta) return StorageError{name + " is damaged: a meta page is not valid"};
+  return *meta;
+}
+
+}  // namespace
+
+BoltReader::BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::TraceSink* progress)
+    : file_(&file),
+      name_(std::move(name)),
+      meta_(meta),
+      progress_(progress, "reading the database", meta.pages),
+      was_read_(meta.pages) {}
+
+StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, port::TraceSink* progress) {
+  const StorageResult<bolt::Meta> first = read_meta(file, name, 0);
+  if (!first) return first.error();
+  const StorageResult<bolt::Meta> second = read_meta(file, name, first.value().page_bytes);
+  if (!second) return second.error();
+  const bolt::Meta& meta = (second.value().transaction > first.value().transaction ? second : first).value();
+  const StorageResult<std::uint64_t> size = file.size();
+  if (!size) return size.error();
+  if (const std::uint64_t pages = size.value() / meta.page_bytes; pages < meta.pages) {
+    return StorageError{name + " is cut short: it has " + std::to_string(pages) + " of its " +
+                        std::to_string(meta.pages) + " pages"};
+  }
+
+  BoltReader reader(file, std::move(name), meta, progress);
+  EachRow add_bucket([&](BytesView bucket, BytesView value) -> StorageStatus {
+    if (value.size() < bolt::bucket_bytes) return reader.damaged("a bucket has no root");
+    reader.buckets_.emplace(bucket, value);
+    return Done{};
+  });
+  Walk walk{add_bucket, bolt::bucket_flag};
+  if (const StorageStatus status = reader.read_page(meta.root, 0, walk); !status) return status.error();
+  return reader;
+}
+
+std::vector<std::string> BoltReader::buckets() const {
+  std::vector<std::string> names;
+  for (const auto& [name, value] : buckets_) names.push_back(name);
+  return names;
+}
+
+StorageError BoltReader::damaged(std::string_view what) const {
+  return StorageError{name_ + " is damaged: " + std::string(what)};
+}
+
+StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visitor) {
+  const auto found = buckets_.find(bucket);
+  if (found == buckets_.end()) return Done{};
+  const BytesView value = found->second;
+  // etcd has no buckets within buckets.
+  Walk walk{visitor, 0};
+  if (const std::uint64_t root = bolt::number_at(value, 0, 8); root != 0) return read_page(root, 0, walk);
+  if (value.size() < bolt::bucket_bytes + bolt::header_bytes) return damaged("a bucket has no root");
+  return read_node(value.substr(bolt::bucket_bytes), 0, walk);
+}
+
+StorageStatus BoltReader::append_page(std::uint64_t page, std::string& node) {
+  if (page < bolt::meta_pages || page >= meta_.pages) return damaged("it has no page " + std::to_string(page));
+  if (was_read_[page]) return damaged("page " + std::to_string(page) + " is used twice");
+  was_read_[page] = true;
+  const std::size_t begin = node.size();
+  node.resize(begin + meta_.page_bytes);
+  const StorageResult<std::size_t> got = file_->read_at(page * meta_.page_bytes, {&node[begin], meta_.page_bytes});
+  if (!got) return got.error();
+  if (got.value() < meta_.page_bytes) return damaged("it became shorter while it was read");
+  progress_.advance(1);
+  return Done{};
+}
+
+StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk& walk) {
+  if (depth > depth_max) return damaged("a tree is too deep");
+  std::string node;
+  if (const StorageStatus status = append_page(page, node); !status) return status;
+  const bolt::Header header = bolt::decode_header(node);
+  if (header.id != page) return damaged("page " + std::to_string(page) + " is missing");
+  for (std::uint64_t i = 1; i <= header.overflow; ++i) {
+    if (const StorageStatus status = append_page(page + i, node); !status) return status;
+  }
+  return read_node(node, depth, walk);
+}
+
+StorageStatus BoltReader::read_node(BytesView node, std::size_t depth, Walk& walk) {
+  const bolt::Header header = bolt::decode_header(node);
+  const auto refusal = [&](const char* what) { return damaged("page " + std::to_string(header.id) + " " + what); };
+  const bool is_leaf = header.kind == bolt::Kind::leaf;
+  if (!is_leaf && header.kind != bolt::Kind::branch) return refusal("is not part of a tree");
+  const std::size_t elements_end = bolt::header_bytes + header.count * bolt::element_bytes;
+  if (elements_end > node.size() || (header.count == 0 && (!is_leaf || depth > 0))) {
+    return refusal("has a wrong number of rows");
+  }
+  // Keys and values follow the elements without gaps.
+  BytesView rest = node.substr(elements_end);
+  for (std::size_t at = bolt::header_bytes; at < elements_end; at += bolt::element_bytes) {
+    const std::uint64_t position = bolt::number_at(node, at + (is_leaf ? 4 : 0), 4);
+    const std::uint64_t key_size = bolt::number_at(node, at + (is_leaf ? 8 : 4), 4);
+    const std::uint64_t value_size = is_leaf ? bolt::number_at(node, at + 12, 4) : 0;
+    if (at + position != node.size() - rest.size() || key_size + value_size > rest.size()) {
+      return refusal("has a row in the wrong place");
+    }
+    const BytesView key = rest.substr(0, key_size);
+    const BytesView value = rest.substr(key_size, value_size);
+    rest.remove_prefix(key_size + value_size);
+    if (key <= walk.last_key) return refusal("has keys in the wrong order");
+    if (is_leaf && bolt::number_at(node, at, 4) != walk.flags) return refusal("has a row of the wrong kind");
+    if (is_leaf) walk.last_key = key;
+    const StorageStatus status =
+        is_leaf ? walk.visitor.row(key, value) : read_page(bolt::number_at(node, at + 8, 8), depth + 1, walk);
+    if (!status) return status.error();
+  }
+  return Done{};
+}
+
+}  // namespace metastore::backup

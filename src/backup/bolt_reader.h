@@ -1,0 +1,59 @@
+// Reads the buckets of a bbolt file that may be damaged or made up. It checks every page number, position and size
+// before it uses them, and reads no page twice, so its time and memory are bounded by the size of the file. bbolt's
+// pages have no checksums: a flipped byte within a value is found only by the hash behind a snapshot.
+#ifndef METASTORE_BACKUP_BOLT_READER_H_
+#define METASTORE_BACKUP_BOLT_READER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "backup/bolt_format.h"
+#include "backup/progress.h"
+#include "core/host/port/engine.h"
+#include "core/host/port/files.h"
+
+namespace metastore::backup {
+
+class BoltReader {
+ public:
+  /// `name` stands in errors. `file` and `progress`, which may be null, must outlive the reader.
+  static port::StorageResult<BoltReader> open(port::File& file, std::string name, port::TraceSink* progress);
+
+  /// Sorted.
+  std::vector<std::string> buckets() const;
+  bool has(std::string_view bucket) const { return buckets_.contains(bucket); }
+  /// Passes the rows of `bucket` to `visitor` in key order. A missing bucket has none. Requires: one call a bucket.
+  port::StorageStatus read(std::string_view bucket, port::RowVisitor& visitor);
+
+  /// The size of all pages up to the last one in use.
+  std::uint64_t size_bytes() const { return meta_.pages * meta_.page_bytes; }
+  port::StorageError damaged(std::string_view what) const;
+
+ private:
+  /// The reading of one tree.
+  struct Walk {
+    port::RowVisitor& visitor;
+    std::uint32_t flags;  ///< What each of its leaf elements must have.
+    std::string last_key = {};
+  };
+
+  BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::TraceSink* progress);
+  port::StorageStatus append_page(std::uint64_t page, std::string& node);
+  port::StorageStatus read_page(std::uint64_t page, std::size_t depth, Walk& walk);
+  port::StorageStatus read_node(BytesView node, std::size_t depth, Walk& walk);
+
+  port::File* file_;
+  std::string name_;
+  bolt::Meta meta_;
+  Progress progress_;
+  std::vector<bool> was_read_;  ///< By page.
+  std::map<std::string, std::string, std::less<>> buckets_;
+};
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_BOLT_READER_H_

@@ -1,0 +1,163 @@
+#include "backup/etcd_database.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "backup/each_row.h"
+#include "backup/etcd_schema.h"
+#include "core/base/assert.h"
+#include "core/kv/auth_messages.h"
+#include "core/kv/fields.h"
+#include "core/kv/message.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+/// Each take_ function gets the rows of one bucket, and returns whether the row is valid.
+class Loader {
+ public:
+  explicit Loader(Database& database) : database_(database), state_(*database.state), records_(state_.store()) {}
+
+  bool take_meta(BytesView key, BytesView value) {
+    if (key == etcd_keys::applied_index) {
+      const std::optional<std::uint64_t> index = decode_number(value);
+      database_.applied = LogIndex(index.value_or(0));
+      return index.has_value() && *index <= std::uint64_t{revision_max};
+    }
+    if (key != etcd_keys::scheduled_compaction && key != etcd_keys::finished_compaction) return true;
+    const std::optional<Change> change = decode_change(value);
+    if (change) compacted_ = std::max(compacted_, change->revision.main);
+    return change.has_value();
+  }
+
+  /// Requires: the bucket meta was read.
+  bool take_change(BytesView key, BytesView value) {
+    const std::optional<Change> change = decode_change(key);
+    if (!change) return false;
+    const mvcc::RevisionPair at = change->revision;
+    // The history after the compaction has no gaps.
+    const bool follows =
+        at == mvcc::RevisionPair{revision().next()} || (at.main == last_.main && at.sub == last_.sub + 1);
+    if (at.main > compacted_ && !follows) return false;
+    last_ = at;
+    // etcdutl bumps the revision with an empty row.
+    if (value.empty()) return at.main <= compacted_;
+    mvcc::RecordFields fields;
+    if (!mvcc::parse(value, fields) || fields.version < 0 || fields.version > revision_max) return false;
+    if (!change->is_tombstone) return records_.add(at, false, value);
+    const Bytes tombstone = kv::build_message([&](auto& out) {
+      out.text(1, fields.key);
+      out.varint(3, at.main);
+    });
+    return records_.add(at, true, tombstone.view());
+  }
+
+  bool take_lease(BytesView key, BytesView value) {
+    LeaseId id;
+    std::int64_t ttl = 0;
+    std::int64_t remaining = 0;
+    if (!kv::read_fields(value, kv::field(1, id), kv::field(2, ttl), kv::field(3, remaining))) return false;
+    if (id == LeaseId() || decode_number(key) != kv::to_varint(id)) return false;
+    if (std::min(ttl, remaining) < 0 || std::max(ttl, remaining) > lease::ttl_seconds_max) return false;
+    return state_.lessor().restore(id, ttl, remaining);
+  }
+
+  bool take_alarm(BytesView key, BytesView) {
+    MemberId member;
+    std::uint64_t type = 0;
+    if (!kv::read_fields(key, kv::field(1, member), kv::field(2, type))) return false;
+    // etcd stores alarms of any type, but only the known ones have an effect.
+    if (kv::is_known_alarm(type)) state_.alarms().raise({static_cast<kv::AlarmType>(type), member});
+    return true;
+  }
+
+  bool take_auth(BytesView key, BytesView value) {
+    if (key == etcd_keys::auth_enabled) {
+      is_auth_enabled_ = value == "\1";
+      return is_auth_enabled_ || value == BytesView("\0", 1);
+    }
+    const std::optional<std::uint64_t> number = decode_number(value);
+    auth_revision_ = number.value_or(0);
+    return key == etcd_keys::auth_revision && number.has_value() && *number <= std::uint64_t{revision_max};
+  }
+  bool take_user(BytesView name, BytesView value) { return take_account(name, kv::decode_user(value)); }
+  bool take_role(BytesView name, BytesView value) { return take_account(name, kv::decode_role(value)); }
+
+  /// A compaction may have removed all changes of the newest revision.
+  Revision revision() const { return std::max({Revision(1), last_.main, compacted_}); }
+
+  void finish(std::int64_t bump) {
+    const Revision current(revision().value() + bump);
+    ASSERT(records_.finish(current, bump > 0 ? current : compacted_));
+    auth::Accounts& accounts = state_.accounts();
+    // Revision 1 means that there never were any accounts.
+    const bool has_accounts = is_auth_enabled_ || !accounts.users().empty() || !accounts.roles().empty();
+    accounts.restore(is_auth_enabled_, std::max<std::uint64_t>(auth_revision_, has_accounts ? 2 : 1));
+    std::uint64_t missing = 0;
+    state_.store().range(mvcc::KeyRange::all(), current, [&](mvcc::Record record) {
+      if (record.lease() == LeaseId()) return true;
+      // etcd keeps a key whose lease is missing, and never deletes it.
+      if (state_.lessor().restore(record.lease(), lease::ttl_seconds_max, 0)) ++missing;
+      state_.lessor().attach(record.lease(), record.key());
+      return true;
+    });
+    if (missing == 0) return;
+    database_.notes.push_back("Keys name leases that the database lacks. These leases (" + std::to_string(missing) +
+                              ") now exist with the longest time to live; revoke them to delete their keys.");
+  }
+
+ private:
+  bool take_account(BytesView name, auto account) {
+    if (!account.has_value()) return false;
+    state_.accounts().restore(name, *std::move(account));
+    return true;
+  }
+
+  Database& database_;
+  kv::Applier& state_;
+  mvcc::Restoration records_;
+  Revision compacted_ = mvcc::never_compacted;
+  mvcc::RevisionPair last_;
+  bool is_auth_enabled_ = false;
+  std::uint64_t auth_revision_ = 0;
+};
+
+struct BucketLoader {
+  const char* name;
+  bool (Loader::*take)(BytesView key, BytesView value);
+};
+
+}  // namespace
+
+StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump) {
+  Database database{.state = std::make_unique<kv::Applier>()};
+  Loader loader(database);
+  const BucketLoader all[] = {
+      {buckets::meta, &Loader::take_meta},   {buckets::key, &Loader::take_change},
+      {buckets::lease, &Loader::take_lease}, {buckets::alarm, &Loader::take_alarm},
+      {buckets::auth, &Loader::take_auth},   {buckets::users, &Loader::take_user},
+      {buckets::roles, &Loader::take_role},
+  };
+  for (const BucketLoader& bucket : all) {
+    std::uint64_t rows = 0;
+    EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
+      ++rows;
+      if ((loader.*bucket.take)(key, value)) return Done{};
+      return reader.damaged("row " + std::to_string(rows) + " of the bucket '" + bucket.name +
+                            "' is missing or not valid");
+    });
+    if (const StorageStatus status = reader.read(bucket.name, take); !status) return status.error();
+  }
+  const auto bump_max = static_cast<std::uint64_t>(revision_max - loader.revision().value());
+  if (bump > bump_max) return StorageError{"--bump-revision can be at most " + std::to_string(bump_max)};
+  loader.finish(static_cast<std::int64_t>(bump));
+  return database;
+}
+
+}  // namespace metastore::backup

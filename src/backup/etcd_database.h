@@ -1,0 +1,27 @@
+// Builds the replicated state from etcd's database: keys with their history, leases, alarms, users and roles. Members
+// and versions stay behind, because the state goes to a new cluster. Rows that etcd cannot have written are refused.
+#ifndef METASTORE_BACKUP_ETCD_DATABASE_H_
+#define METASTORE_BACKUP_ETCD_DATABASE_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "backup/bolt_reader.h"
+#include "core/kv/applier.h"
+
+namespace metastore::backup {
+
+struct Database {
+  std::unique_ptr<kv::Applier> state;
+  LogIndex applied;                ///< The last entry of the former cluster that is known to be in the state.
+  std::vector<std::string> notes;  ///< Sentences for the operator.
+};
+
+/// If `bump` is not 0, the revision is raised by it and all history is compacted.
+port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump);
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_ETCD_DATABASE_H_

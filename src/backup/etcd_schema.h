@@ -1,0 +1,58 @@
+// The names of the buckets and rows in etcd's database. docs/backup.md lists what each holds.
+// Source: etcd's server/storage/schema/bucket.go and server/storage/mvcc/revision.go.
+#ifndef METASTORE_BACKUP_ETCD_SCHEMA_H_
+#define METASTORE_BACKUP_ETCD_SCHEMA_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/bytes.h"
+#include "core/mvcc/etcd_key.h"
+#include "core/replica/snapshots/checkpoints.h"
+
+namespace metastore::backup {
+
+namespace buckets {
+inline constexpr const char* key = "key";
+inline constexpr const char* meta = "meta";
+inline constexpr const char* lease = "lease";
+inline constexpr const char* alarm = "alarm";
+inline constexpr const char* cluster = "cluster";
+inline constexpr const char* members = "members";
+inline constexpr const char* members_removed = "members_removed";
+inline constexpr const char* auth = "auth";
+inline constexpr const char* users = "authUsers";
+inline constexpr const char* roles = "authRoles";
+}  // namespace buckets
+
+namespace etcd_keys {
+inline constexpr const char* applied_index = "consistent_index";
+inline constexpr const char* finished_compaction = "finishedCompactRev";
+inline constexpr const char* scheduled_compaction = "scheduledCompactRev";
+inline constexpr const char* storage_version = "storageVersion";
+inline constexpr const char* auth_enabled = "authEnabled";
+inline constexpr const char* auth_revision = "authRevision";
+}  // namespace etcd_keys
+
+/// Larger revisions are refused, so that a restored cluster has room to count on.
+inline constexpr std::int64_t revision_max = std::int64_t{1} << 62;
+
+struct Change {
+  mvcc::RevisionPair revision;
+  bool is_tombstone = false;
+};
+
+/// Reads an mvcc::EtcdKey.
+inline std::optional<Change> decode_change(BytesView key) {
+  if (key.size() < 17) return std::nullopt;
+  const auto main = static_cast<std::int64_t>(*decode_number(key.substr(0, 8)));
+  const auto sub = static_cast<std::int64_t>(*decode_number(key.substr(9, 8)));
+  if (main < 0 || main > revision_max || sub < 0 || sub > revision_max) return std::nullopt;
+  const Change change{{Revision(main), sub}, key.size() > 17};
+  if (mvcc::EtcdKey(change.revision, change.is_tombstone).view() != key) return std::nullopt;
+  return change;
+}
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_ETCD_SCHEMA_H_

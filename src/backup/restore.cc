@@ -1,0 +1,84 @@
+#include "backup/restore.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "backup/progress.h"
+#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/image_reader.h"
+#include "storage/identity.h"
+#include "storage/recovery.h"
+#include "storage/wal.h"
+
+namespace metastore::backup {
+
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+/// The rows of one transaction, which the engine holds in memory.
+constexpr std::size_t transaction_bytes = 16 << 20;
+
+/// Writes in the order of the revisions, because the engine appends faster than it inserts.
+StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::TraceSink* sink) {
+  std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records;
+  const auto add = [&](mvcc::Record record) {
+    records.emplace_back(record.revision(), record);
+    return true;
+  };
+  const Revision compacted = store.compact_revision();
+  store.range(mvcc::KeyRange::all(), compacted,
+              [&](mvcc::Record record) { return record.mod_revision() == compacted || add(record); });
+  // Each change has its own revision pair, so this is a total order.
+  std::sort(records.begin(), records.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  store.history(compacted, add);
+
+  Progress progress(sink, "writing the data directory", records.size());
+  RowWriter rows;
+  for (const auto& [revision, record] : records) {
+    put_record(rows, record);
+    progress.advance(1);
+    if (rows.size() < transaction_bytes && record != records.back().second) continue;
+    if (const StorageStatus status = engine.write({{}, rows.take()}); !status) return status;
+  }
+  return Done{};
+}
+
+}  // namespace
+
+StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
+                      port::Engines& engines, port::TraceSink* progress) {
+  const auto is_too_long = [](const auto& account) { return account.first.size() > auth::name_bytes_max; };
+  if (std::ranges::any_of(state.accounts().users(), is_too_long) ||
+      std::ranges::any_of(state.accounts().roles(), is_too_long)) {
+    return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) +
+                              " bytes; delete it in etcd first"};
+  }
+  Members members;
+  for (const Member& one : member.members) members.restore(one);
+  // A member that starts empty with the same flags has one entry for each member. The mark lies behind these, so that
+  // such a member gets the state instead of passing for up to date.
+  raft::Mark mark{LogIndex(member.members.size() + 1), Term(1), {}};
+  for (const auto& [id, one] : members.all()) mark.conf_state.voters.push_back(id);
+
+  if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
+  if (const StorageStatus status = storage::write_identity(files, {member.data_id, 1}); !status) return status;
+  const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
+  if (!engine) return engine.error();
+  if (const StorageStatus status = write_records(state.store(), *engine.value(), progress); !status) return status;
+  RowWriter applied;
+  put_applied(applied, mark);
+  for (const Bytes& rows : {small_tables(state, members, ""), applied.take()}) {
+    if (const StorageStatus status = engine.value()->write({mark.index, rows}); !status) return status;
+  }
+
+  raft::LogWrite first;
+  first.hard_state = raft::HardState{mark.term, MemberId(), mark.index};
+  first.mark = mark;
+  return storage::Wal::create(files, std::string(storage::wal_directory), member.metadata, first);
+}
+
+}  // namespace metastore::backup

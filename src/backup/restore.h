@@ -1,0 +1,31 @@
+// Makes the data directory of a new cluster's member from a state. The state becomes its checkpoint, and its log begins
+// with a mark, so members that join later receive the state as a snapshot.
+// The identity is written first and says that there is a log. The log is written last, in one atomic step. A member
+// refuses every directory in between, so an interrupted restore never serves a part of the data.
+#ifndef METASTORE_BACKUP_RESTORE_H_
+#define METASTORE_BACKUP_RESTORE_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "core/host/port/engine.h"
+#include "core/host/port/executors.h"
+#include "core/kv/applier.h"
+#include "core/replica/members/members.h"
+#include "storage/wal_record.h"
+
+namespace metastore::backup {
+
+struct RestoredMember {
+  std::uint64_t data_id = 0;  ///< Drawn at random.
+  storage::Metadata metadata;
+  std::vector<Member> members;  ///< The whole new cluster.
+};
+
+/// Requires: the directory holds no member. `progress` may be null.
+port::StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
+                            port::Engines& engines, port::TraceSink* progress);
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_RESTORE_H_

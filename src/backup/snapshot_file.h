@@ -1,0 +1,31 @@
+// Opens a snapshot of ours or of etcd's: a bbolt file with etcd's buckets, and behind it the SHA-256 of its pages. The
+// database in etcd's data directory is the same without the hash. Also computes what `etcdutl snapshot status` shows.
+#ifndef METASTORE_BACKUP_SNAPSHOT_FILE_H_
+#define METASTORE_BACKUP_SNAPSHOT_FILE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "backup/bolt_reader.h"
+
+namespace metastore::backup {
+
+enum class HashCheck : std::uint8_t { required, if_present, skipped };
+
+/// Errors: one sentence that begins with `name`.
+port::StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& name, HashCheck check,
+                                              port::TraceSink* progress);
+
+struct SnapshotStatus {
+  std::uint32_t hash = 0;  ///< The CRC-32C of all names, keys and values.
+  Revision revision;       ///< Of the last change in the file.
+  std::uint64_t keys = 0;  ///< That exist at this revision.
+  std::uint64_t size_bytes = 0;
+  std::string version;  ///< The storage version, which etcd writes from 3.6 on.
+};
+
+port::StorageResult<SnapshotStatus> status_of(BoltReader reader);
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_SNAPSHOT_FILE_H_

@@ -1,0 +1,149 @@
+#include "backup/snapshot_writer.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <utility>
+
+#include "backup/each_row.h"
+#include "backup/etcd_schema.h"
+#include "core/base/assert.h"
+#include "core/kv/auth_messages.h"
+#include "core/kv/message.h"
+#include "core/replica/members/membership_changes.h"
+#include "core/replica/snapshots/image.h"
+#include "storage/schema.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+using Buckets = std::map<std::string, std::map<std::string, std::string>>;
+
+std::string member_key(MemberId id) {
+  char digits[16];
+  return {digits, std::to_chars(digits, digits + sizeof digits, id.value(), 16).ptr};
+}
+
+/// All buckets but those of keys and leases. They name no version, because an older etcd stops at a newer one.
+Buckets small_buckets(const Image& image) {
+  Buckets all;
+  for (const char* name : {buckets::alarm, buckets::cluster, buckets::members, buckets::members_removed, buckets::auth,
+                           buckets::users, buckets::roles}) {
+    all.try_emplace(name);
+  }
+  all[buckets::meta][etcd_keys::applied_index] = NumberKey(image.applied.index.value()).view();
+  if (const Revision compacted = image.applier->store().compact_revision(); compacted != mvcc::never_compacted) {
+    for (const char* key : {etcd_keys::scheduled_compaction, etcd_keys::finished_compaction}) {
+      all[buckets::meta][key] = mvcc::EtcdKey({compacted}, false).view();
+    }
+  }
+  for (const kv::Alarm& alarm : image.applier->alarms().list(kv::AlarmType::none)) {
+    const Bytes key = kv::build_message([&](auto& out) {
+      out.varint(1, alarm.member);
+      out.varint(2, alarm.type);
+    });
+    all[buckets::alarm].emplace(key.view(), "");
+  }
+  for (const auto& [id, member] : image.members.all()) all[buckets::members][member_key(id)] = etcd_json(member);
+  for (const MemberId id : image.members.removed()) all[buckets::members_removed][member_key(id)] = "removed";
+  const auth::Accounts& accounts = image.applier->accounts();
+  all[buckets::auth][etcd_keys::auth_enabled] = accounts.is_enabled() ? '\1' : '\0';
+  all[buckets::auth][etcd_keys::auth_revision] = NumberKey(accounts.revision()).view();
+  for (const auto& [name, user] : accounts.users()) all[buckets::users][name] = kv::encode_user(name, user).view();
+  for (const auto& [name, role] : accounts.roles()) all[buckets::roles][name] = kv::encode_role(name, role).view();
+  return all;
+}
+
+/// A row of the table of leases as etcd's leasepb.Lease.
+Bytes lease_message(BytesView key, BytesView value) {
+  Decoder in(value);
+  const std::int64_t ttl_seconds = in.i64();
+  const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
+  return kv::build_message([&](auto& out) {
+    out.varint(1, *decode_number(key));
+    out.varint(2, ttl_seconds);
+    out.varint(3, remaining_seconds);
+  });
+}
+
+}  // namespace
+
+StorageStatus SnapshotWriter::begin(port::Engine& engine) {
+  Image image;
+  for (const Table table : storage::tables) {
+    if (table == Table::records) continue;
+    EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
+      // There may be many leases, and they take less memory as pages than in an image.
+      if (table == Table::leases) {
+        writer_.add(key, lease_message(key, value).view());
+      } else if (const Status<std::string> status = image.take(table, key, value); !status) {
+        return StorageError{status.error()};
+      }
+      return Done{};
+    });
+    if (const StorageStatus status = engine.read(table, take); !status) return status;
+  }
+  writer_.end_bucket(buckets::lease);
+  if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
+  for (const auto& [name, rows] : small_buckets(image)) {
+    for (const auto& [key, value] : rows) writer_.add(key, value);
+    writer_.end_bucket(name);
+  }
+  revision_ = image.applier->store().current_revision();
+  counter_ = writer_;
+  counter_->count_only();
+  return Done{};
+}
+
+StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
+  const mvcc::RevisionPair revision = *decode_revision(key);
+  wants_more_ = revision.main <= *revision_ && bytes_left_ > 0;
+  next_key_ = revision.main <= *revision_ && bytes_left_ == 0 ? key : "";
+  if (!wants_more_) return Done{};
+  bytes_left_ -= std::min(bytes_left_, key.size() + value.size());
+  const bool is_tombstone = value.front() == 1;
+  BytesView message = value.substr(1);
+  // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
+  if (is_tombstone) message.remove_suffix(kv::varint_field_size(3, kv::to_varint(revision.main)));
+  (counter_ ? *counter_ : writer_).add(mvcc::EtcdKey(revision, is_tombstone).view(), message);
+  return Done{};
+}
+
+StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, std::size_t bytes) {
+  if (!revision_.has_value()) {
+    if (const StorageStatus status = begin(engine); !status) return status.error();
+  }
+  bytes_left_ = std::max<std::size_t>(bytes, 1);
+  wants_more_ = true;
+  if (const StorageStatus status = engine.read(Table::records, *this); !status) return status.error();
+  const bool is_pass_over = next_key_.empty();
+  const bool is_last = is_pass_over && !counter_.has_value();
+
+  Slice slice;
+  if (counter_.has_value()) {
+    if (!is_pass_over) return slice;
+    counter_->end_bucket(buckets::key);
+    slice.pages = counter_->finish();
+    remaining_bytes_ = counter_->file_bytes();
+    counter_.reset();
+  } else {
+    if (is_last) {
+      writer_.end_bucket(buckets::key);
+      writer_.finish();
+    }
+    slice.pages = writer_.take_pages();
+  }
+  // Both passes must see the same rows.
+  ASSERT(is_last ? slice.pages.size() == remaining_bytes_ : slice.pages.size() < remaining_bytes_);
+  slice.remaining_bytes = remaining_bytes_ -= slice.pages.size();
+  hash_.add(slice.pages);
+  if (is_last) slice.digest = hash_.finish();
+  return slice;
+}
+
+}  // namespace metastore::backup

@@ -1,0 +1,47 @@
+// Turns the rows of an engine into etcd's snapshot file, slice by slice, while checkpoints go on. The first call copies
+// the small tables and fixes the revision. The records up to that revision are then read twice: for the size of the
+// file, which stands in its first page, and for the pages. So no record may be erased until the last call.
+#ifndef METASTORE_BACKUP_SNAPSHOT_WRITER_H_
+#define METASTORE_BACKUP_SNAPSHOT_WRITER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "backup/bolt_writer.h"
+#include "backup/sha256.h"
+#include "core/host/port/engine.h"
+
+namespace metastore::backup {
+
+class SnapshotWriter final : private port::RowVisitor {
+ public:
+  struct Slice {
+    std::string pages;                  ///< The next part of the file; may be empty.
+    std::uint64_t remaining_bytes = 0;  ///< Of the pages after these.
+    std::string digest;                 ///< The hash of all pages, in the last slice only.
+  };
+
+  /// Reads about `bytes` of rows. Requires: the last slice has not been returned.
+  port::StorageResult<Slice> next(port::Engine& engine, std::size_t bytes);
+
+ private:
+  port::StorageStatus begin(port::Engine& engine);
+  port::StorageStatus row(BytesView key, BytesView value) override;
+  BytesView first_key() const override { return next_key_; }
+  bool wants_more() const override { return wants_more_; }
+
+  std::optional<Revision> revision_;  ///< None before the first call.
+  BoltWriter writer_;
+  std::optional<BoltWriter> counter_;  ///< Takes the records in the first pass.
+  std::string next_key_;               ///< Where the pass continues; empty at its beginning and end.
+  std::size_t bytes_left_ = 0;         ///< In this slice.
+  bool wants_more_ = true;
+  std::uint64_t remaining_bytes_ = 0;
+  Sha256 hash_;
+};
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_SNAPSHOT_WRITER_H_

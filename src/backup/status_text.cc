@@ -1,0 +1,65 @@
+#include "backup/status_text.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+
+namespace metastore::backup {
+namespace {
+
+using Cells = std::array<std::string, 5>;
+
+/// Such as "2.1 MB" or "57 kB". It rounds as etcdutl does: to tenths, and from 10 on once more, to the even number.
+std::string rounded_size(std::uint64_t bytes) {
+  std::uint64_t unit = 1'000;
+  const char* prefix = "kMGTPE";
+  for (; bytes / unit >= 1'000; unit *= 1'000) ++prefix;
+  const std::uint64_t tenths = (bytes + unit / 20) / (unit / 10);
+  const std::string number = tenths < 100 ? std::to_string(tenths / 10) + "." + std::to_string(tenths % 10)
+                                          : std::to_string((tenths + 4 + tenths / 10 % 2) / 10);
+  return number + " " + *prefix + "B";
+}
+
+std::string table_of(const Cells& cells) {
+  const Cells titles = {"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"};
+  std::string top, head, middle, row, bottom;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const std::size_t width = std::max(titles[i].size(), cells[i].size()) + 2;
+    std::string rule;
+    for (std::size_t column = 0; column < width; ++column) rule += "─";
+    const std::size_t spare = width - titles[i].size();
+    top += (i == 0 ? "┌" : "┬") + rule;
+    head += "│" + std::string(spare / 2, ' ') + titles[i] + std::string(spare - spare / 2, ' ');
+    middle += (i == 0 ? "├" : "┼") + rule;
+    row += "│" + std::string(width - 1 - cells[i].size(), ' ') + cells[i] + " ";
+    bottom += (i == 0 ? "└" : "┴") + rule;
+  }
+  return top + "┐\n" + head + "│\n" + middle + "┤\n" + row + "│\n" + bottom + "┘\n";
+}
+
+}  // namespace
+
+std::string describe(const SnapshotStatus& status, std::string_view format) {
+  const std::string hash = std::to_string(status.hash);
+  const std::string revision = std::to_string(status.revision.value());
+  const std::string keys = std::to_string(status.keys);
+  const std::string size = std::to_string(status.size_bytes);
+  if (format == "json") {
+    return R"({"hash":)" + hash + R"(,"revision":)" + revision + R"(,"totalKey":)" + keys + R"(,"totalSize":)" + size +
+           R"(,"version":")" + status.version + "\"}\n";
+  }
+  if (format == "fields") {
+    return "\"Hash\" : " + hash + "\n\"Revision\" : " + revision + "\n\"Keys\" : " + keys + "\n\"Size\" : " + size +
+           "\n\"Version\" : " + status.version + "\n";
+  }
+  char digits[8];
+  const Cells cells = {std::string(digits, std::to_chars(digits, digits + sizeof digits, status.hash, 16).ptr),
+                       revision, keys, rounded_size(status.size_bytes), status.version};
+  if (format == "table") return table_of(cells);
+  std::string line;
+  for (const std::string& cell : cells) line += (line.empty() ? "" : ", ") + cell;
+  return line + "\n";
+}
+
+}  // namespace metastore::backup

@@ -1,0 +1,145 @@
+#include "core/replica/maintenance/backups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/kv/message.h"
+
+namespace metastore {
+namespace {
+
+/// The part of the file in one message, as in etcd.
+constexpr std::size_t blob_bytes_max = 32'768;
+
+}  // namespace
+
+void Backups::begin(Instant now, const StreamRequest& request, Effects& effects) {
+  // The call has one request.
+  if (backups_.contains(request.id)) return;
+  const Result<kv::Request> decoded = kv::decode(kv::Method::snapshot, request.message, state_.config.limits);
+  if (!decoded) return calls_.end_stream(request.id, decoded.error(), effects);
+  if (const auto denial = state_.denial(now, calls_.streams.caller(request.id), decoded.value().body())) {
+    return calls_.end_stream(request.id, *denial, effects);
+  }
+  if (backups_.size() >= state_.config.limits.backups_max) {
+    return calls_.end_stream(request.id, ErrorCode::too_many_requests, effects);
+  }
+  backups_.emplace(request.id, Backup());
+}
+
+void Backups::on_read(Instant now, const BackupRead& slice) {
+  Backup& backup = backups_.at(slice.id);
+  ASSERT(backup.is_reading);
+  backup.is_reading = false;
+  backup.unsent = slice;
+  // A busy member leaves most of the processor to its other clients.
+  if (std::exchange(backup.applied, state_.applied_index) == state_.applied_index) return;
+  backup.rests_until = now + Duration::microseconds(static_cast<std::int64_t>(state_.config.limits.backup_rest_us));
+}
+
+void Backups::on_drained(const StreamDrained& drained) {
+  if (const auto found = backups_.find(drained.id); found != backups_.end()) {
+    found->second.undrained_bytes -= drained.bytes;
+  }
+}
+
+void Backups::run(Instant now, Effects& effects) {
+  if (backups_.empty()) return;
+  std::optional<ErrorCode> failure;
+  if (checkpoints_.kept_erases() > state_.config.limits.backup_erases_max) failure = ErrorCode::compacted;
+  // The leader's snapshot is about to replace the rows.
+  if (checkpoints_.is_paused()) failure = ErrorCode::leader_changed;
+  bool is_any_read = false;
+  for (auto next = backups_.begin(); next != backups_.end();) {
+    auto& [id, backup] = *next;
+    if (backup.has_begun && is_open(id)) {
+      failure ? calls_.end_stream(id, failure, effects) : advance(now, id, backup, effects);
+    }
+    if (is_open(id) || backup.is_reading) {
+      is_any_read = is_any_read || backup.has_begun;
+      ++next;
+    } else {
+      effects.backup_steps.push_back({BackupStep::Kind::drop, id});
+      next = backups_.erase(next);
+    }
+  }
+  if (!is_any_read) checkpoints_.keep_erases(false);
+  begin_waiting(now, effects);
+}
+
+void Backups::begin_waiting(Instant now, Effects& effects) {
+  if (std::ranges::all_of(backups_, [](const auto& call) { return call.second.has_begun; })) return;
+  if (!checkpoints_.take_now(now, effects)) return;
+  checkpoints_.keep_erases(state_.config.has_engine);
+  for (auto& [id, backup] : backups_) {
+    if (std::exchange(backup.has_begun, true)) continue;
+    backup.applied = state_.applied_index;
+    if (!state_.config.has_engine) {
+      backup.copying.emplace(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members,
+                             state_.cluster_version);
+    }
+    effects.trace.push_back({TraceLevel::info,
+                             "sending database snapshot to client",
+                             {{"revision", state_.store().current_revision().value()}}});
+    advance(now, id, backup, effects);
+  }
+}
+
+void Backups::copy(RequestId id, Backup& backup, Effects& effects) {
+  const Limits& limits = state_.config.limits;
+  std::uint64_t keys = limits.snapshot_keys_a_step;
+  if (auto rows = backup.copying->read(state_.store(), limits.snapshot_part_bytes, keys)) {
+    effects.backup_steps.push_back({BackupStep::Kind::rows, id, *std::move(rows)});
+  }
+  if (backup.copying->is_finished()) backup.copying.reset();
+}
+
+bool Backups::has_credit(const Backup& backup) const {
+  return backup.undrained_bytes == 0 || backup.undrained_bytes < state_.config.limits.stream_credit_bytes;
+}
+
+void Backups::advance(Instant now, RequestId id, Backup& backup, Effects& effects) {
+  if (backup.copying.has_value()) return copy(id, backup, effects);
+  Bytes& pages = backup.unsent.pages;
+  const auto send = [&](const Bytes& blob) {
+    const Bytes message = kv::build_message([&](auto& out) {
+      out.varint(2, backup.unsent.remaining_bytes + pages.size());
+      out.text(3, blob.view());
+      out.text(4, state_.cluster_version);
+    });
+    backup.undrained_bytes += message.size();
+    effects.chunks.push_back({id, message.size(), {message}});
+  };
+  while (!pages.empty() && has_credit(backup)) {
+    const Bytes blob = pages.slice(0, std::min(pages.size(), blob_bytes_max));
+    pages = pages.slice(blob.size(), pages.size() - blob.size());
+    send(blob);
+  }
+  if (backup.is_reading || !has_credit(backup)) return;
+  if (!backup.unsent.digest.empty()) {
+    send(backup.unsent.digest);
+    calls_.end_stream(id, std::nullopt, effects);
+    effects.trace.push_back({TraceLevel::info, "successfully sent database snapshot to client", {}});
+  } else if (now >= backup.rests_until) {
+    backup.is_reading = true;
+    effects.backup_steps.push_back({BackupStep::Kind::read, id});
+  }
+}
+
+bool Backups::may_free() const {
+  return checkpoints_.may_free() &&
+         std::ranges::none_of(backups_, [](const auto& call) { return call.second.copying.has_value(); });
+}
+
+Instant Backups::wake_at(Instant now) const {
+  Instant earliest = Instant::never();
+  for (const auto& [id, backup] : backups_) {
+    if (backup.is_reading) continue;
+    if (!is_open(id)) return now;
+    if (backup.has_begun && has_credit(backup)) earliest = std::min(earliest, std::max(now, backup.rests_until));
+  }
+  return earliest;
+}
+
+}  // namespace metastore

@@ -1,0 +1,59 @@
+// Serves the Snapshot RPC; it is called a backup here, because snapshots are what members send to each other. A call
+// begins with a checkpoint of everything applied. The host then makes the file from the engine's rows, one slice at a
+// time and no faster than the client reads. Meanwhile, checkpoints erase no records (etcd: Maintenance).
+#ifndef METASTORE_CORE_REPLICA_MAINTENANCE_BACKUPS_H_
+#define METASTORE_CORE_REPLICA_MAINTENANCE_BACKUPS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "core/replica/effects.h"
+#include "core/replica/input.h"
+#include "core/replica/replica_state.h"
+#include "core/replica/requests/calls.h"
+#include "core/replica/snapshots/checkpoint_schedule.h"
+#include "core/replica/snapshots/image_reader.h"
+
+namespace metastore {
+
+class Backups {
+ public:
+  Backups(ReplicaState& state, Calls& calls, CheckpointSchedule& checkpoints)
+      : state_(state), calls_(calls), checkpoints_(checkpoints) {}
+
+  void begin(Instant now, const StreamRequest& request, Effects& effects);
+  void on_read(Instant now, const BackupRead& slice);
+  void on_drained(const StreamDrained& drained);
+  void run(Instant now, Effects& effects);
+  /// Whether a compaction may free records now.
+  bool may_free() const;
+  Instant wake_at(Instant now) const;
+
+ private:
+  struct Backup {
+    bool has_begun = false;
+    std::optional<ImageReader> copying;  ///< Reads the rows from memory, if there is no engine.
+    bool is_reading = false;             ///< The host owes a slice.
+    LogIndex applied;                    ///< When the last slice came.
+    Instant rests_until;
+    BackupRead unsent;
+    std::uint64_t undrained_bytes = 0;
+  };
+
+  bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
+  bool has_credit(const Backup& backup) const;
+  /// Fixes the state that the waiting calls get.
+  void begin_waiting(Instant now, Effects& effects);
+  void copy(RequestId id, Backup& backup, Effects& effects);
+  void advance(Instant now, RequestId id, Backup& backup, Effects& effects);
+
+  ReplicaState& state_;
+  Calls& calls_;
+  CheckpointSchedule& checkpoints_;
+  std::map<RequestId, Backup> backups_;  ///< A call that has ended stays while the host owes it a slice.
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_MAINTENANCE_BACKUPS_H_
