@@ -73,6 +73,9 @@ struct ActionPrinter {
   std::string operator()(const Flood& flood) const {
     return "flood" + named("requests", flood.requests) + named("member", flood.member);
   }
+  std::string operator()(const SaveSnapshot& save) const {
+    return "save_snapshot pause=" + duration_text(save.pause) + named("member", save.member);
+  }
   std::string operator()(const Admit& admit) const { return "admit" + named("member", admit.member); }
   std::string operator()(const CutLinks& cut) const {
     std::string out = "cut";
@@ -208,6 +211,8 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   }
   if (verb == "move_leader") return MoveLeader{words.take_count("member", 1), words.take_count("target", 1)};
   if (verb == "flood") return Flood{words.take_count("member", 1), words.take_count("requests", 1)};
+  if (verb == "save_snapshot")
+    return SaveSnapshot{words.take_count("member", 1), words.take_duration("pause", Duration())};
   if (verb == "admit") return Admit{words.take_count("member", 1)};
   if (verb == "cut") return parse_cut(words);
   if (verb == "mend") return Mend{};

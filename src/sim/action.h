@@ -123,6 +123,12 @@ struct Flood {
   std::uint64_t requests = 0;
 };
 
+/// Asks a member for a backup, and restores a cluster from it.
+struct SaveSnapshot {
+  std::uint64_t member = 0;
+  Duration pause;  ///< Between two reads of the client.
+};
+
 /// Prepares an added member to start: it gets the list of the other members.
 struct Admit {
   std::uint64_t member = 0;
@@ -190,9 +196,10 @@ struct CloseLeaseClient {
   std::uint64_t lease_client = 0;
 };
 
-using ActionKind = std::variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock,
-                                ChangeMembers, MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch,
-                                CancelWatch, AskProgress, ReadStream, CloseStream, Renew, CloseLeaseClient>;
+using ActionKind =
+    std::variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
+                 MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
+                 CloseStream, Renew, CloseLeaseClient, SaveSnapshot>;
 
 struct Action {
   Instant at;

@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "sim/access/access_checker.h"
+#include "sim/backups/fingerprint.h"
 #include "sim/checkers/commits.h"
 #include "sim/checkers/durable_logs.h"
 #include "sim/checkers/elections.h"
@@ -96,6 +97,8 @@ class Judge {
   DurableLogs& durable_logs() { return durable_logs_; }
   CommitChecker& commits() { return commits_; }
   LogChecker& logs() { return logs_; }
+  /// The states at which backups began.
+  std::map<LogIndex, Fingerprint>& backed_up() { return backed_up_; }
   LeaseLog& lease_log() { return lease_log_; }
   ServiceChecker& service() { return service_; }
   AccessChecker& access() { return access_; }
@@ -140,6 +143,7 @@ class Judge {
   CommitChecker commits_;
   LogChecker logs_{durable_logs_};
   LeaseLog lease_log_;
+  std::map<LogIndex, Fingerprint> backed_up_;
   SerializabilityCounts serializability_;
   std::deque<WatchSession> watch_sessions_;
   WatchCounts watches_;

@@ -376,6 +376,9 @@ void Machine::on_effects(const Effects& effects) {
   chart(status, effects);
   judge_log(status, effects);
   announce_compactions(effects);
+  for (const TraceLine& line : effects.trace) {
+    if (line.message == "sending database snapshot to client") judge.backed_up().emplace(status.applied_index, replica);
+  }
   if (++turns_ >= invariants_due_) {
     check_invariants();
     // The check takes time in proportion to the number of revisions, so it runs less often when there are many.

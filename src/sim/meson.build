@@ -47,6 +47,7 @@ if part not in ['threads', 'checked']
     'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc', 'action.cc',
     'drawn_limits.cc', 'engine_sim.cc', 'judge.cc', 'machine.cc', 'machine_judging.cc', 'plan.cc', 'plan_text.cc',
     'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc', 'verdict.cc', 'words.cc',
+    'backups/backup_client.cc', 'backups/restored_cluster.cc',
     'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc', 'access/users.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep])
   sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, api_dep, proto_dep])

@@ -260,6 +260,11 @@ void draw_elections_during_install(Plan& plan) {
   plan.elections_during_install = draw_scaled(prng, 1, 6);
 }
 
+void draw_backups(Plan& plan) {
+  Prng prng(plan.seed, "plan backups");
+  if (prng.chance(1, 2)) plan.backups = draw_scaled(prng, 1, 6);
+}
+
 /// Some clusters lose their leader at critical moments.
 void draw_losses_of_leaders(Plan& plan) {
   if (plan.machines() == 1 || plan.is_calm()) return;
@@ -348,6 +353,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members) {
   draw_relapses(plan);
   draw_elections_during_install(plan);
   draw_losses_of_leaders(plan);
+  draw_backups(plan);
   draw_short_log(plan);
   draw_readers(plan);
   draw_users(plan);
@@ -372,7 +378,7 @@ Plan without_faults(Plan plan) {
   plan.rest_weights = {};
   plan.newcomers = plan.member_changes = plan.split_brains = plan.leader_transfers = plan.elections_during_install =
       plan.relapses = 0;
-  plan.sender_losses = plan.depositions = 0;
+  plan.backups = plan.sender_losses = plan.depositions = 0;
   plan.writes_on = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();

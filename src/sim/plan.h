@@ -118,6 +118,7 @@ struct Plan {
   std::uint64_t split_brains = 0;  ///< How often the leader is cut off so that a second one is elected beside it.
   Duration split_brain_interval_max;
   std::uint64_t elections_during_install = 0;  ///< Elections of members that have not installed their snapshot yet.
+  std::uint64_t backups = 0;                   ///< Snapshot calls, from which clusters are restored.
   std::uint64_t sender_losses = 0;             ///< Leaders that die while a member receives their snapshot.
   std::uint64_t depositions = 0;               ///< Deposed leaders that reach only members without their entries.
   Duration hold_max;                           ///< How long a lock client holds a lock or a leadership.

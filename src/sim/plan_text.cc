@@ -41,6 +41,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("schisms", plan.split_brains);
   field("schism_interval_max", plan.split_brain_interval_max);
   field("inheritances", plan.elections_during_install);
+  field("backups", plan.backups);
   field("sender_losses", plan.sender_losses);
   field("depositions", plan.depositions);
   field("writes_on", plan.writes_on);

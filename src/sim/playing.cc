@@ -21,6 +21,7 @@ void Simulation::perform(const ActionKind& action) {
                         [&](const ChangeMembers& change) { operator_.perform(change); },
                         [&](const MoveLeader& move) { leader_transfer_.perform(move); },
                         [&](const Flood& flood) { operator_.perform(flood); },
+                        [&](const SaveSnapshot& save) { backup_client_.perform(save); },
                         [&](const Admit& admit) { operator_.perform(admit); },
                         [&](const Renew& renew) { at(lease_clients_, renew.lease_client).perform(renew); },
                         [&](const CloseLeaseClient& close) { at(lease_clients_, close.lease_client).perform(close); },

@@ -90,6 +90,7 @@ bool Simulation::step() {
     if (machines_[i]->take_installing()) elect_during_install_.on_installing(i + 1);
     if (machines_[i]->take_leadership()) split_brain_.on_leader(i + 1);
   }
+  backup_client_.on_event();
   judge_service();
   if (auto violation = liveness_.on_event(world_.now(), has_happened)) judge_.fail(with_recoverability(*violation));
   if (liveness_.have_faults_ended()) {
@@ -350,6 +351,7 @@ Counts Simulation::count() const {
   for (const auto& nemesis : nemeses_) nemesis->count(counts);
   for (const auto& client : lock_clients_) client->count(counts);
   transports_.count(counts);
+  backup_client_.count(counts);
   workload_.traffic().count(counts);
   history_.count(counts);
   judge_.count(counts);

@@ -17,6 +17,7 @@
 
 #include "sim/access/users.h"
 #include "sim/action.h"
+#include "sim/backups/backup_client.h"
 #include "sim/checkers/liveness.h"
 #include "sim/clients/client.h"
 #include "sim/clients/client_transport.h"
@@ -161,6 +162,7 @@ class Simulation {
   ElectDuringInstall elect_during_install_;
   SenderLoss sender_loss_;
   DeposedLeader deposed_leader_;
+  BackupClient backup_client_{stage_, transports_, machines_};
   Users users_;
   std::vector<std::unique_ptr<Client>> clients_;  ///< The surveyor is the first. The clients of lock clients come last.
   Client auditor_;

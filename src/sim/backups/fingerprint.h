@@ -1,0 +1,34 @@
+// What a backup must preserve, as a few numbers. They are taken from the store in memory, so they share nothing with
+// the path through checkpoints and bbolt's pages that they judge.
+#ifndef METASTORE_SIM_BACKUPS_FINGERPRINT_H_
+#define METASTORE_SIM_BACKUPS_FINGERPRINT_H_
+
+#include <cstdint>
+
+#include "core/base/crc32c.h"
+#include "core/replica/replica.h"
+
+namespace metastore::sim {
+
+struct Fingerprint {
+  Fingerprint(const mvcc::Store& store, std::uint64_t state_) : state(state_), bytes(store.encoded_bytes()) {
+    const auto add = [this](mvcc::Record record) {
+      records = crc32c_extend(records ^ static_cast<std::uint32_t>(record.revision().sub), record.encoded());
+      return true;
+    };
+    store.range(mvcc::KeyRange::all(), store.compact_revision(), add);
+    store.history(store.compact_revision(), add);
+  }
+  /// Without the member table, which a restore replaces.
+  explicit Fingerprint(const Replica& replica)
+      : Fingerprint(replica.store(), replica.hash() - replica.members().hash()) {}
+  bool operator==(const Fingerprint&) const = default;
+
+  std::uint64_t state;  ///< Revisions, current keys, leases, alarms, users and roles.
+  std::uint64_t bytes;
+  std::uint32_t records = 0;  ///< Everything that a read or a watch can still see.
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_BACKUPS_FINGERPRINT_H_
