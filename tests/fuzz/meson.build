@@ -1,6 +1,7 @@
 # Only in the build with sanitizers, because every object must also be instrumented for the fuzzer.
 foreach name, dependencies : {
   'grpc': [api_dep],
+  'http': [api_dep, proto_dep],
   'http2_session': [api_dep],
   'peer': [peer_dep],
   'request': [kv_dep, watch_dep, proto_dep],
