@@ -88,6 +88,7 @@ need_python_linters() {
 
 stage_lint() {
   local python=build/lint/bin/python
+  shellcheck -x examples/cpp/run examples/curl/*.sh
   shellcheck -x dev .ci/run tests/stages.sh packaging/{completion.bash,debian_package,install_settings,root_filesystem}
   need_python_linters
   $python -m ruff check --cache-dir build/lint/ruff .

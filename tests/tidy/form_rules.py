@@ -101,7 +101,8 @@ def registered(tree):
         folder, name = os.path.split(path)
         build = os.path.join(folder, "meson.build")
         script = path.startswith("tests/") and name.endswith("_test.py")
-        if path.endswith(".cc") or script:
+        # Examples have a command of their own, which tests/integration/examples_test.py runs.
+        if (path.endswith(".cc") and not path.startswith("examples/")) or script:
             if not any(_is_named(inner, tree.text(build)) for build, inner in _builds_above(tree, path)):
                 yield path, 1, f"is not named in {build}: dead, or never run"
         if name == "meson.build" and folder and not any(
