@@ -14,10 +14,21 @@ metastore \- a replicated key\-value store that replaces etcd
 .B metastore
 .RI [ flag ...]
 .br
+.B metastore snapshot
+.RB { status | restore }
+.I FILE
+.br
+.B metastore migrate \-\-from
+.I ETCD_DATA_DIR
+.br
 .B metastore wal dump
 .I DIR
 .SH DESCRIPTION
 Serves one member of a cluster, with etcd's v3 API and flags.
+.B snapshot
+checks or restores a backup, and
+.B migrate
+takes over the data of a stopped etcd member; both list their flags with \-\-help.
 .B wal dump
 prints the log of a stopped member.
 .PP

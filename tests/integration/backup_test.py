@@ -169,12 +169,14 @@ class Backups(unittest.TestCase):
     def test_a_killed_etcd_is_migrated_with_its_log_and_another_member_joins(self):
         log = self.folder / "log"
         v2 = ["--enable-v2"] if ETCDUTL == ETCDCTL else []
-        etcd = self.server(ETCD, "--backend-batch-interval=1h", f"--wal-dir={log}", "--snapshot-count=20", *v2).start()
+        etcd = self.server(ETCD, f"--wal-dir={log}", "--snapshot-count=20", *v2).start()
         past = fill(etcd)
         etcd.terminate(60)
         etcd.arguments.append("--snapshot-count=10000")
+        # This database is put back below, so that the following is only in the log.
+        database = Path(etcd.data_directory, "member/snap/db")
+        earlier = database.read_bytes()
         etcd.start()
-        # The following reaches only the log.
         ctl(etcd, ROOT, "user", "add", "late:clear-text")
         ctl(etcd, ROOT, "user", "grant-role", "late", "app")
         lease = ask(etcd, "--user=ann:hers", "lease", "grant", 5000)["ID"]
@@ -189,6 +191,7 @@ class Backups(unittest.TestCase):
         migrate = [METASTORE, "migrate", "--from", etcd.data_directory, *identity(ours)]
         self.refused("is in use; stop etcd first", *migrate)
         etcd.kill()
+        database.write_bytes(earlier)
 
         before = stamps(etcd.data_directory) | stamps(log)
         self.refused("--from-wal-dir", *migrate)
