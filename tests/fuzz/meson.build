@@ -3,6 +3,7 @@ foreach name, dependencies : {
   'grpc': [api_dep],
   'http': [api_dep, proto_dep],
   'http2_session': [api_dep],
+  'jwt': [crypto_dep],
   'peer': [peer_dep],
   'request': [kv_dep, watch_dep, proto_dep],
   'snapshot': [backup_dep],

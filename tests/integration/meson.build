@@ -36,6 +36,7 @@ if have_grpc and etcd.found()
     test('process, ' + engine, python, args: [integration[1], metastore, grpc_client],
       env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 120)
   endforeach
+  test('auth', python, args: [files('auth_test.py'), metastore, etcd.full_path()], suite: 'integration', timeout: 120)
   test('durability', python, args: [integration[2], metastore, etcd.full_path(), grpc_client], suite: 'integration',
     timeout: 120)
   test('tls', python, args: [files('tls_test.py'), metastore, grpc_client, load_client], suite: 'integration',
