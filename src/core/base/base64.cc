@@ -20,15 +20,19 @@ constexpr auto digit_values = [] {
 }();
 
 std::string digits_of(BytesView bytes, std::string_view digits) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char byte : bytes) {
-    bits = bits << 8 | static_cast<unsigned char>(byte);
-    for (count += 8; count >= 6; count -= 6) text += digits[bits >> (count - 6) & 63];
+  // Whole groups without a check for each digit: large JSON responses spend most of their time here.
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');
+  char* out = text.data();
+  const char* const digit = digits.data();
+  const auto* in = reinterpret_cast<const unsigned char*>(bytes.data());
+  for (std::size_t at = 0, size = bytes.size(); at < size; at += 3) {
+    const int bits = in[at] << 16 | (at + 1 < size ? in[at + 1] << 8 : 0) | (at + 2 < size ? in[at + 2] : 0);
+    *out++ = digit[bits >> 18];
+    *out++ = digit[bits >> 12 & 63];
+    *out++ = digit[bits >> 6 & 63];
+    *out++ = digit[bits & 63];
   }
-  if (count > 0) text += digits[bits << (6 - count) & 63];
+  text.resize((bytes.size() * 4 + 2) / 3);
   return text;
 }
 
