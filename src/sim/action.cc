@@ -16,6 +16,9 @@ constexpr std::array<std::string_view, 4> disk_faults = {"none", "sync", "write"
 /// Names in the order of ChangeMembers::Kind.
 constexpr std::array<std::string_view, 5> member_changes = {"add_member", "add_learner", "promote", "update_member",
                                                             "remove_member"};
+/// Names in the order of CallLockService::Kind.
+constexpr std::array<std::string_view, 8> lock_calls = {"lock",      "unlock",  "campaign", "proclaim",
+                                                        "who_leads", "observe", "resign",   "cancel_call"};
 
 std::string named(std::string_view name, std::uint64_t number) {
   return " " + std::string(name) + "=" + std::to_string(number);
@@ -111,6 +114,11 @@ struct ActionPrinter {
   }
   std::string operator()(const CloseLeaseClient& close) const {
     return "close_keeper" + named("keeper", close.lease_client);
+  }
+  std::string operator()(const CallLockService& call) const {
+    return std::string(lock_calls[static_cast<std::size_t>(call.kind)]) + " " + quoted_word(call.name) +
+           " lease=" + std::to_string(call.lease) + named("contender", call.lock_client) +
+           named("member", call.member) + " within=" + duration_text(call.patience);
   }
 };
 
@@ -226,6 +234,14 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   if (verb == "read_stream") return ReadStream{words.take_count("watcher", 1), true};
   if (verb == "pause_stream") return ReadStream{words.take_count("watcher", 1), false};
   if (verb == "close_stream") return CloseStream{words.take_count("watcher", 1)};
+  if (const auto call = std::find(lock_calls.begin(), lock_calls.end(), verb); call != lock_calls.end()) {
+    return CallLockService{words.take_count("contender", 1),
+                           words.take_count("member", 1),
+                           static_cast<CallLockService::Kind>(call - lock_calls.begin()),
+                           words.take(),
+                           words.take_number("lease", 1),
+                           words.take_duration("within", Duration::seconds(5))};
+  }
   if (verb == "renew") return parse_renew(words);
   if (verb == "close_keeper") return CloseLeaseClient{words.take_count("keeper", 1)};
   return std::nullopt;

@@ -196,10 +196,21 @@ struct CloseLeaseClient {
   std::uint64_t lease_client = 0;
 };
 
+/// A lock client calls the Lock or the Election service. It cancels its former call.
+struct CallLockService {
+  enum class Kind : std::uint8_t { lock, unlock, campaign, proclaim, leader, observe, resign, cancel };
+  std::uint64_t lock_client = 0;
+  std::uint64_t member = 0;
+  Kind kind = Kind::cancel;
+  std::string name;
+  std::int64_t lease = 0;
+  Duration patience;
+};
+
 using ActionKind =
     std::variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
                  MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
-                 CloseStream, Renew, CloseLeaseClient, SaveSnapshot>;
+                 CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService>;
 
 struct Action {
   Instant at;

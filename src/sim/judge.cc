@@ -31,6 +31,7 @@ void Judge::count(Counts& counts) const {
   if (plan_.lock_clients > 0) {
     counts.add("judged: locks held", locks_.claims);
     counts.add("judged: locks that passed on", locks_.passed_on);
+    counts.add("judged: holders that the services named", locks_.reported);
   }
   if (plan_.has_users()) access_.count(counts);
   if (!is_cluster) return;

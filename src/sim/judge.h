@@ -121,6 +121,9 @@ class Judge {
     take(check_leases(history, truth, lease_terms_, leases_));
     take(check_hashes(history, hashes_));
     take(check_locks(history.claims(), truth.model, locks_));
+    for (const HolderReport& report : history.reports()) {
+      if (!violation_) take(check_report(report, truth.model, history.newest_compaction(), locks_));
+    }
     take(check_retention(history, {plan_.retention_period, plan_.retention_revisions, plan_.clock_pace_ppm}));
   }
   /// The reference stays valid.

@@ -248,6 +248,7 @@ void Machine::clear() {
     }
   }
   disk_checker_.on_down();
+  recipe_steps_.on_down(around_.world.now());
   if (worker_ != nullptr) stalls_ += worker_->stalls();
   worker_ = engine_worker_ = nullptr;
   around_.world.cancel(resumption_);
@@ -288,6 +289,7 @@ void Machine::on_input(const Input& input) {
   if (around_.plan.has_users()) around_.judge.access().on_input(number_, input, member_->replica());
   if (const auto* request = std::get_if<ClientRequest>(&input.event)) {
     around_.judge.take(around_.judge.replies_of(id_).on_request(input.now, request->id, request->deadline));
+    recipe_steps_.on_request(*request, around_.world.now());
     hear_of_change(*request, input.now);
     if (request->method == kv::Method::hash) hashes_asked_.insert(request->id);
     kv::MoveLeaderRequest move;
@@ -364,6 +366,7 @@ void Machine::on_effects(const Effects& effects) {
   around_.history.learns(number_, status.is_learner, around_.world.now());
   if (around_.plan.has_users()) judge.access().on_effects(number_, now, effects, replica);
   if (!judge.access().complaint().empty()) judge.fail({"O7", around_.world.now(), judge.access().complaint()});
+  for (const Reply& reply : effects.replies) recipe_steps_.on_reply(reply, around_.world.now());
   judge_raft(status, effects);
   judge_commits(status);
   judge_backlog(status, effects);

@@ -25,6 +25,7 @@
 #include "sim/checkers/matches.h"
 #include "sim/checkers/streams.h"
 #include "sim/clients/client_transport.h"
+#include "sim/clients/recipe_steps.h"
 #include "sim/engine_sim.h"
 #include "sim/faults/message_faults.h"
 #include "sim/judge.h"
@@ -237,6 +238,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   LogIndex committed_;                ///< The commit index at the end of the last turn.
   std::vector<Term> risen_;           ///< Scratch: the terms of the entries committed since then.
   Term led_term_;                     ///< The latest term that this run of the member led.
+  RecipeSteps recipe_steps_{around_.history, around_.judge, number_};
   MatchChecker matches_;
   ChangeChecker changes_;
   std::uint64_t changes_judged_ = 0;  ///< In former runs of the member.

@@ -40,6 +40,7 @@ endif
 if part not in ['threads', 'checked']
   sim_lib = static_library('sim',
     'clients/client.cc', 'clients/client_transport.cc', 'clients/http2_line.cc', 'clients/lease_client.cc',
+    'clients/lock_caller.cc', 'clients/recipe_steps.cc',
     'clients/lock_client.cc', 'clients/request_text.cc', 'clients/stream_call.cc', 'clients/traffic.cc',
     'clients/watcher.cc', 'clients/wire.cc', 'clients/workload.cc', 'faults/deposed_leader.cc', 'faults/disasters.cc',
     'faults/elect_during_install.cc', 'faults/leader_transfer.cc', 'faults/message_faults.cc', 'faults/nemesis.cc',

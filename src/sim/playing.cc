@@ -25,6 +25,7 @@ void Simulation::perform(const ActionKind& action) {
                         [&](const Admit& admit) { operator_.perform(admit); },
                         [&](const Renew& renew) { at(lease_clients_, renew.lease_client).perform(renew); },
                         [&](const CloseLeaseClient& close) { at(lease_clients_, close.lease_client).perform(close); },
+                        [&](const CallLockService& call) { at(lock_clients_, call.lock_client).perform(call); },
                         [&](const auto& other) {
                           if constexpr (requires { other.watcher; }) {
                             at(watchers_, other.watcher).perform(other);
@@ -51,6 +52,8 @@ bool Simulation::can_perform(const ActionKind& action) const {
                                    is_known = is_one_of(other.watcher, watchers_);
                                  if constexpr (requires { other.lease_client; })
                                    is_known = is_one_of(other.lease_client, lease_clients_);
+                                 if constexpr (requires { other.lock_client; })
+                                   is_known = is_one_of(other.lock_client, lock_clients_);
                                  if constexpr (requires { other.member; })
                                    is_known = is_known && is_one_of(other.member, machines_);
                                  if constexpr (requires { other.target; })

@@ -15,7 +15,8 @@ constexpr std::int64_t first_session = 1'000'000;
 /// The longest time until it checks again by itself, in case the watch reports nothing.
 constexpr Duration wait_max = Duration::seconds(10);
 
-std::string prefix_of(std::uint64_t number) { return "lock/" + std::to_string(number) + "/"; }
+std::string lock_name(std::uint64_t number) { return "lock/" + std::to_string(number); }
+std::string prefix_of(std::uint64_t number) { return lock_name(number) + "/"; }
 
 KeyRange under(const std::string& prefix) {
   std::string end = prefix;
@@ -140,6 +141,8 @@ void LockClient::decide(const Kind& kind) {
     hands_.client.perform(kind);
   } else if constexpr (std::is_same_v<Kind, Renew> || std::is_same_v<Kind, CloseLeaseClient>) {
     hands_.lease_client.perform(kind);
+  } else if constexpr (std::is_same_v<Kind, CallLockService>) {
+    caller_.perform(kind);
   } else {
     hands_.watcher.perform(kind);
   }
@@ -157,7 +160,7 @@ void LockClient::ask(Request request, Step step) {
 }
 
 void LockClient::on_news() {
-  if (!stage_.plan.is_scripted && (step_ == Step::waiting || step_ == Step::observing)) {
+  if (!stage_.plan.is_scripted && (step_ == Step::waiting || step_ == Step::observing || step_ == Step::calling)) {
     turn_within(stage_.plan.think_max);
   }
 }
@@ -223,6 +226,8 @@ void LockClient::go_on() {
       return begin();
     case Step::asking_who_leads:
       return is_done ? observe() : begin();
+    case Step::calling:
+      return call_next();
     case Step::observing:
       if (stage_.world.now() < until_ && hands_.watcher.session() != nullptr) {
         return turn_within(until_ - stage_.world.now());
@@ -243,6 +248,12 @@ void LockClient::begin() {
   if (session_ == 0) {
     const std::int64_t id = first_session * static_cast<std::int64_t>(id_) + ++sessions_;
     return ask(Grant{id, prng_.between(std::int64_t{1}, stage_.plan.ttl_seconds_max)}, Step::granting);
+  }
+  if (prng_.chance(1, 2)) {
+    using enum CallLockService::Kind;
+    constexpr CallLockService::Kind first_calls[] = {lock, lock, campaign, campaign, campaign, leader, observe};
+    const std::string name = lock_name(prng_.below(prefixes));
+    return call(first_calls[prng_.below(std::size(first_calls))], name);
   }
   wanted_key_ = prefix_of(prng_.below(prefixes)) + std::to_string(session_);
   enter();
@@ -332,6 +343,32 @@ void LockClient::observe() {
   decide(OpenStream{hands_.watcher_id, transport_->number(), false});
   decide(AddWatch{.watcher = hands_.watcher_id, .keys = under(prefix_), .start = seen_revision_ + 1});
   turn_within(until_ - stage_.world.now());
+}
+
+void LockClient::call(CallLockService::Kind kind, const std::string& name) {
+  transport_ = &transports_.next(*transport_, prng_);
+  if (!transport_->is_open()) return turn_within(Duration::milliseconds(200));
+  --stage_.operations_left;
+  step_ = Step::calling;
+  const Duration patience = prng_.between(Duration::microseconds(1), wait_max);
+  decide(CallLockService{id_, transport_->number(), kind, name, session_, patience});
+  // It cancels a call that is still open at its next turn. Some are canceled during their first step.
+  turn_within(prng_.chance(1, 8) ? stage_.plan.network.delay_max : wait_max * 2);
+}
+
+void LockClient::call_next() {
+  using enum CallLockService::Kind;
+  const CallLockService last = caller_.last();
+  if (last.kind == observe && caller_.is_busy()) return call(cancel, last.name);
+  if (last.kind != lock && last.kind != campaign && last.kind != proclaim) return begin();
+  if (!caller_.has_succeeded()) {
+    // A retry races with the clean-up of the former call.
+    const CallLockService::Kind choices[] = {last.kind, unlock, cancel};
+    return call(choices[prng_.below(std::size(choices))], last.name);
+  }
+  if (prng_.chance(1, 3)) return turn_within(stage_.plan.hold_max);
+  const bool stays = prng_.chance(1, 3);
+  call(last.kind == lock ? (stays ? lock : unlock) : (stays ? proclaim : resign), last.name);
 }
 
 void LockClient::end_session() {

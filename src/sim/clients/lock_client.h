@@ -2,6 +2,7 @@
 // is kept alive), a key of its own under a common prefix, and a watch of the key before its own. The client that
 // created the first key under the prefix holds the lock. It acts only by actions, through its own client, watcher and
 // lease client, so a written-down run reaches the same conclusions from their answers.
+// Half of its attempts use the Lock and Election services instead, for the same prefixes.
 // Source: the protocol of etcd's clientv3/concurrency (Mutex, Election).
 #ifndef METASTORE_SIM_CLIENTS_LOCK_CLIENT_H_
 #define METASTORE_SIM_CLIENTS_LOCK_CLIENT_H_
@@ -15,6 +16,7 @@
 #include "sim/action.h"
 #include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
+#include "sim/clients/lock_caller.h"
 #include "sim/clients/watcher.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
@@ -46,8 +48,9 @@ class LockClient final : private port::Task {
 
   /// Called by its client.
   void on_answer(const Operation& operation);
-  /// Called by its watcher: an event has arrived, or the stream has ended.
+  /// Called by its watcher and its caller: an event has arrived, or the stream has ended.
   void on_news();
+  void perform(const CallLockService& call) { caller_.perform(call); }
   /// Adds its rows.
   void count(Counts& counts) const;
 
@@ -65,6 +68,7 @@ class LockClient final : private port::Task {
     leaving,
     asking_who_leads,
     observing,
+    calling,
   };
 
   // Conclusions from the answers, in drawn and in scripted runs.
@@ -85,6 +89,8 @@ class LockClient final : private port::Task {
   void hold();
   void leave();
   void observe();
+  void call(CallLockService::Kind kind, const std::string& name);
+  void call_next();
   void end_session();
   void keep();
   void ask(Request request, Step step);
@@ -100,6 +106,8 @@ class LockClient final : private port::Task {
   const std::uint64_t id_;
   Prng prng_;
   Calling<&LockClient::keep> keeping_{*this};
+  Calling<&LockClient::on_news> call_ended_{*this};
+  LockCaller caller_{stage_, transports_, call_ended_};
   World::Ticket turn_;
   World::Ticket keeping_ticket_;
   LockClientCounts counts_;

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/proto/election.pb.h"
+#include "core/proto/lock.pb.h"
 #include "core/proto/rpc.pb.h"
 
 namespace metastore::sim {
@@ -200,6 +202,48 @@ std::optional<Response> decode(BytesView bytes) {
   return Response{message.header().revision(), read(message)};
 }
 
+// Steps of the Lock and Election services, with the options that they use.
+
+Delete read(const pb::DeleteRangeRequest& message) { return {{message.key(), message.range_end()}}; }
+
+Txn read(const pb::TxnRequest& message);
+
+TxnOp read(const pb::RequestOp& op) {
+  if (op.has_request_txn()) return std::vector<Txn>{read(op.request_txn())};
+  if (op.has_request_delete_range()) return read(op.request_delete_range());
+  if (const pb::PutRequest& put = op.request_put(); op.has_request_put()) {
+    return Put{put.key(), put.value(), put.prev_kv(), put.lease(), put.ignore_value(), put.ignore_lease()};
+  }
+  const pb::RangeRequest& range = op.request_range();
+  return Get{.keys = {range.key(), range.range_end()},
+             .limit = range.limit(),
+             .is_keys_only = range.keys_only(),
+             .sorted_by = static_cast<SortBy>(range.sort_target()),
+             .is_descending = range.sort_order() == pb::RangeRequest::DESCEND,
+             .create_revision_max = range.max_create_revision()};
+}
+
+Txn read(const pb::TxnRequest& message) {
+  Txn txn;
+  for (const pb::Compare& one : message.compare()) {
+    txn.comparisons.push_back({{one.key(), one.range_end()},
+                               static_cast<CompareTarget>(one.target()),
+                               static_cast<CompareResult>(one.result()),
+                               one.has_mod_revision() ? one.mod_revision() : one.create_revision()});
+  }
+  for (const pb::RequestOp& op : message.success()) txn.success.push_back(read(op));
+  for (const pb::RequestOp& op : message.failure()) txn.failure.push_back(read(op));
+  return txn;
+}
+
+template <typename Message>
+Message parse(BytesView bytes) {
+  Message message;
+  const bool is_valid = message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  ASSERT(is_valid);
+  return message;
+}
+
 }  // namespace
 
 kv::Method method_of(const Request& request) {
@@ -276,6 +320,49 @@ std::string encode_member_update(MemberId id, const std::string& peer_url) {
   message.set_id(id.value());
   message.add_peerurls(peer_url);
   return message.SerializeAsString();
+}
+
+kv::Method method_of(CallLockService::Kind kind) {
+  constexpr kv::Method methods[] = {kv::Method::lock,   kv::Method::unlock,  kv::Method::campaign, kv::Method::proclaim,
+                                    kv::Method::leader, kv::Method::observe, kv::Method::resign};
+  ASSERT(kind != CallLockService::Kind::cancel);
+  return methods[static_cast<std::size_t>(kind)];
+}
+
+std::string encode_lock_call(const CallLockService& call, const KeyValue& own) {
+  using enum CallLockService::Kind;
+  // Each other request consists of the first fields of one of these two.
+  if (call.kind == proclaim || call.kind == resign) {
+    v3electionpb::ProclaimRequest message;
+    message.mutable_leader()->set_key(own.key);
+    message.mutable_leader()->set_rev(own.create_revision);
+    message.mutable_leader()->set_lease(call.lease);
+    if (call.kind == proclaim) message.set_value(own.value);
+    return message.SerializeAsString();
+  }
+  v3electionpb::CampaignRequest message;
+  message.set_name(call.kind == unlock ? own.key : call.name);
+  if (call.kind == lock || call.kind == campaign) message.set_lease(call.lease);
+  if (call.kind == campaign) message.set_value(own.value);
+  return message.SerializeAsString();
+}
+
+LockMessage decode_lock_message(CallLockService::Kind kind, BytesView bytes) {
+  using enum CallLockService::Kind;
+  LockMessage out{parse<v3lockpb::UnlockResponse>(bytes).header().revision()};
+  if (kind == lock) out.holder = {.key = parse<v3lockpb::LockResponse>(bytes).key()};
+  if (kind == leader || kind == observe) out.holder = read(parse<v3electionpb::LeaderResponse>(bytes).kv());
+  if (kind == campaign) {
+    const auto message = parse<v3electionpb::CampaignResponse>(bytes);
+    out.holder = {.key = message.leader().key(), .create_revision = message.leader().rev()};
+  }
+  return out;
+}
+
+std::optional<Request> decode_recipe_step(kv::Method method, BytesView message) {
+  if (method == kv::Method::txn) return read(parse<pb::TxnRequest>(message));
+  if (method == kv::Method::delete_range) return read(parse<pb::DeleteRangeRequest>(message));
+  return std::nullopt;
 }
 
 std::string encode_keep_alive(std::int64_t lease) {

@@ -9,6 +9,7 @@
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/kv/method.h"
+#include "sim/action.h"
 #include "sim/clients/watch_session.h"
 #include "sim/history/operation.h"
 
@@ -34,6 +35,17 @@ std::string encode_watch(const WatchSession& session);
 std::string encode_watch_cancel(std::int64_t watch_id);
 std::string encode_progress_request();
 std::optional<WatchMessage> decode_watch_message(BytesView message);
+
+/// Calls of the Lock and Election services. `own` is the caller's key, with the value that it wants to write.
+kv::Method method_of(CallLockService::Kind kind);
+std::string encode_lock_call(const CallLockService& call, const KeyValue& own);
+struct LockMessage {
+  std::int64_t revision = 0;
+  std::optional<KeyValue> holder = {};  ///< As far as the response describes one.
+};
+LockMessage decode_lock_message(CallLockService::Kind kind, BytesView message);
+/// A transaction or a delete that these services make. None for other methods.
+std::optional<Request> decode_recipe_step(kv::Method method, BytesView message);
 
 /// A LeaseKeepAliveResponse.
 struct KeepAliveMessage {

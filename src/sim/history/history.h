@@ -44,6 +44,15 @@ struct Claim {
   Instant at;
 };
 
+/// What one call of the Lock or the Election service said about the holders of a name.
+struct HolderReport {
+  std::string name;
+  std::int64_t revision = 0;  ///< Of the first response.
+  Instant at;
+  /// One for each response. Those of Lock and Campaign have only a key.
+  std::vector<KeyValue> holders = {};
+};
+
 /// A compaction that no client asked for.
 struct UnaskedCompaction {
   std::int64_t revision = 0;
@@ -72,6 +81,8 @@ class History {
     return keep_alives_.emplace_back(KeepAlive{.lease = lease, .member = member, .asked = now});
   }
   void began_unasked_compaction(std::int64_t revision, Instant now);
+  /// The reference stays valid.
+  HolderReport& begin_report(HolderReport report) { return reports_.emplace_back(std::move(report)); }
   void add_claim(Claim claim) { claims_.push_back(std::move(claim)); }
   /// The member with this number was started. It may know less than before.
   void booted(std::uint64_t member, Instant now) { boots_[member].push_back(now); }
@@ -85,6 +96,7 @@ class History {
   const std::deque<KeepAlive>& keep_alives() const { return keep_alives_; }
   /// In order of time.
   const std::vector<Claim>& claims() const { return claims_; }
+  const std::deque<HolderReport>& reports() const { return reports_; }
   /// Start times by member.
   const std::map<std::uint64_t, std::vector<Instant>>& boots() const { return boots_; }
   const std::vector<Instant>& renewals() const { return renewals_; }
@@ -127,6 +139,7 @@ class History {
   std::deque<KeepAlive> keep_alives_;
   std::vector<UnaskedCompaction> unasked_compactions_;
   std::vector<Claim> claims_;
+  std::deque<HolderReport> reports_;
   std::map<std::uint64_t, std::vector<Instant>> boots_;
   std::vector<Instant> renewals_;
   std::map<std::uint64_t, std::vector<Stretch>> learners_;  ///< By member.

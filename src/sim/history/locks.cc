@@ -13,6 +13,13 @@ std::string described(const Claim& claim) {
          " that it holds " + claim.prefix + " by " + claim.key;
 }
 
+/// Without a holder, its key is empty.
+KeyValue holder_at(const Model& truth, const std::string& name, std::int64_t revision) {
+  const Response response = truth.read({.keys = {name + '/', name + '0'}, .revision = revision});
+  const std::vector<KeyValue>& kvs = std::get<GetReply>(response.reply).kvs;
+  return kvs.empty() ? KeyValue() : *std::ranges::min_element(kvs, {}, &KeyValue::create_revision);
+}
+
 }  // namespace
 
 std::optional<Violation> check_locks(const std::vector<Claim>& claims, const Model& truth, LockCounts& counts) {
@@ -37,6 +44,28 @@ std::optional<Violation> check_locks(const std::vector<Claim>& claims, const Mod
     }
     if (is_other) ++counts.passed_on;
     holder = claim;
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> check_report(const HolderReport& report, const Model& truth, std::int64_t compacted,
+                                      LockCounts& counts) {
+  std::int64_t revision = report.revision;
+  KeyValue holder = holder_at(truth, report.name, revision);
+  for (const KeyValue& told : report.holders) {
+    ++counts.reported;
+    bool is_right = &told == &report.holders.front() && (told.version == 0 ? told.key == holder.key : told == holder);
+    while (!is_right && &told != &report.holders.front() && revision < truth.revision()) {
+      const KeyValue next = holder_at(truth, report.name, ++revision);
+      if (next.key.empty() || next == holder) continue;
+      holder = next;
+      is_right = told == holder;
+      if (compacted <= report.revision) break;
+    }
+    if (is_right) continue;
+    return Violation{"locks", report.at,
+                     "the service named " + told.key + " as the holder, but at revision " + std::to_string(revision) +
+                         " it was \"" + holder.key + "\", as written at " + std::to_string(holder.mod_revision)};
   }
   return std::nullopt;
 }

@@ -18,10 +18,16 @@ namespace metastore::sim {
 struct LockCounts {
   std::uint64_t claims = 0;
   std::uint64_t passed_on = 0;  ///< Claims that follow a claim of another client.
+  std::uint64_t reported = 0;   ///< Responses of the services that name a holder.
 };
 
 /// Requires: `truth` contains all writes and all ends of leases.
 std::optional<Violation> check_locks(const std::vector<Claim>& claims, const Model& truth, LockCounts& counts);
+
+/// The first holder of a report must be the oldest key of its name at the report's revision. The others must be the
+/// values that the holders had next, in order. Some may be left out only if `compacted` lies behind the first.
+std::optional<Violation> check_report(const HolderReport& report, const Model& truth, std::int64_t compacted,
+                                      LockCounts& counts);
 
 }  // namespace metastore::sim
 

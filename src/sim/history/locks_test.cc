@@ -64,5 +64,24 @@ TEST_CASE("a client cannot hold a lock if its key was deleted, or was created ag
   CHECK(verdict({claim(4, "lock/d", 2, 5)}) != "");
 }
 
+TEST_CASE("the services name the oldest key as the holder, and an observer misses no value") {
+  const Model model = truth();
+  const auto is_valid = [&](std::int64_t revision, const std::vector<KeyValue>& holders, std::int64_t compacted = 0) {
+    LockCounts counts;
+    return !check_report({"lock", revision, Instant(), holders}, model, compacted, counts);
+  };
+  CHECK(is_valid(5, {{.key = "lock/b"}}));
+  CHECK(!is_valid(4, {{.key = "lock/b"}}));
+  CHECK(!is_valid(7, {{.key = "lock/b"}}));
+  const KeyValue first = *model.find("lock/a", 2);
+  const KeyValue second = *model.find("lock/a", 4);
+  const KeyValue third = *model.find("lock/b", 5);
+  CHECK(is_valid(2, {first, second, third}));
+  CHECK(!is_valid(2, {first, third}));
+  CHECK(is_valid(2, {first, third}, 5));
+  CHECK(!is_valid(2, {first, first}, 5));
+  CHECK(!is_valid(2, {first, third, second}, 5));
+}
+
 }  // namespace
 }  // namespace metastore::sim

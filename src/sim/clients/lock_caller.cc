@@ -1,0 +1,42 @@
+#include "sim/clients/lock_caller.h"
+
+#include "server/log_lines.h"
+#include "sim/clients/client_transport.h"
+#include "sim/clients/wire.h"
+
+namespace metastore::sim {
+
+void LockCaller::perform(const CallLockService& action) {
+  call_.reset();
+  last_ = action;
+  has_succeeded_ = false;
+  report_ = nullptr;
+  ClientTransport& transport = transports_.of(action.member);
+  if (action.kind == CallLockService::Kind::cancel || !transport.is_open()) return;
+  own_.key = action.name + "/" + server::hexadecimal(static_cast<std::uint64_t>(action.lease));
+  own_.value = "call " + std::to_string(++calls_);
+  call_ = std::make_unique<StreamCall>(transport, method_of(action.kind),
+                                       StreamCall::Terms{.patience = action.patience}, news_);
+  call_->send(encode_lock_call(action, own_));
+}
+
+void LockCaller::take_news() {
+  const Instant now = stage_.world.now();
+  if (!call_->fault().empty()) stage_.judge.fail({"O10", now, action_text(last_) + ": " + call_->fault()});
+  for (const std::string& bytes : call_->take_messages()) {
+    const LockMessage message = decode_lock_message(last_.kind, bytes);
+    has_succeeded_ = true;
+    stage_.history.saw_revision(message.revision);
+    if (!message.holder) continue;
+    const bool is_campaign = last_.kind == CallLockService::Kind::campaign;
+    if (is_campaign) own_.create_revision = message.holder->create_revision;
+    if ((is_campaign || last_.kind == CallLockService::Kind::lock) && message.holder->key != own_.key) {
+      stage_.judge.fail({"locks", now, action_text(last_) + " got the key " + message.holder->key});
+    }
+    if (report_ == nullptr) report_ = &stage_.history.begin_report({last_.name, message.revision, now});
+    report_->holders.push_back(*message.holder);
+  }
+  call_->is_over() ? ended_.run() : call_->read_on(true);
+}
+
+}  // namespace metastore::sim

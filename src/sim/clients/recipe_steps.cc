@@ -1,0 +1,41 @@
+#include "sim/clients/recipe_steps.h"
+
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/lock_service.h"
+#include "sim/clients/wire.h"
+
+namespace metastore::sim {
+
+void RecipeSteps::on_request(const ClientRequest& request, Instant now) {
+  if (request.id < api::first_recipe_step) return;
+  auto decoded = decode_recipe_step(request.method, request.message.view());
+  if (!decoded) return;
+  // A number that no real client has.
+  const std::uint64_t client = 1'000 + member_;
+  Operation& operation = history_.begin(client, member_, std::move(*decoded), now);
+  open_.emplace(request.id, &operation);
+  judge_.on_invoked(operation);
+}
+
+void RecipeSteps::on_reply(const Reply& reply, Instant now) {
+  const auto step = open_.extract(reply.id);
+  if (step.empty()) return;
+  Operation& operation = *step.mapped();
+  if (const auto* error = std::get_if<ErrorCode>(&reply.result)) {
+    history_.end_failed(operation, std::string(text(*error)), now);
+  } else if (auto response = decode_response(operation.request, std::get<Bytes>(reply.result).view())) {
+    history_.end_done(operation, std::move(*response), now);
+  } else {
+    return judge_.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});
+  }
+  judge_.on_returned(operation);
+}
+
+void RecipeSteps::on_down(Instant now) {
+  for (const auto& [id, operation] : std::exchange(open_, {})) history_.end_failed(*operation, "", now);
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,36 @@
+// Adds the transactions and deletes of one member's Lock and Election services to the history, as if a client on that
+// machine had sent them. So every revision has its explanation, and the checkers judge these requests like all others.
+#ifndef METASTORE_SIM_CLIENTS_RECIPE_STEPS_H_
+#define METASTORE_SIM_CLIENTS_RECIPE_STEPS_H_
+
+#include <cstdint>
+#include <map>
+
+#include "core/replica/effects.h"
+#include "core/replica/input.h"
+#include "sim/history/history.h"
+#include "sim/judge.h"
+
+namespace metastore::sim {
+
+class RecipeSteps {
+ public:
+  RecipeSteps(History& history, Judge& judge, std::uint64_t member)
+      : history_(history), judge_(judge), member_(member) {}
+
+  /// These two ignore the calls of clients.
+  void on_request(const ClientRequest& request, Instant now);
+  void on_reply(const Reply& reply, Instant now);
+  /// The outcome of open steps stays unknown.
+  void on_down(Instant now);
+
+ private:
+  History& history_;
+  Judge& judge_;
+  const std::uint64_t member_;
+  std::map<RequestId, Operation*> open_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_CLIENTS_RECIPE_STEPS_H_
