@@ -144,27 +144,8 @@ TEST_CASE("invalid headers get an error at once, before the body arrives") {
         Lines{refusal(8, "grpc: received headers larger than max (65870 vs. 65536)", "431"), reset});
 }
 
-TEST_CASE("every RPC that is not served returns UNIMPLEMENTED at once") {
-  TestServer server;
-  std::int32_t stream = 1;
-  int refused = 0;
-  for (const RpcType& rpc : rpc_types()) {
-    const std::string path(rpc.path);
-    const std::string_view method = rpc.path.substr(rpc.path.rfind('/') + 1);
-    server.receive(server.write.headers(stream, grpc_headers(path), false));
-    const Lines lines = server.lines();
-    if (!find_method(path)) {
-      ++refused;
-      REQUIRE(lines.size() == 2);
-      CHECK(lines[0] == "HEADERS " + std::to_string(stream) + " end: :status=200 content-type=application/grpc " +
-                            "grpc-status=12 grpc-message=method " + std::string(method) +
-                            " not implemented grpc-accept-encoding=identity,gzip");
-    } else {
-      CHECK(lines.empty());
-    }
-    stream += 2;
-  }
-  CHECK(refused > 0);
+TEST_CASE("every RPC of the .proto files is served") {
+  for (const RpcType& rpc : rpc_types()) CHECK(find_method(rpc.path).ok());
 }
 
 TEST_CASE("the body of a unary request is exactly one message") {

@@ -38,10 +38,7 @@ Result<kv::Method, GrpcStatus> find_method(std::string_view path) {
   if (std::ranges::none_of(rpc_types(), is_of_service)) {
     return GrpcStatus{StatusCode::unimplemented, "unknown service " + service};
   }
-  if (std::ranges::find(rpc_types(), prefix + method, &RpcType::path) == rpc_types().end()) {
-    return GrpcStatus{StatusCode::unimplemented, "unknown method " + method + " for service " + service};
-  }
-  return GrpcStatus{StatusCode::unimplemented, "method " + method + " not implemented"};
+  return GrpcStatus{StatusCode::unimplemented, "unknown method " + method + " for service " + service};
 }
 
 const RpcType& rpc_type(kv::Method method) {

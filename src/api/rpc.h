@@ -1,5 +1,4 @@
-// The RPCs of etcd's API by their gRPC paths (etcd: Services). Those that are not served yet get another error than
-// unknown paths.
+// The RPCs of etcd's API by their gRPC paths (etcd: Services). Unknown paths get the errors of grpc-go.
 #ifndef METASTORE_API_RPC_H_
 #define METASTORE_API_RPC_H_
 

@@ -133,8 +133,8 @@ grpc::Status call(Client& client, const std::string& path, std::chrono::millisec
   return status;
 }
 
-/// rpcs BUILT...: calls every RPC of our protos. Those in BUILT are served, all others must return UNIMPLEMENTED.
-void rpcs(Client& client, const std::vector<std::string>& services, const std::vector<std::string>& built) {
+/// rpcs SERVICE...: calls every RPC of these services. None may return UNIMPLEMENTED.
+void rpcs(Client& client, const std::vector<std::string>& services) {
   int called = 0;
   for (const std::string& name : services) {
     const auto* service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
@@ -145,11 +145,10 @@ void rpcs(Client& client, const std::vector<std::string>& services, const std::v
     }
     for (int i = 0; i < service->method_count(); ++i) {
       const std::string path = "/" + name + "/" + service->method(i)->name();
-      const bool is_built = std::find(built.begin(), built.end(), path) != built.end();
       // A watch continues after its client has half-closed.
       const bool goes_on = path.ends_with("/Watch");
       const grpc::Status status = call(client, path, std::chrono::milliseconds(goes_on ? 200 : 5000));
-      expect_equal(path + " is unimplemented", !is_built, status.error_code() == grpc::StatusCode::UNIMPLEMENTED);
+      expect_equal(path + " is unimplemented", false, status.error_code() == grpc::StatusCode::UNIMPLEMENTED);
       expect_equal(path + " answers in time", !goes_on, status.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED);
       ++called;
     }
@@ -207,8 +206,7 @@ int main(int argc, char** argv) {
   const std::string command = argv[2];
   const std::vector<std::string> rest(argv + 3, argv + argc);
   if (command == "rpcs") {
-    const auto split = std::find(rest.begin(), rest.end(), "--");
-    rpcs(client, {rest.begin(), split}, {split == rest.end() ? split : split + 1, rest.end()});
+    rpcs(client, rest);
     return failures == 0 ? 0 : 1;
   }
   const std::map<std::string, std::function<void(int)>> commands = {

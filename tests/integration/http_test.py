@@ -1,5 +1,7 @@
 """The JSON gateway and the key API of real members: http_test.py METASTORE."""
 
+import base64
+import hashlib
 import http.client
 import json
 import os
@@ -8,7 +10,7 @@ import sys
 import unittest
 
 from http_client import HttpClient, b64
-from servers import HOST, Cluster, Server
+from servers import HOST, Cluster, Server, etcdctl, free_ports
 
 METASTORE = os.path.abspath(sys.argv.pop(1))
 
@@ -85,6 +87,13 @@ class Gateway(WithMember):
         self.http.call("lease/grant", TTL=600, ID=7)
         lines = self.http.request("POST", "/v3/lease/keepalive", '{"ID":7}' * 300)[1].splitlines()
         self.assertEqual([json.loads(line)["result"]["TTL"] for line in lines], ["600"] * 300)
+
+    def test_a_snapshot_arrives_whole(self):
+        self.http.put_all("ab", "x" * 700_000)
+        lines = self.http.request("POST", "/v3/maintenance/snapshot")[1].splitlines()
+        data = b"".join(base64.b64decode(json.loads(line)["result"]["blob"]) for line in lines)
+        self.assertGreater(len(data), 1_400_000)
+        self.assertEqual(hashlib.sha256(data[:-32]).digest(), data[-32:])
 
     def test_a_web_socket_carries_requests_and_responses_in_turn(self):
         # The key and its answer are the example of RFC 6455, 1.3.
@@ -209,6 +218,29 @@ class Memory(WithMember):
         self.http.put_all("z")
         self.http.call("kv/compaction", revision=last + 1, physical=True)
         self.assertRaises((http.client.IncompleteRead, ConnectionError), overtaken.read)
+
+
+class Flags(unittest.TestCase):
+    def test_hosts_origins_and_the_gateway_can_be_refused(self):
+        flags = [f"--host-whitelist={HOST}", "--cors=http://a.example", "--enable-grpc-gateway=false"]
+        with Server(METASTORE, flags) as server:
+            client = HttpClient(self, server.endpoint)
+            for headers, status in [({"Origin": "http://a.example"}, 204), ({"Origin": "http://b.example"}, 403),
+                                    ({"Host": "b.example"}, 421)]:
+                self.assertEqual(client.request("PUT", "/keys/a", "", headers)[0], status)
+            status, _, headers = client.request("OPTIONS", "/keys/a", None, {"Origin": "http://a.example"})
+            self.assertEqual((status, headers["Access-Control-Allow-Origin"]), (200, "http://a.example"))
+            self.assertEqual(client.request("POST", "/v3/maintenance/status")[0], 404)
+
+    def test_http_and_grpc_can_have_separate_addresses(self):
+        http_port, peer_port, grpc_port = free_ports(3)
+        grpc = f"{HOST}:{grpc_port}"
+        flags = [f"--listen-client-urls=http://{grpc}", f"--listen-client-http-urls=http://{HOST}:{http_port}"]
+        with Server(METASTORE, flags, ports=[http_port, peer_port]) as server:
+            self.assertEqual(etcdctl(grpc, "put", "a", "1")[0], 0)
+            self.assertNotEqual(etcdctl(server.endpoint, "--command-timeout=300ms", "put", "a", "2")[0], 0)
+            self.assertEqual(HttpClient(self, server.endpoint).request("GET", "/keys/a")[1], b"1")
+            self.assertEqual(HttpClient(self, grpc).request("GET", "/keys/a")[0], 421)
 
 
 class Members(unittest.TestCase):

@@ -16,20 +16,9 @@ from servers import KEEPS_STATE, Server, etcdctl, needs_storage
 
 METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
 
-# All services of etcd (etcd: Services), and the paths that this build serves.
+# The services of rpc.proto. locks_test.py has the others.
 SERVICES = ["etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Lease", "etcdserverpb.Cluster",
             "etcdserverpb.Maintenance", "etcdserverpb.Auth"]
-BUILT = ["/etcdserverpb.KV/Range", "/etcdserverpb.KV/RangeStream", "/etcdserverpb.KV/Put",
-         "/etcdserverpb.KV/DeleteRange", "/etcdserverpb.KV/Txn", "/etcdserverpb.KV/Compact",
-         "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Cluster/MemberAdd", "/etcdserverpb.Cluster/MemberRemove",
-         "/etcdserverpb.Cluster/MemberUpdate", "/etcdserverpb.Cluster/MemberPromote",
-         "/etcdserverpb.Maintenance/Status",
-         "/etcdserverpb.Maintenance/Alarm", "/etcdserverpb.Maintenance/Defragment", "/etcdserverpb.Maintenance/Hash",
-         "/etcdserverpb.Maintenance/HashKV", "/etcdserverpb.Maintenance/MoveLeader",
-         "/etcdserverpb.Maintenance/Downgrade",
-         "/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseRevoke",
-         "/etcdserverpb.Lease/LeaseKeepAlive", "/etcdserverpb.Lease/LeaseTimeToLive", "/etcdserverpb.Lease/LeaseLeases",
-         "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"]
 
 
 def run(*command, seconds=60, **options):
@@ -52,7 +41,7 @@ class Process(unittest.TestCase):
 
     def test_every_rpc_answers(self):
         with Server(METASTORE) as server:
-            out = self.grpc_client(server, "rpcs", *SERVICES, "--", *BUILT)
+            out = self.grpc_client(server, "rpcs", *SERVICES)
             self.assertGreaterEqual(int(out.split()[0]), 40)
 
     def test_the_largest_request_passes_and_one_byte_more_does_not(self):
