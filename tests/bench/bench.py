@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
 from cluster_rows import ClusterRows
 from growth_rows import GrowthRows
+from login_rows import add_login_rows
 from tls_rows import TlsRows
 
 VALUE_BYTES = 256
@@ -171,12 +172,12 @@ class Bench:
         """Runs load() and adds the server's CPU time to its result. Rejects a round that made other than `puts`
         puts."""
         pid = server.process.pid
-        before = self.client(server, "nothing")["revisions"], cpu_seconds(pid), bytes_to_disk(pid)
+        before = cpu_seconds(pid), bytes_to_disk(pid)
         seen = load()
-        seen["cpu_us"] = (cpu_seconds(pid) - before[1]) * 1e6 / seen["done"]
+        seen["cpu_us"] = (cpu_seconds(pid) - before[0]) * 1e6 / seen["done"]
         if seen["revisions"] != puts:
             raise Invalid(f"{puts} puts raised the revision by {seen['revisions']}")
-        if bytes_to_disk(pid) - before[2] < puts * VALUE_BYTES:
+        if bytes_to_disk(pid) - before[1] < puts * VALUE_BYTES:
             raise Invalid("fewer bytes went to the disk than were put")
         seen["rate"] = seen["done"] / seen["seconds"]
         return seen
@@ -408,6 +409,7 @@ class Bench:
                 server.kill()
                 shutil.rmtree(server.directory, ignore_errors=True)
         TlsRows(self).run()
+        add_login_rows(self)
         self.memory_rows()
         ClusterRows(self).run()
 

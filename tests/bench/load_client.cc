@@ -74,6 +74,7 @@ class Workload {
     if (kind == "txn_write") {
       return {"/etcdserverpb.KV/Txn", txn_if_exists(key, bytes_field(2, put_request(key, value_)))};
     }
+    if (kind == "login") return {"/etcdserverpb.Auth/Authenticate", bytes_field(1, "root") + bytes_field(2, "bench")};
     if (kind == "grant") return {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)};
     if (kind == "fill") {
       std::string txn;
@@ -392,9 +393,11 @@ int run(int argc, char** argv) {
   if (options.workload == "watch") links.push_back(std::make_unique<Link>(options.endpoint));
   Links observer;
   observer.push_back(std::make_unique<Link>(options.endpoint));
-  const std::uint64_t before = revision(observer);
-  Report report = options.workload == "nothing" ? Report{} : run(links, options);
-  const std::uint64_t after = revision(observer);
+  // Logins need authentication, and the observer has no user.
+  const bool can_observe = options.workload != "login";
+  const std::uint64_t before = can_observe ? revision(observer) : 0;
+  Report report = run(links, options);
+  const std::uint64_t after = can_observe ? revision(observer) : 0;
   std::replace(report.first_error.begin(), report.first_error.end(), '"', '\'');
   std::printf(
       "{\"done\": %llu, \"errors\": %llu, \"first_error\": \"%s\", \"seconds\": %.6f, \"revisions\": %llu, "
