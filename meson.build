@@ -3,7 +3,7 @@ project('metastore', 'cpp',
   meson_version: '>=1.0.0',
   # Several sources at once are compiled in a fifth of the time that they take one by one: most of it goes into headers.
   default_options: ['cpp_std=c++20', 'warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on',
-    'unity_size=8'])
+    'unity_size=24'])
 
 # Which part of the house a build directory holds (docs/HACKING.md): `product` is the server and the simulator; `all`
 # adds every test; `checked` is what runs under AddressSanitizer; `pure` is what must hash equally on every compiler;

@@ -99,7 +99,7 @@ stage_lint() {
 
 stage_build_gcc() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0; }
 
-# The build compiles up to eight sources as one, and clang-tidy reads them so too: most of the time goes into headers.
+# The build compiles up to 24 sources as one, and clang-tidy reads them so too: most of the time goes into headers.
 stage_clang_tidy() {
   run-clang-tidy-19 -quiet -p build/gcc -j "${JOBS:-$(nproc)}" -extra-arg=-Wno-unknown-warning-option \
     '^(?!.*\.pb\.cc$)' 2>/dev/null

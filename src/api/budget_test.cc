@@ -2,7 +2,7 @@
 
 #include "api/testing/test_member.h"
 
-namespace metastore::api {
+namespace metastore::api::budget_test {
 namespace {
 
 using testing::TestClient;
@@ -66,4 +66,4 @@ TEST_CASE("requests past the memory budget are refused until the replica has ans
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::budget_test

@@ -7,7 +7,7 @@
 #include "api/rpc.h"
 #include "api/testing/test_member.h"
 
-namespace metastore::api {
+namespace metastore::api::call_counts_test {
 namespace {
 
 using testing::TestClient;
@@ -88,4 +88,4 @@ TEST_CASE("each call reaches the inbox with the credentials of its own caller") 
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::call_counts_test

@@ -3,7 +3,7 @@
 #include "api/testing/frames.h"
 #include "api/testing/test_member.h"
 
-namespace metastore::api {
+namespace metastore::api::deadlines_test {
 namespace {
 
 using testing::FakeSocket;
@@ -175,4 +175,4 @@ TEST_CASE("a client that always has answers to take, and takes them, does not ti
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::deadlines_test

@@ -5,7 +5,7 @@
 #include "api/testing/frames.h"
 #include "api/testing/test_member.h"
 
-namespace metastore::api {
+namespace metastore::api::fairness_test {
 namespace {
 
 using testing::FakeSocket;
@@ -273,4 +273,4 @@ TEST_CASE("on one connection watch events overtake the rest of a large reply") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::fairness_test

@@ -9,7 +9,7 @@
 #include "api/testing/frames.h"
 #include "api/testing/test_member.h"
 
-namespace metastore::api {
+namespace metastore::api::gateway_test {
 namespace {
 
 using testing::FakeSocket;
@@ -493,4 +493,4 @@ TEST_CASE("an answer that fails half-way ends with its error") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::gateway_test

@@ -8,7 +8,7 @@
 #include "api/testing/frames.h"
 #include "api/token_bucket.h"
 
-namespace metastore::api {
+namespace metastore::api::grpc_test {
 namespace {
 
 using testing::prefixed;
@@ -195,4 +195,4 @@ TEST_CASE("a token bucket gives its burst at once and its rate afterwards, fract
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::grpc_test

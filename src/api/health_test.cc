@@ -4,7 +4,7 @@
 
 #include "api/testing/fake_ports.h"
 
-namespace metastore::api {
+namespace metastore::api::health_test {
 namespace {
 
 using testing::FakeFacts;
@@ -128,4 +128,4 @@ TEST_CASE("the version is etcd's JSON") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::health_test

@@ -11,7 +11,7 @@
 #include "api/testing/frames.h"
 #include "core/base/prng.h"
 
-namespace metastore::api {
+namespace metastore::api::hostile_bytes_test {
 namespace {
 
 using testing::FrameWriter;
@@ -250,4 +250,4 @@ TEST_CASE("a valid message is delivered although the next one in its frame is in
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::hostile_bytes_test

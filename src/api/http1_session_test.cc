@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace metastore::api {
+namespace metastore::api::http1_session_test {
 namespace {
 
 constexpr std::string_view get_health = "GET /health HTTP/1.1\r\nHost: x\r\n\r\n";
@@ -147,4 +147,4 @@ TEST_CASE("a request with Expect: 100-continue gets one 100 Continue") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::http1_session_test

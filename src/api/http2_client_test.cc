@@ -5,7 +5,7 @@
 #include "api/http2_session.h"
 #include "core/base/prng.h"
 
-namespace metastore::api {
+namespace metastore::api::http2_client_test {
 namespace {
 
 constexpr std::string_view put = "/etcdserverpb.KV/Put";
@@ -260,4 +260,4 @@ TEST_CASE("an invalid message on a stream gets an error, and a closed stream is 
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::http2_client_test

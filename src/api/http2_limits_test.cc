@@ -4,7 +4,7 @@
 
 #include "api/http2_server_test.h"
 
-namespace metastore::api {
+namespace metastore::api::http2_limits_test {
 namespace {
 
 using testing::FrameReader;
@@ -216,4 +216,4 @@ TEST_CASE("more streams than the settings allow are refused") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::http2_limits_test

@@ -5,7 +5,7 @@
 #include "api/http2_server_test.h"
 #include "api/rpc.h"
 
-namespace metastore::api {
+namespace metastore::api::http2_session_test {
 namespace {
 
 using testing::FrameWriter;
@@ -236,4 +236,4 @@ TEST_CASE("a stream that the session itself must reset cancels its call when the
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::http2_session_test

@@ -12,7 +12,7 @@
 #include "api/testing/test_member.h"
 #include "core/kv/message.h"
 
-namespace metastore::api {
+namespace metastore::api::http_call_test {
 namespace {
 
 /// `json` after its way to protobuf and back, or the error.
@@ -138,4 +138,4 @@ TEST_CASE("hosts and origins that are not allowed reach no key") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::http_call_test

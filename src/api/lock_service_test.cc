@@ -12,7 +12,7 @@
 #include "core/kv/command.h"
 #include "core/kv/message.h"
 
-namespace metastore::api {
+namespace metastore::api::lock_service_test {
 namespace {
 
 /// A service over a real store. The test decides when each step is executed, and plays the watches.
@@ -130,4 +130,4 @@ TEST_CASE("Lock calls beyond their memory limit are refused until others end") {
 }
 
 }  // namespace
-}  // namespace metastore::api
+}  // namespace metastore::api::lock_service_test

@@ -18,21 +18,9 @@ api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep
 
 if part != 'threads'
   subdir('testing')
-  api_testing = declare_dependency(dependencies: [api_dep, doctest_dep], link_with: api_testing_lib)
-  foreach name, source : {
-    'budget': 'budget_test.cc',
-    'call_counts': 'call_counts_test.cc',
-    'deadlines': 'deadlines_test.cc',
-    'fairness': 'fairness_test.cc',
-    'gateway': ['gateway_test.cc', 'http_call_test.cc', 'lock_service_test.cc'],
-    'grpc': 'grpc_test.cc',
-    'health': 'health_test.cc',
-    'hostile_bytes': 'hostile_bytes_test.cc',
-    'http1_session': 'http1_session_test.cc',
-    'http2_client': 'http2_client_test.cc',
-    'http2_limits': 'http2_limits_test.cc',
-    'http2_session': 'http2_session_test.cc',
-  }
-    test(name, executable(name + '_test', source, dependencies: api_testing), suite: 'unit')
-  endforeach
+  test('api', executable('api_test',
+    'budget_test.cc', 'call_counts_test.cc', 'deadlines_test.cc', 'fairness_test.cc', 'gateway_test.cc', 'grpc_test.cc',
+    'health_test.cc', 'hostile_bytes_test.cc', 'http1_session_test.cc', 'http2_client_test.cc', 'http2_limits_test.cc',
+    'http2_session_test.cc', 'http_call_test.cc', 'lock_service_test.cc',
+    dependencies: [api_dep, doctest_dep], link_with: api_testing_lib), suite: 'unit', timeout: 120)
 endif

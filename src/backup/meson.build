@@ -4,7 +4,7 @@ sha256_lib = static_library('sha256', 'sha256_openssl.cc', include_directories: 
 backup_lib = static_library('backup',
   'bolt_format.cc', 'bolt_reader.cc', 'bolt_writer.cc', 'etcd_database.cc', 'etcd_log.cc', 'exporter.cc', 'restore.cc',
   'snapshot_file.cc', 'snapshot_writer.cc', 'status_text.cc',
-  include_directories: root_inc, dependencies: storage_dep, override_options: 'unity_size=10')
+  include_directories: root_inc, dependencies: storage_dep)
 backup_dep = declare_dependency(link_with: [backup_lib, sha256_lib], dependencies: [storage_dep, libcrypto_dep])
 
 if part == 'all' or part == 'checked'

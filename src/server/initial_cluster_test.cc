@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::server {
+namespace metastore::server::initial_cluster_test {
 namespace {
 
 using Words = std::vector<std::string_view>;
@@ -110,4 +110,4 @@ TEST_CASE("a mistake in the short form says which flag to change") {
 }
 
 }  // namespace
-}  // namespace metastore::server
+}  // namespace metastore::server::initial_cluster_test

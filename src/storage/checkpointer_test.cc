@@ -9,7 +9,7 @@
 
 #include "storage/engine_memory.h"
 
-namespace metastore::storage {
+namespace metastore::storage::checkpointer_test {
 namespace {
 
 class ManualWorker final : public port::Worker {
@@ -168,4 +168,4 @@ TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's r
   CHECK(inbox.failures.empty());
 }
 
-}  // namespace metastore::storage
+}  // namespace metastore::storage::checkpointer_test

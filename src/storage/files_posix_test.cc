@@ -8,7 +8,7 @@
 
 #include "storage/temp_directory_posix.h"
 
-namespace metastore::storage {
+namespace metastore::storage::files_posix_test {
 namespace {
 
 mode_t permissions_of(const std::string& path) {
@@ -97,4 +97,4 @@ TEST_CASE("an error names the operation, the path, the system's error and what t
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::files_posix_test

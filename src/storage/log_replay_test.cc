@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace metastore::storage {
+namespace metastore::storage::log_replay_test {
 namespace {
 
 raft::Entry entry(std::uint64_t term, std::uint64_t index, std::string_view data) {
@@ -137,4 +137,4 @@ TEST_CASE("records that Raft never writes are refused even if their checksums ar
   CHECK_FALSE(refused(state_of(3, 12, 3)));
 }
 
-}  // namespace metastore::storage
+}  // namespace metastore::storage::log_replay_test

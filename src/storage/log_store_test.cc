@@ -10,7 +10,7 @@
 #include "storage/recovery.h"
 #include "storage/temp_directory_posix.h"
 
-namespace metastore::storage {
+namespace metastore::storage::log_store_test {
 namespace {
 
 /// Runs a job when the test calls run().
@@ -168,4 +168,4 @@ TEST_CASE("zeros are written ahead while no write waits, up to an eighth of a se
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::log_store_test

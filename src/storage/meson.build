@@ -21,7 +21,7 @@ if part != 'threads'
   test('storage', executable('storage_test',
     'checkpointer_test.cc', 'files_posix_test.cc', 'log_replay_test.cc', 'log_store_test.cc', 'wal_record_test.cc',
     'wal_damage_test.cc', 'wal_test.cc',
-    dependencies: [storage_posix_dep, doctest_dep], override_options: 'unity=off'), suite: 'unit')
+    dependencies: [storage_posix_dep, doctest_dep]), suite: 'unit')
 endif
 if part == 'all' or part == 'checked'
   test('engine', executable('engine_test', 'engine_lmdb_test.cc',

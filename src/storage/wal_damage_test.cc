@@ -10,7 +10,7 @@
 
 #include "storage/written_log_test.h"
 
-namespace metastore::storage {
+namespace metastore::storage::wal_damage_test {
 namespace {
 
 TEST_CASE("a byte flipped before the last batch is refused, with file and offset") {
@@ -207,4 +207,4 @@ TEST_CASE("a log that has lost the batch that it was made with is damaged, thoug
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::wal_damage_test

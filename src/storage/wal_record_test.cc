@@ -8,7 +8,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/prng.h"
 
-namespace metastore::storage {
+namespace metastore::storage::wal_record_test {
 namespace {
 
 std::string bytes_of_hex(std::string_view hex) {
@@ -210,4 +210,4 @@ TEST_CASE("data that the encoder never writes is refused") {
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::wal_record_test

@@ -10,7 +10,7 @@
 #include "core/base/prng.h"
 #include "storage/written_log_test.h"
 
-namespace metastore::storage {
+namespace metastore::storage::wal_test {
 namespace {
 
 TEST_CASE("a new member's log begins with the given entries, and an existing member keeps its log") {
@@ -223,4 +223,4 @@ TEST_CASE("a joining member without entries can start again with flags for anoth
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::wal_test

@@ -6,7 +6,7 @@
 
 #include "core/proto/raft_internal.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::command_test {
 namespace {
 
 constexpr std::uint64_t first_id = std::uint64_t{1} << 63;
@@ -174,4 +174,4 @@ TEST_CASE("damaged commands and unknown kinds are refused") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::command_test

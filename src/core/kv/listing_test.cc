@@ -11,7 +11,7 @@
 #include "core/kv/range.h"
 #include "core/proto/rpc.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::listing_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -198,4 +198,4 @@ TEST_CASE("a stream refuses sort orders and filters") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::listing_test

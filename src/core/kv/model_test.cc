@@ -14,7 +14,7 @@
 #include "core/kv/sample_requests.h"
 #include "core/proto/rpc.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::model_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -401,4 +401,4 @@ TEST_CASE("random requests get the same answers from a simple model") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::model_test

@@ -6,7 +6,7 @@
 
 #include "core/kv/command.h"
 
-namespace metastore::kv {
+namespace metastore::kv::origin_test {
 namespace {
 
 const Origin origin{MemberId(0xffff'ffff'ffff'ffff), 3, 1'000'000};
@@ -31,4 +31,4 @@ TEST_CASE("entries of the leader itself and unreadable entries have no origin") 
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::origin_test

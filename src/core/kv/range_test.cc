@@ -8,7 +8,7 @@
 #include "core/kv/txn.h"
 #include "core/proto/rpc.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::range_test {
 namespace {
 
 void put_with_lease(mvcc::Store& store, BytesView key, BytesView value, std::int64_t lease) {
@@ -86,4 +86,4 @@ TEST_CASE("a txn compares leases") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::range_test

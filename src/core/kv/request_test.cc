@@ -11,7 +11,7 @@
 #include "core/kv/sample_requests.h"
 #include "core/proto/rpc.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::request_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -417,4 +417,4 @@ TEST_CASE("a request with a damaged byte is read as protobuf reads it") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::request_test

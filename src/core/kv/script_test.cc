@@ -25,7 +25,7 @@
 #include "core/kv/request.h"
 #include "core/proto/rpc.pb.h"
 
-namespace metastore::kv {
+namespace metastore::kv::script_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -294,4 +294,4 @@ TEST_CASE("requests get the recorded answers of their scripts") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::script_test

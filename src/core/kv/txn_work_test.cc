@@ -8,7 +8,7 @@
 
 #include "core/kv/txn.h"
 
-namespace metastore::kv {
+namespace metastore::kv::txn_work_test {
 namespace {
 
 const std::string value_of_a_mebibyte(1 << 20, 'v');
@@ -128,4 +128,4 @@ TEST_CASE("the progress of compaction does not affect what is refused") {
 }
 
 }  // namespace
-}  // namespace metastore::kv
+}  // namespace metastore::kv::txn_work_test

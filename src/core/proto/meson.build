@@ -23,7 +23,7 @@ have_grpc = part == 'all' and grpc_dep.found() and grpc_plugin.found()
 if have_grpc
   stub_sources = []
   stub_headers = []
-  foreach name : ['election', 'health', 'lock', 'rpc']
+  foreach name : ['rpc']
     stub = custom_target(name + '_grpc_pb',
       input: name + '.proto',
       output: ['@BASENAME@.grpc.pb.cc', '@BASENAME@.grpc.pb.h'],

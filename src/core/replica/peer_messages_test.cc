@@ -7,7 +7,7 @@
 
 #include "core/base/prng.h"
 
-namespace metastore {
+namespace metastore::peer_messages_test {
 namespace {
 
 using raft::AppendReply;
@@ -208,4 +208,4 @@ TEST_CASE("messages that no correct member sends are refused") {
 }
 
 }  // namespace
-}  // namespace metastore
+}  // namespace metastore::peer_messages_test

@@ -6,7 +6,7 @@
 
 #include "core/replica/driver_test.h"
 
-namespace metastore {
+namespace metastore::replica_leases_test {
 namespace {
 
 using etcdserverpb::LeaseKeepAliveResponse;
@@ -214,4 +214,4 @@ TEST_CASE("100,000 of a million leases expire in one second and are revoked in t
 }
 
 }  // namespace
-}  // namespace metastore
+}  // namespace metastore::replica_leases_test

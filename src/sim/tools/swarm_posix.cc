@@ -55,7 +55,7 @@ class NextSeed {
 };
 
 /// In a child: executes the run and reports it to the parent.
-void run_seed(const Options& options, std::FILE* out) {
+void run_swarm_seed(const Options& options, std::FILE* out) {
   std::fprintf(out, "BEGIN %llu\n", static_cast<unsigned long long>(*options.seed));
   std::fflush(out);
   bound_run(options.cpu_time_max);
@@ -77,7 +77,7 @@ void run_seed(const Options& options, std::FILE* out) {
 
 enum class Verdict : std::uint8_t { passed, failed, undecided };
 
-struct Child {
+struct SwarmChild {
   pid_t process = -1;
   int in = -1;                        ///< -1 once it has ended.
   std::optional<std::uint64_t> seed;  ///< The current seed.
@@ -94,8 +94,9 @@ class Swarm {
 
   /// Returns the exit status.
   int run() {
-    for (Child& child : children_) start(child);
-    while (std::any_of(children_.begin(), children_.end(), [](const Child& child) { return child.in >= 0; })) listen();
+    for (SwarmChild& child : children_) start(child);
+    while (std::any_of(children_.begin(), children_.end(), [](const SwarmChild& child) { return child.in >= 0; }))
+      listen();
     std::fputs(given_up_.c_str(), stdout);
     return is_fresh() && failed_seed_ ? shrink(*failed_seed_) : print_table();
   }
@@ -110,7 +111,7 @@ class Swarm {
     return std::max<std::int64_t>(0, all - milliseconds_since(began_));
   }
 
-  void start(Child& child) {
+  void start(SwarmChild& child) {
     int ends[2];
     if (is_stopping_ || next_seed_.peek() > seeds_.last || ::pipe(ends) != 0) return;
     child.process = fork_child();
@@ -118,7 +119,7 @@ class Swarm {
       ::close(ends[0]);
       std::FILE* const out = ::fdopen(ends[1], "w");
       for (std::uint64_t seed = next_seed_.take(); seed <= seeds_.last; seed = next_seed_.take()) {
-        run_seed(with_seed(options_, seed), out);
+        run_swarm_seed(with_seed(options_, seed), out);
       }
       ::_exit(0);
     }
@@ -129,7 +130,7 @@ class Swarm {
   /// Waits for the next output of a child, or for the end of the time.
   void listen() {
     std::vector<pollfd> ends;
-    for (const Child& child : children_) ends.push_back({child.in, POLLIN, 0});
+    for (const SwarmChild& child : children_) ends.push_back({child.in, POLLIN, 0});
     const std::optional<std::int64_t> left = is_stopping_ ? std::nullopt : milliseconds_left();
     constexpr std::int64_t day = 24 * 3'600'000;
     ::poll(ends.data(), ends.size(), left ? static_cast<int>(std::min(*left, day)) : -1);
@@ -142,12 +143,12 @@ class Swarm {
   /// Kills the children. Output that they have already written is still read.
   void stop() {
     is_stopping_ = true;
-    for (const Child& child : children_) {
+    for (const SwarmChild& child : children_) {
       if (child.in >= 0) ::kill(child.process, SIGKILL);
     }
   }
 
-  void hear(Child& child) {
+  void hear(SwarmChild& child) {
     char bytes[65536];
     const ssize_t count = ::read(child.in, bytes, sizeof(bytes));
     if (count <= 0) return on_end(child);
@@ -159,7 +160,7 @@ class Swarm {
     child.rest.erase(0, begin);
   }
 
-  void on_line(Child& child, std::string_view line) {
+  void on_line(SwarmChild& child, std::string_view line) {
     if (line.starts_with("BEGIN ")) {
       child.seed = parse_count(line.substr(6));
       child.began = Clock::now();
@@ -170,7 +171,7 @@ class Swarm {
     }
   }
 
-  void on_verdict(Child& child, Verdict verdict) {
+  void on_verdict(SwarmChild& child, Verdict verdict) {
     const std::uint64_t seed = *std::exchange(child.seed, std::nullopt);
     const std::string told = std::exchange(child.told, {});
     if (verdict != Verdict::passed || seeds_.first == seeds_.last) std::fputs(told.c_str(), stdout);
@@ -186,7 +187,7 @@ class Swarm {
   }
 
   /// Handles the end of a process. If it ended during a run, a new process continues with the next seeds.
-  void on_end(Child& child) {
+  void on_end(SwarmChild& child) {
     ::close(std::exchange(child.in, -1));
     int status = 0;
     ::waitpid(child.process, &status, 0);
@@ -236,7 +237,7 @@ class Swarm {
   const SeedRange seeds_;
   NextSeed next_seed_;
   const Clock::time_point began_ = Clock::now();
-  std::vector<Child> children_;
+  std::vector<SwarmChild> children_;
   SwarmTable table_;
   std::uint64_t ended_ = 0;
   std::uint64_t failed_ = 0;                  ///< Includes undecided runs.

@@ -4,7 +4,7 @@
 
 #include "core/proto/raft.pb.h"
 
-namespace metastore {
+namespace metastore::members_test {
 namespace {
 
 Member founder(std::uint64_t id, std::string name) {
@@ -64,4 +64,4 @@ TEST_CASE("the table applies etcd's changes: add as learner, update, remove") {
 }
 
 }  // namespace
-}  // namespace metastore
+}  // namespace metastore::members_test
