@@ -115,7 +115,9 @@ TEST_CASE("alarms can be encoded and decoded, a client's and a member's own") {
   CHECK(parsed(own).alarm().memberid() == 0xfedc);
   CHECK(parsed(own).alarm().alarm() == etcdserverpb::NOSPACE);
   const Bytes asked = encode_command(first_id, Method::alarm, parsed(own).alarm().SerializeAsString());
-  CHECK(asked == own);
+  CHECK(parsed(asked).alarm().SerializeAsString() == parsed(own).alarm().SerializeAsString());
+  CHECK(decode_command(asked.view())->caller == auth::Caller());
+  CHECK(decode_command(own.view())->caller == auth::Caller::member());
   const auto decoded = decode_command(own.view());
   const auto& body = std::get<AlarmRequest>(decoded.value().body);
   CHECK(body.action == AlarmAction::activate);
