@@ -416,6 +416,11 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
   options.config.limits = settings.limits;
   options.config.quota_bytes = around_.plan.quota_bytes;
   options.config.retention = {.period = around_.plan.retention_period, .revisions = around_.plan.retention_revisions};
+  const Tuning& tuning = around_.plan.tuning;
+  options.config.advances_first_election = tuning.advances_first_election;
+  options.config.compaction_pause = tuning.compaction_pause;
+  options.config.checkpoint_records = tuning.checkpoint_records;
+  options.config.corruption_checks = {tuning.checks_at_start, tuning.check_interval, tuning.compaction_check_interval};
   options.config.token_ttl = around_.plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = around_.plan.token_ttl};
   options.new_cluster = {.self = id_, .cluster = ClusterId(0x5171), .members = {}};

@@ -47,7 +47,8 @@ if part not in ['threads', 'checked']
     'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc', 'tools/options.cc',
     'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc', 'action.cc',
     'drawn_limits.cc', 'engine_sim.cc', 'judge.cc', 'machine.cc', 'machine_judging.cc', 'plan.cc', 'plan_text.cc',
-    'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc', 'verdict.cc', 'words.cc',
+    'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc',
+    'tuning.cc', 'verdict.cc', 'words.cc',
     'backups/backup_client.cc', 'backups/restored_cluster.cc',
     'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc', 'access/users.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep])

@@ -357,6 +357,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members) {
   draw_short_log(plan);
   draw_readers(plan);
   draw_users(plan);
+  plan.tuning = draw_tuning(seed);
   return plan;
 }
 

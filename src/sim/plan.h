@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/base/prng.h"
 #include "core/base/time.h"
+#include "sim/tuning.h"
 #include "sim/world/file_image.h"
 #include "sim/world/loop_sim.h"
 #include "sim/world/network_sim.h"
@@ -133,6 +134,8 @@ struct Plan {
   Duration user_think_max = Duration::milliseconds(100);  ///< Between two logins, or changes of users and roles.
   bool signs_tokens = false;                              ///< Tokens are JWTs.
   Duration token_ttl = Duration::seconds(300);
+
+  Tuning tuning;
 
   std::uint64_t keys = 0;
   std::uint64_t value_bytes_max = 0;

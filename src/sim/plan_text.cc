@@ -66,6 +66,12 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("clock_pace_ppm", plan.clock_pace_ppm);
   field("checkpoint_interval", plan.checkpoint_interval);
   field("watch_progress_interval", plan.watch_progress_interval);
+  field("advances_first_election", plan.tuning.advances_first_election);
+  field("compaction_pause", plan.tuning.compaction_pause);
+  field("checkpoint_records", plan.tuning.checkpoint_records);
+  field("checks_at_start", plan.tuning.checks_at_start);
+  field("check_interval", plan.tuning.check_interval);
+  field("compaction_check_interval", plan.tuning.compaction_check_interval);
   field("quota_bytes", plan.quota_bytes);
   field("makes_room", plan.makes_room);
   field("traffic_percent", plan.traffic_percent);

@@ -1,0 +1,20 @@
+#include "sim/tuning.h"
+
+#include "core/base/prng.h"
+
+namespace metastore::sim {
+
+Tuning draw_tuning(std::uint64_t seed) {
+  Prng prng(seed, "plan tuning");
+  const auto interval = [&] { return prng.between(Duration::seconds(2), Duration::seconds(60)); };
+  Tuning tuning;
+  tuning.advances_first_election = prng.chance(1, 2);
+  if (prng.chance(1, 4)) tuning.compaction_pause = prng.between(Duration(), Duration::milliseconds(10));
+  if (prng.chance(1, 4)) tuning.checkpoint_records = 1 + prng.below(100);
+  tuning.checks_at_start = prng.chance(1, 8);
+  if (prng.chance(1, 8)) tuning.check_interval = interval();
+  if (prng.chance(1, 8)) tuning.compaction_check_interval = interval();
+  return tuning;
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,25 @@
+// Settings of the members that change when they work, and never what they answer. All are off by default.
+#ifndef METASTORE_SIM_TUNING_H_
+#define METASTORE_SIM_TUNING_H_
+
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace metastore::sim {
+
+/// Config describes the fields.
+struct Tuning {
+  bool advances_first_election = false;
+  Duration compaction_pause;
+  std::uint64_t checkpoint_records = 0;
+  bool checks_at_start = false;
+  Duration check_interval;
+  Duration compaction_check_interval;
+};
+
+Tuning draw_tuning(std::uint64_t seed);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_TUNING_H_
