@@ -15,22 +15,14 @@ sim_checkers_lib = static_library('sim_checkers',
   include_directories: root_inc)
 sim_checkers_dep = declare_dependency(link_with: sim_checkers_lib, dependencies: [sim_world_dep, base_dep])
 if part == 'all' or part == 'checked'
-  sim_unit_tests = {'files_sim': 'world/files_sim_test.cc', 'world': 'world/world_test.cc',
-    'loop_sim': 'world/loop_sim_test.cc',
-    'checkers': 'checkers/checkers_test.cc', 'agreement': 'history/agreement_test.cc',
-    'watch_checker': 'history/watches_test.cc', 'lease_checker': 'history/leases_test.cc',
-    'hash_checker': 'history/hashes_test.cc', 'lock_checker': 'history/locks_test.cc',
-    'liveness_checker': 'checkers/liveness_test.cc', 'retention_checker': 'checkers/retention_test.cc',
-    'backlog_checker': 'checkers/backlog_test.cc', 'commit_checker': 'checkers/commits_test.cc',
-    'change_checker': 'checkers/changes_test.cc', 'log_checker': 'checkers/logs_test.cc',
-    'leaderless_checker': 'checkers/leaderless_test.cc', 'stream_checker': 'checkers/streams_test.cc',
-    'lease_clock': 'checkers/lease_clocks_test.cc', 'service_checker': 'checkers/service_test.cc',
-    'model': 'history/model_test.cc',
-    'election_checker': 'checkers/elections_test.cc'}
-  foreach name, source : sim_unit_tests
-    test(name, executable(name + '_test', source, dependencies: [sim_checkers_dep, doctest_dep]),
-      suite: 'unit')
-  endforeach
+  test('world and checkers', executable('sim_test',
+    'checkers/backlog_test.cc', 'checkers/changes_test.cc', 'checkers/checkers_test.cc', 'checkers/commits_test.cc',
+    'checkers/elections_test.cc', 'checkers/leaderless_test.cc', 'checkers/lease_clocks_test.cc',
+    'checkers/liveness_test.cc', 'checkers/logs_test.cc', 'checkers/retention_test.cc', 'checkers/service_test.cc',
+    'checkers/streams_test.cc', 'history/agreement_test.cc', 'history/hashes_test.cc', 'history/leases_test.cc',
+    'history/locks_test.cc', 'history/model_test.cc', 'history/watches_test.cc', 'world/files_sim_test.cc',
+    'world/loop_sim_test.cc', 'world/world_test.cc',
+    dependencies: [sim_checkers_dep, doctest_dep]), suite: 'unit', timeout: 120)
   test('peer_link', executable('peer_link_test', peer_link_test_source,
     dependencies: [peer_dep, sim_world_dep, doctest_dep], override_options: 'unity=off'), suite: 'unit')
   test('tls', executable('tls_test', tls_test_source, dependencies: [tls_dep, sim_world_dep, doctest_dep]),

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::backlog_test {
 namespace {
 
 Instant at(std::int64_t seconds) { return Instant() + Duration::seconds(seconds); }
@@ -63,4 +63,4 @@ TEST_CASE("O10 reports a log file that stays although a durable mark covers it")
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::backlog_test

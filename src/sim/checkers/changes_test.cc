@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace metastore::sim {
+namespace metastore::sim::changes_test {
 namespace {
 
 constexpr MemberId self = MemberId(1);
@@ -82,4 +82,4 @@ TEST_CASE("a later refusal by the leader is judged by another table, and refusal
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::changes_test

@@ -14,7 +14,7 @@
 #include "sim/history/form.h"
 #include "sim/history/serializability.h"
 
-namespace metastore::sim {
+namespace metastore::sim::checkers_test {
 namespace {
 
 constexpr std::uint64_t txn_operations_max = 4;
@@ -487,4 +487,4 @@ TEST_CASE("law 5 extends the deadline of a paused member by the length of the pa
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::checkers_test

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace metastore::sim {
+namespace metastore::sim::commits_test {
 namespace {
 
 constexpr MemberId one = MemberId(1), two = MemberId(2), three = MemberId(3);
@@ -109,4 +109,4 @@ TEST_CASE("O1 lets an only voter commit what it finds in its log") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::commits_test

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::elections_test {
 namespace {
 
 Instant at(std::int64_t seconds) { return Instant::from_nanoseconds(seconds * 1'000'000'000); }
@@ -24,4 +24,4 @@ TEST_CASE("O1 reports a leader's message from a member that never led, or that h
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::elections_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::leaderless_test {
 namespace {
 
 constexpr RequestId id = RequestId(7);
@@ -106,4 +106,4 @@ TEST_CASE("a stream that was closed, or belongs to an earlier run, does not have
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::leaderless_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::lease_clocks_test {
 namespace {
 
 constexpr LeaseId lease = LeaseId(7);
@@ -130,4 +130,4 @@ TEST_CASE("a follower counts no lease down, and a revoked lease is gone") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::lease_clocks_test

@@ -10,7 +10,7 @@
 #include "sim/checkers/durable_logs.h"
 #include "sim/checkers/quorum.h"
 
-namespace metastore::sim {
+namespace metastore::sim::liveness_test {
 namespace {
 
 constexpr Duration bound = Duration::seconds(10);
@@ -150,4 +150,4 @@ TEST_CASE("the members that may stay broken are drawn, and leave a majority in e
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::liveness_test

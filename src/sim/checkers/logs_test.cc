@@ -8,7 +8,7 @@
 
 #include "sim/checkers/log_outline.h"
 
-namespace metastore::sim {
+namespace metastore::sim::logs_test {
 namespace {
 
 constexpr MemberId one = MemberId(1), two = MemberId(2);
@@ -117,4 +117,4 @@ TEST_CASE("a log outline knows the term of each entry") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::logs_test

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::retention_test {
 namespace {
 
 Instant at(std::int64_t seconds) { return Instant() + Duration::seconds(seconds); }
@@ -34,4 +34,4 @@ TEST_CASE("the configured number of newest revisions is kept") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::retention_test

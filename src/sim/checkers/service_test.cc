@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::service_test {
 namespace {
 
 constexpr MemberId a(1), b(2), c(3), d(4), e(5);
@@ -199,4 +199,4 @@ TEST_CASE("no violation is reported while something may still delay an election"
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::service_test

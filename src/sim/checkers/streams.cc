@@ -5,7 +5,7 @@
 namespace metastore::sim {
 namespace {
 
-Violation violation(Instant now, RequestId id, const std::string& what) {
+Violation stream_violation(Instant now, RequestId id, const std::string& what) {
   return {"O10", now, "stream " + std::to_string(id.value()) + " " + what};
 }
 
@@ -18,24 +18,24 @@ void StreamChecker::on_closed(RequestId id) {
 
 std::optional<Violation> StreamChecker::on_message(Instant now, RequestId id) const {
   if (open_.contains(id) || closed_.contains(id)) return std::nullopt;
-  return violation(now, id, "is sent a message after its end");
+  return stream_violation(now, id, "is sent a message after its end");
 }
 
 std::optional<Violation> StreamChecker::on_ended(Instant now, RequestId id, bool is_deadline_exceeded) {
   if (closed_.contains(id)) return std::nullopt;
   const auto ended = open_.extract(id);
-  if (ended.empty()) return violation(now, id, "ends twice");
+  if (ended.empty()) return stream_violation(now, id, "ends twice");
   if (!is_deadline_exceeded) return std::nullopt;
   ++expired_;
-  if (now < ended.mapped()) return violation(now, id, "is ended for its deadline too early");
+  if (now < ended.mapped()) return stream_violation(now, id, "is ended for its deadline too early");
   return std::nullopt;
 }
 
 std::optional<Violation> StreamChecker::on_turn_over(Instant now, Instant wake_at) {
   closed_.clear();
   for (const auto& [id, deadline] : open_) {
-    if (deadline <= now) return violation(now, id, "is open after its deadline");
-    if (deadline < wake_at) return violation(now, id, "has a deadline before the member wants to be woken");
+    if (deadline <= now) return stream_violation(now, id, "is open after its deadline");
+    if (deadline < wake_at) return stream_violation(now, id, "has a deadline before the member wants to be woken");
   }
   return std::nullopt;
 }

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace metastore::sim {
+namespace metastore::sim::streams_test {
 namespace {
 
 constexpr RequestId id = RequestId(7);
@@ -45,4 +45,4 @@ TEST_CASE("a stream ends at its deadline, and never earlier because of it") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::streams_test

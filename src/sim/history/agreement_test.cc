@@ -14,7 +14,7 @@
 #include "core/base/prng.h"
 #include "sim/history/serializability.h"
 
-namespace metastore::sim {
+namespace metastore::sim::agreement_test {
 namespace {
 
 constexpr int histories = 10'000;
@@ -340,4 +340,4 @@ TEST_CASE("O4 finds which of many equal writes took place, even if its first cho
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::agreement_test

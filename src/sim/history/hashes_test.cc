@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace metastore::sim {
+namespace metastore::sim::hashes_test {
 namespace {
 
 struct Told {
@@ -70,4 +70,4 @@ TEST_CASE("the compacted revision still has a hash") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::hashes_test

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-namespace metastore::sim {
+namespace metastore::sim::leases_test {
 namespace {
 
 constexpr LeaseTerms terms{.ttl_seconds_min = 2,
@@ -211,4 +211,4 @@ TEST_CASE("O6 rejects keys that are not attached to the lease, and keys that out
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::leases_test

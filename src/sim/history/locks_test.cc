@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace metastore::sim {
+namespace metastore::sim::locks_test {
 namespace {
 
 /// The keys: lock/a is created at 2, lock/b at 3, lock/a is written again at 4 and deleted at 5, lock/c is created at
@@ -84,4 +84,4 @@ TEST_CASE("the services name the oldest key as the holder, and an observer misse
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::locks_test

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace metastore::sim {
+namespace metastore::sim::model_test {
 namespace {
 
 /// b was created before a. a has changed most. c is attached to a lease.
@@ -97,4 +97,4 @@ TEST_CASE("a put keeps the existing value or lease, and is refused if the key do
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::model_test

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace metastore::sim {
+namespace metastore::sim::watches_test {
 namespace {
 
 /// a=1 at revision 2, b=1 at 3, a=2 at 4, a deleted at 5, and c and d put in one transaction at 6.
@@ -215,4 +215,4 @@ TEST_CASE("a watch is refused only if it must be, with the right reason and noth
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::watches_test

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace metastore::sim {
+namespace metastore::sim::files_sim_test {
 namespace {
 
 constexpr CrashWeights only_kept = {1, 0, 0, 0, 0};
@@ -405,4 +405,4 @@ TEST_CASE("the same seed loses the same data") {
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::files_sim_test

@@ -7,7 +7,7 @@
 #include "sim/world/note_test.h"
 #include "sim/world/world.h"
 
-namespace metastore::sim {
+namespace metastore::sim::loop_sim_test {
 namespace {
 
 TEST_CASE("a loop runs a task once however often it was scheduled, keeps its latest deadline, and can cancel it") {
@@ -163,4 +163,4 @@ TEST_CASE("a paused worker finishes and reports nothing until it is resumed, and
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::loop_sim_test

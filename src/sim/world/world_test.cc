@@ -9,7 +9,7 @@
 #include "sim/world/network_sim.h"
 #include "sim/world/note_test.h"
 
-namespace metastore::sim {
+namespace metastore::sim::world_test {
 namespace {
 
 TEST_CASE("events happen in the order of their times, then of their scheduling, and time jumps between them") {
@@ -433,4 +433,4 @@ TEST_CASE("a canceled connection attempt reports nothing, and the other side see
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::world_test
