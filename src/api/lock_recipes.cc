@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/kv/response.h"
 
 namespace metastore::api {
 namespace {
@@ -34,6 +35,17 @@ Bytes recipe_response(BytesView header, BytesView second_field = {}) {
   return kv::build_message([&](auto& out) {
     out.part(1, header);
     out.text(2, second_field);
+  });
+}
+
+/// Its header has a revision at which `leader` led, although the store may be further.
+Bytes observed(BytesView store_header, std::int64_t revision, const KeyValueView& leader) {
+  kv::Header header;
+  ASSERT(kv::read_fields(store_header, kv::field(1, header.cluster), kv::field(2, header.member),
+                         kv::field(4, header.term)));
+  return kv::build_message([&](auto& out) {
+    kv::write_header(out, header, Revision(revision));
+    out.text(2, leader.encoded);
   });
 }
 
@@ -216,7 +228,7 @@ RecipeStep Observation::on_read(BytesView response) {
   RecipeStep step{.requests = {watch_request({std::string(leader.key)}, next)}};
   // After a compaction, the leader may still have the value that was reported last.
   if (std::exchange(reported_revision_, leader.mod_revision) != leader.mod_revision || read_revision_ != 0) {
-    step.responses.push_back(recipe_response(header.encoded, leader.encoded));
+    step.responses.push_back(observed(header.encoded, next - 1, leader));
   }
   return step;
 }
@@ -232,7 +244,7 @@ RecipeStep Observation::on_watched(BytesView response) {
       break;
     }
     reported_revision_ = event.kv.mod_revision;
-    step.responses.push_back(recipe_response(header.encoded, event.kv.encoded));
+    step.responses.push_back(observed(header.encoded, event.kv.mod_revision, event.kv));
   }
   return step;
 }

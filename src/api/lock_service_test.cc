@@ -72,6 +72,23 @@ struct LockRig final : port::ClientExecutor {
   std::vector<StreamEnd> ends;
 };
 
+TEST_CASE("Observe reports a former leader with a revision at which it led") {
+  LockRig rig;
+  const auto read = [&](const RecipeStep& step) {
+    const StoreRequest& range = step.requests.front();
+    return rig.store.read(kv::decode(range.method, range.message, {}).value(), {}, {});
+  };
+  Observation observation("n");
+  CHECK(observation.on_answer(read(observation.begin())).responses.empty());
+  rig.execute(put_request("n/1", "v", 1));
+  rig.execute(delete_request({"n/1"}));
+  const Bytes event_of_put =
+      kv::build_message([](auto& out) { out.message(11, [&] { out.message(2, [&] { out.varint(3, 2); }); }); });
+  const RecipeStep step = observation.on_answer(read(observation.on_answer(event_of_put)));
+  REQUIRE(step.responses.size() == 1);
+  CHECK(header_of(step.responses.front().view()).revision == 2);
+}
+
 TEST_CASE("a Lock call that is canceled while it writes its key removes the key, with its caller's token") {
   LockRig rig;
   rig.service.post(StreamClosed{rig.lock(1)});
