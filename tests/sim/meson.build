@@ -15,7 +15,9 @@ test('power loss, 200 seeds', runs, args: '--source-file=*power_loss_test.cc',
   env: ['METASTORE_POWER_LOSS_SEEDS=200'], suite: 'deep', timeout: 300)
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',
   env: ['METASTORE_ACCESS_REQUESTS=1000000'], suite: 'deep', timeout: 300)
-test('simulator runs', python, args: [files('runs_test.py'), metastore_sim.full_path()],
+test('simulator runs', python, args: [files('runs_test.py'), metastore_sim.full_path(), 'Runs'],
   depends: metastore_sim, suite: 'seeds', timeout: 300)
+test('300 seeds reach every row', python, args: [files('runs_test.py'), metastore_sim.full_path(), 'ManySeeds'],
+  depends: metastore_sim, suite: 'deep', timeout: 300)
 test('simulator tools', python, args: [files('tools_test.py'), metastore_sim.full_path()],
   depends: metastore_sim, suite: 'unit', timeout: 300)

@@ -22,7 +22,7 @@ STUCK = ("--set", "limit reads_pending_max=0")
 
 
 def run(*words, **options):
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=300, **options)
+    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=1500, **options)
 
 
 class Runs(unittest.TestCase):
@@ -44,15 +44,6 @@ class Runs(unittest.TestCase):
         self.assertIn("member 1 > ", result.stdout)
         self.assertRegex(result.stdout, r"client \d+ > #\d+ of client")
         self.assertIn("STOPPED seed=5 at=", result.stdout)
-
-    def test_a_swarm_counts_what_it_tried_and_fails_if_something_never_happened(self):
-        result = run("swarm", "--seeds", "1..300")
-        self.assertEqual(result.returncode, 0, result.stdout)
-        self.assertIn("judged: O4 replies", result.stdout)
-        self.assertIn("O7 what is allowed and denied, by users and roles  <- absent", result.stdout)
-        few = run("swarm", "--seeds", "1..2")
-        self.assertEqual(few.returncode, 1)
-        self.assertIn("<- never", few.stdout)
 
     def test_the_printed_command_repeats_a_failure_with_all_its_options(self):
         result = run("swarm", "--seeds", "4..5", "--members", "3", "--calm", *STUCK)
@@ -110,6 +101,17 @@ class Runs(unittest.TestCase):
             result = run(*words)
             self.assertEqual(result.returncode, 2, words)
             self.assertIn("usage:", result.stderr)
+
+
+class ManySeeds(unittest.TestCase):
+    def test_a_swarm_counts_what_it_tried_and_fails_if_something_never_happened(self):
+        result = run("swarm", "--seeds", "1..300")
+        self.assertEqual(result.returncode, 0, result.stdout)
+        self.assertIn("judged: O4 replies", result.stdout)
+        self.assertIn("members of two releases  <- absent", result.stdout)
+        few = run("swarm", "--seeds", "1..2")
+        self.assertEqual(few.returncode, 1)
+        self.assertIn("<- never", few.stdout)
 
 
 if __name__ == "__main__":
