@@ -6,8 +6,12 @@
 
 namespace metastore::auth {
 
-Role::Role(std::vector<Permission> permissions) : permissions_(std::move(permissions)) {
-  std::ranges::stable_sort(permissions_, {}, &Permission::key);
+Role::Role(std::vector<Permission> permissions) {
+  // Permissions with one key keep their order, which is part of the state's hash.
+  for (Permission& permission : permissions) {
+    const auto place = std::ranges::upper_bound(permissions_, permission.key, {}, &Permission::key);
+    permissions_.insert(place, std::move(permission));
+  }
   merge();
 }
 
