@@ -38,10 +38,11 @@ TEST_CASE("a configuration file gives the same flags however it was saved") {
       little,
       big,
       "---\n" + plain + "data-dir:\ncors: ~\nlogger: ''\n---\n",
-      "Name:\t'n1' # one\npre-vote: no\t\ngrpc-keepalive-timeout: \"3s\"\npeer-transport-security:\n  allowed-cn:\n  - "
-      "a\n  - b",
-      "{\n\t\"name\":\"n1\",\n\t\"pre-vote\":false,\n\t\"grpc-keepalive-timeout\":3000000000,\n\t\"peer-transport-"
-      "security\":{\"allowed-cn\":[\"a\",\"b\"]}\n}"};
+      ("Name:\t'n1' # one\npre-vote: no\t\ngrpc-keepalive-timeout: \"3s\"\npeer-transport-security:\n  allowed-cn:\n  "
+       "- "
+       "a\n  - b"),
+      ("{\n\t\"name\":\"n1\",\n\t\"pre-vote\":false,\n\t\"grpc-keepalive-timeout\":3000000000,\n\t\"peer-transport-"
+       "security\":{\"allowed-cn\":[\"a\",\"b\"]}\n}")};
   for (const std::string& text : texts) {
     CAPTURE(text);
     REQUIRE(mistake_in(text) == "");

@@ -44,9 +44,9 @@ std::optional<Segment> parse_segment_name(std::string_view name) {
 }
 
 std::string path_in(std::string_view directory, std::string_view name) {
-  std::string path(directory);
-  if (!path.empty()) path.push_back('/');
-  return path.append(name);
+  std::string joined(directory);
+  if (!joined.empty()) joined.push_back('/');
+  return joined.append(name);
 }
 
 port::StorageResult<std::vector<Segment>> list_segments(port::Files& files, std::string_view directory) {
