@@ -21,6 +21,10 @@ metastore \- a replicated key\-value store that replaces etcd
 .B metastore migrate \-\-from
 .I ETCD_DATA_DIR
 .br
+.B metastore trace
+.RB { save | redact }
+.I DIR
+.br
 .B metastore wal dump
 .I DIR
 .SH DESCRIPTION
@@ -29,6 +33,8 @@ Serves one member of a cluster, with etcd's v3 API and flags.
 checks or restores a backup, and
 .B migrate
 takes over the data of a stopped etcd member; both list their flags with \-\-help.
+.B trace
+copies the flight recorder's trace.
 .B wal dump
 prints the log of a stopped member.
 .PP
@@ -37,6 +43,7 @@ prints the log of a stopped member.
 TAIL = r"""
 .SH SIGNALS
 SIGTERM and SIGINT stop the member after the calls under way have been answered.
+SIGUSR1 keeps a copy of the flight recorder's trace.
 .SH FILES
 .TP
 .I SETTINGS

@@ -26,11 +26,13 @@
 #include "server/config_file_posix.h"
 #include "server/configuration.h"
 #include "server/flags.h"
+#include "server/flight_recorder_asio.h"
 #include "server/init_system_posix.h"
 #include "server/log_posix.h"
 #include "server/member.h"
 #include "server/networks_asio.h"
 #include "server/process_posix.h"
+#include "server/trace_commands_posix.h"
 #include "storage/engine_lmdb.h"
 #include "storage/files_posix.h"
 #include "storage/recovery.h"
@@ -143,6 +145,8 @@ MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap
                                       tuning.compaction_check_interval};
   options.config.is_unhealthy_in_defragment = tuning.gates.stop_grpc_service_on_defrag;
   options.config.prefers_revocations = tuning.gates.priority_request;
+  options.config.has_fast_keep_alives = tuning.gates.fast_lease_keep_alive;
+  options.config.erases_wait = configuration.keeps_state && configuration.trace_bytes > 0;
   options.forces_new_cluster = configuration.forces_new_cluster;
   options.config.initial_peers = std::move(bootstrap.initial_peers);
   options.initial_peers_cluster = bootstrap.initial_peers_cluster;
@@ -195,6 +199,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   if (!mistake.empty() && !has_begun(configuration)) return leave(bad_configuration(mistake));
   // A write beyond the file size limit (ulimit -f) is an error, not a signal.
   std::signal(SIGXFSZ, SIG_IGN);
+  std::signal(SIGUSR1, SIG_IGN);
   std::signal(SIGTERM, leave_at_once);
   std::signal(SIGINT, leave_at_once);
   net::LoopAsio loop;
@@ -248,9 +253,21 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   auto roster = ask_others(loop, {network, ports.peer_tls}, inquiry(discovered.value(), has_data.value()));
   auto bootstrap = plan_bootstrap(discovered.value(), has_data.value(), roster);
   if (!bootstrap) return cannot_start(bootstrap.error());
+  FlightRecorder recorder(loop, log);
   auto member =
       LocalMember::boot(options_of(configuration, std::move(bootstrap).value(), encryption), std::move(ports));
   if (!member) return cannot_start(member.error().message);
+  const port::StorageStatus recording =
+      directory == nullptr
+          ? port::StorageError{"--engine=memory records nothing"}
+          : recorder.start(*member.value(), *directory->files, configuration.trace_dir, configuration.trace_bytes);
+  if (!recording) {
+    if (directory != nullptr && !configuration.trace_dir.empty())
+      return cannot_start("--trace-dir: " + recording.error().message);
+    log.trace({{directory == nullptr ? TraceLevel::info : TraceLevel::warn,
+                "the flight recorder is off",
+                {{"reason", recording.error().message}}}});
+  }
   if (has_data.value()) {
     const net::PeerIdentity& self = member.value()->peer_link().self();
     const Members& members = member.value()->replica().members();
@@ -267,6 +284,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
     ending.drain();
   });
   loop.run();
+  recorder.stop(ending.status() != 0);
   return ending.status();
 }
 
@@ -279,6 +297,7 @@ int main(int argc, char** argv) {
   open_standard_descriptors();
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (is_backup_command(arguments)) return leave(run_backup_command(arguments));
+  if (!arguments.empty() && arguments[0] == "trace") return leave(run_trace_command(std::span(arguments).subspan(1)));
   if (!arguments.empty() && arguments[0] == "wal") {
     if (arguments.size() == 3 && arguments[1] == "dump") return dump_wal(argv[3]);
     return leave({2, {}, "usage: metastore wal dump DIR\n"});

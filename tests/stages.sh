@@ -4,7 +4,7 @@
 verify_stages=(format lint build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz build_pure equal_hashes build_tsan threads fresh_seeds
-  long_runs mutants upgrade ecosystem crash docs_deep)
+  long_runs production_bug mutants upgrade ecosystem crash docs_deep)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -157,6 +157,7 @@ fresh_seeds() {  # FIRST SECONDS OPTION...
 }
 
 stage_long_runs() { tests_in gcc deep; }
+stage_production_bug() { python3 tests/mutants/production_bug.py; }
 stage_mutants() { tests/mutants/run --rotating; }
 # Three members of the first release become this version, one after the other and under load.
 stage_upgrade() {

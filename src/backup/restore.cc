@@ -24,17 +24,7 @@ constexpr std::size_t transaction_bytes = 16 << 20;
 
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
 StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::TraceSink* sink) {
-  std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records;
-  const auto add = [&](mvcc::Record record) {
-    records.emplace_back(record.revision(), record);
-    return true;
-  };
-  const Revision compacted = store.compact_revision();
-  store.range(mvcc::KeyRange::all(), compacted,
-              [&](mvcc::Record record) { return record.mod_revision() == compacted || add(record); });
-  // Each change has its own revision pair, so this is a total order.
-  std::sort(records.begin(), records.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-  store.history(compacted, add);
+  const auto records = records_by_revision(store);
 
   Progress progress(sink, "writing the data directory", records.size());
   RowWriter rows;

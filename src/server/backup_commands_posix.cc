@@ -52,21 +52,13 @@ class ProgressLines final : public port::TraceSink {
   std::chrono::steady_clock::time_point shown_at_ = std::chrono::steady_clock::now();
 };
 
-/// A running etcd holds an exclusive lock on its database. A file that cannot be opened is reported when it is read.
-bool is_locked(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return false;
-  const bool locked = ::flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  ::close(descriptor);
-  return locked;
-}
-
 StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error)) {
     return StorageError{"cannot read " + path + ": " + (error ? error.message() : "it is not a regular file")};
   }
-  if (is_locked(path)) return StorageError{path + " is in use; stop etcd first"};
+  // A running etcd holds a lock on its database.
+  if (PosixFiles::is_locked(path)) return StorageError{path + " is in use; stop etcd first"};
   return PosixFiles::open_to_read(path);
 }
 

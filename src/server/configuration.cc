@@ -354,6 +354,8 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags)}) {
     if (!verdict) return verdict.error();
   }
+  if (flags.trace_size > 0 && flags.trace_size < 65'536)
+    return std::string("--trace-size counts bytes: give 0, or at least 65536");
   if (flags.name.empty()) return std::string("--name must not be empty");
   if (flags.given.contains("listen-client-urls") && !flags.given.contains("advertise-client-urls")) {
     return std::string("--advertise-client-urls is required when --listen-client-urls is set explicitly");
@@ -374,6 +376,8 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
       .name = flags.name,
       .data_dir = flags.data_dir,
       .wal_dir = flags.wal_dir,
+      .trace_dir = flags.trace_dir,
+      .trace_bytes = flags.trace_size,
       .advertise_client_urls = texts_of(advertise_client.value()),
       .forces_new_cluster = flags.force_new_cluster,
       .heartbeat_interval = Duration::milliseconds(static_cast<std::int64_t>(flags.heartbeat_interval)),

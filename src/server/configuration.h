@@ -32,7 +32,9 @@ struct InitialMember {
 struct Configuration {
   std::string name;
   std::string data_dir;
-  std::string wal_dir;  ///< Empty: the log is in data_dir.
+  std::string wal_dir;    ///< Empty: the log is in data_dir.
+  std::string trace_dir;  ///< Empty: the trace is in data_dir.
+  std::uint64_t trace_bytes = 0;
   std::vector<Url> listen_peer_urls;
   std::vector<Url> listen_client_urls;
   std::vector<Url> listen_client_http_urls;

@@ -206,6 +206,9 @@ using FlagDuration = Duration;
     "Serve only clients with one of these common names.")                                                            \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
+  X(FlagText, trace_dir, "trace-dir", "",                                                                            \
+    "Directory of the flight recorder; the default is member/trace in --data-dir.")                                  \
+  X(FlagNumber, trace_size, "trace-size", "536870912", "Bytes that the flight recorder keeps; 0 turns it off.")      \
   X(FlagBoolean, help_limits, "help-limits", "false", "Print the limits with their units and reasons, and exit.")
 
 #define METASTORE_FLAGS(X) METASTORE_ETCD_FLAGS(X) METASTORE_OWN_FLAGS(X)

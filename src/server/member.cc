@@ -51,15 +51,24 @@ raft::LogWrite first_write(const MemberOptions::NewCluster& cluster) {
 }
 
 /// Rewrites the engine's file if that frees at least `bytes_min`.
-port::StorageStatus defragment_at_start(port::Engine& engine, std::uint64_t bytes_min, port::TraceSink& log) {
+port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Image>& image, std::uint64_t bytes_min,
+                                        port::TraceSink& log) {
   if (bytes_min == 0) return Done{};
-  const auto unused = engine.unused_bytes();
-  if (!unused) return unused.error();
-  const bool is_due = unused.value() >= bytes_min;
+  const auto free_bytes = engine.unused_bytes();
+  if (!free_bytes) return free_bytes.error();
+  // The file may have compacted records, whose erases waited for the flight recorder. Recovery has freed them.
+  const std::uint64_t unused = free_bytes.value() + (image ? image->applier->store().freed_bytes() : 0);
+  const bool is_due = unused >= bytes_min;
   log.trace({{TraceLevel::info,
               is_due ? "starting defragment" : "Skipping defragmentation",
-              {{"unused-bytes", unused.value()}, {"bootstrap-defrag-threshold-bytes", bytes_min}}}});
+              {{"unused-bytes", unused}, {"bootstrap-defrag-threshold-bytes", bytes_min}}}});
   if (!is_due) return Done{};
+  if (image) {
+    RowWriter erases;
+    image->applier->store().take_changes(
+        [](mvcc::Record) {}, [&](mvcc::RevisionPair freed) { erases.erase(Table::records, NumberKey(freed).view()); });
+    if (const auto status = engine.write({image->applied.index, erases.take()}); !status) return status;
+  }
   const auto failure = engine.defragment();
   if (!failure) return failure.error();
   if (!failure.value().empty()) log.trace({{TraceLevel::warn, "failed to defragment", {{"error", failure.value()}}}});
@@ -140,7 +149,8 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member);
   if (!recovered) return BootError{recovered.error().message};
   storage::Recovery& recovery = recovered.value();
-  const auto defragmented = defragment_at_start(*recovery.engine, options.tuning.defragment_bytes_min, ports_.trace);
+  const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
+                                                options.tuning.defragment_bytes_min, ports_.trace);
   if (!defragmented) return BootError{defragmented.error().message};
   if (!options.forces_new_cluster) return std::move(recovery);
   if (recovery.recovered.log.entries.empty() && recovery.recovered.log.compacted.index == LogIndex(0)) {
@@ -201,7 +211,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation}, config.limits, config.seed,
       net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.trace});
-  auto replica = std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
+  auto replica = ports_.forked ? std::move(ports_.forked)
+                               : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
                .backups = *exporter_,
@@ -310,6 +321,7 @@ std::string LocalMember::metrics() const {
                        .calls = gateway_.call_counts(),
                        .pages = gateway_.page_counts(),
                        .turns = host_.times(),
+                       .recorded = host_.recorded(),
                        .peers = *peers_.link,
                        .gates = gates_,
                        .log = log_store_.get(),

@@ -87,6 +87,8 @@ struct MemberPorts {
   port::PeerExecutor* peers = nullptr;
   /// If set, its figures are part of the metrics.
   const port::Process* process = nullptr;
+  /// If set, this replica goes on in place of the recovered one. The storage must hold what it has written.
+  std::unique_ptr<Replica> forked = nullptr;
 };
 
 /// Why a member cannot start, as a sentence for operators.
@@ -107,6 +109,9 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   void drain(port::Task& drained);
 
   const Replica& replica() const { return host_.replica(); }
+  /// Requires, for both: the member has storage. Recording begins before the loop runs.
+  void record_with(port::Recorder& recorder) { host_.record_with(recorder); }
+  port::Worker& engine_worker() { return *ports_.storage->engine_worker; }
   /// For requests that do not come through the gateway.
   port::Inbox& inbox() { return locks_; }
   net::PeerLink& peer_link() { return *peers_.link; }

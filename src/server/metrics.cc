@@ -287,6 +287,13 @@ void write_pages(MetricsPage& page, const api::PageCounts& pages) {
       .sample(pages.metrics, {{"code", "200"}});
 }
 
+void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
+  page.counter("metastore_trace_events_total", "Inputs that the flight recorder has recorded.").sample(counts.events);
+  page.counter("metastore_trace_bytes_total", "Bytes of its turns and anchors.").sample(counts.bytes);
+  page.counter("metastore_trace_drops_total", "Gaps in its trace.").sample(counts.drops);
+  page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
+}
+
 void write_process(MetricsPage& page, const port::ProcessUse& use) {
   page.counter("process_cpu_seconds_total", "Processor time of all threads.").sample(use.cpu);
   page.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.").sample(use.started);
@@ -313,6 +320,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
+  write_recorder(page, sources.recorded);
   write_pages(page, sources.pages);
   if (sources.process != nullptr) write_process(page, sources.process->use());
   return page.take();

@@ -30,6 +30,7 @@ struct MetricsSources {
   const api::CallCounts& calls;
   const api::PageCounts& pages;
   const TurnTimes& turns;
+  port::RecorderCounts recorded;
   const net::PeerLink& peers;
   const FeatureGates& gates;
   const storage::LogStore* log = nullptr;

@@ -49,8 +49,6 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, std::vector<std::strin
   }
   if (!gates.txn_mode_write_with_shared_buffer)
     warnings.emplace_back("TxnModeWriteWithSharedBuffer is ignored: transactions use no read buffer");
-  if (gates.fast_lease_keep_alive)
-    warnings.emplace_back("FastLeaseKeepAlive is ignored: keep-alives always wait for committed entries");
   return tuning;
 }
 

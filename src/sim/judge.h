@@ -78,6 +78,9 @@ class Judge {
         access_(plan.token_ttl) {}
 
   void fail(Violation violation) {
+    // These need to know every call of a member, and a forked one has calls from its recording.
+    const std::string_view oracle = violation.oracle;
+    if (plan_.origin != nullptr && (oracle == "law 5" || oracle == "O10" || oracle == "leaderless")) return;
     if (!violation_) violation_ = std::move(violation);
   }
   const std::optional<Violation>& violation() const { return violation_; }

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
+#include "core/base/field_codec.h"
 #include "core/kv/request.h"
 #include "sim/timeline.h"
 
@@ -23,15 +24,6 @@ Duration note_interval(const Limits& limits) {
 }
 
 enum RecordKind : std::uint8_t { boot_record, input_record, effects_record };
-
-std::string field_text(const TraceField& field) {
-  struct Visitor {
-    std::string operator()(std::uint64_t value) const { return std::to_string(value); }
-    std::string operator()(std::int64_t value) const { return std::to_string(value); }
-    std::string operator()(const std::string& value) const { return value; }
-  };
-  return " " + std::string(field.key) + "=" + std::visit(Visitor{}, field.value);
-}
 
 }  // namespace
 
@@ -51,7 +43,14 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
       changes_(id_, Duration()),
       lease_clock_(surroundings.judge.lease_log(), Duration(), Duration()),
       disk_checker_(surroundings.plan.disk.report_max),
-      backlog_(Limits()) {}
+      backlog_(Limits()) {
+  const Origin* const origin = around_.plan.origin;
+  if (origin == nullptr) return;
+  id_ = origin->members[number - 1];
+  origin->write_disk(number, disk_->files, disk_->engines);
+  for (std::size_t i = 0; i < origin->members.size(); ++i)
+    message_faults_.redirect(origin->members[i], peer_url_of(i + 1));
+}
 
 Machine::~Machine() { clear(); }
 
@@ -68,6 +67,8 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   loop_ = std::make_unique<LoopSim>(around_.world, Prng(around_.plan.seed, "loop " + boot_name),
                                     around_.plan.clock_pace_ppm);
   loop_->jump(jumped_);
+  Origin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
+  if (origin != nullptr) loop_->start_at(origin->now);
   backlog_counts_ += backlog_.counts();
   const MemberSettings settings = settings_of(around_.plan, configuration);
   backlog_ = BacklogChecker(settings.limits);
@@ -96,16 +97,17 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   crypto.workers.push_back(
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
   around_.judge.access().on_boot(number_);
-  auto booted =
-      server::LocalMember::boot(options(settings), {.loop = *loop_,
-                                                    .storage = std::move(storage),
-                                                    .crypto = std::move(crypto),
-                                                    .network = *network_,
-                                                    .trace = *this,
-                                                    .supervisor = *this,
-                                                    .observer = this,
-                                                    .clients = around_.plan.is_over_http2 ? nullptr : &transport_,
-                                                    .peers = &message_faults_});
+  auto booted = server::LocalMember::boot(options(settings),
+                                          {.loop = *loop_,
+                                           .storage = std::move(storage),
+                                           .crypto = std::move(crypto),
+                                           .network = *network_,
+                                           .trace = *this,
+                                           .supervisor = *this,
+                                           .observer = this,
+                                           .clients = around_.plan.is_over_http2 ? nullptr : &transport_,
+                                           .peers = &message_faults_,
+                                           .forked = origin != nullptr ? std::move(origin->replica) : nullptr});
   if (!booted) {
     if (!facts_.contains("starting a new member")) ++failed_first_boots_;
     worker_ = engine_worker_ = nullptr;
@@ -118,11 +120,28 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     return clear();
   }
   member_ = std::move(booted).value();
+  for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
+  if (around_.plan.tuning.trace_bytes > 0) start_recorder(boot_name);
+  twin_.on_boot();
   check_invariants();
   chart_log();
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
   around_.judge.service().on_started(around_.world.now(), id_);
+}
+
+void Machine::start_recorder(const std::string& boot_name) {
+  recorder_worker_ =
+      std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "trace " + boot_name), around_.plan.disk);
+  recorder_ = std::make_unique<recorder::Recorder>(
+      member_->replica(), around_.plan.tuning.trace_bytes,
+      recorder::RecorderPorts{*loop_, trace_files_, trace_files_, *recorder_worker_, *engine_worker_, *this});
+  ASSERT(recorder_->start().ok());
+  member_->record_with(*recorder_);
+}
+
+void Machine::judge_twin(std::string complaint) {
+  if (!complaint.empty()) around_.judge.fail({"twin", around_.world.now(), std::move(complaint)});
 }
 
 void Machine::admit(MemberId id) {
@@ -257,6 +276,8 @@ void Machine::clear() {
   transport_.close();
   around_.judge.on_crash(id_);
   member_.reset();
+  recorder_worker_.reset();
+  recorder_.reset();
   loop_.reset();
   if (was_paused) around_.network.thaw(number_);
   is_removed_ = false;
@@ -284,8 +305,9 @@ void Machine::member_failed(const port::StorageError& error) {
 void Machine::on_input(const Input& input) {
   encoded_.clear();
   Encoder encoder(encoded_);
-  encode(encoder, input);
+  write_value(encoder, input);
   around_.hash.add(input_record, number_, encoded_);
+  judge_twin(twin_.on_input(input, encoded_));
   if (around_.plan.has_users()) around_.judge.access().on_input(number_, input, member_->replica());
   if (const auto* request = std::get_if<ClientRequest>(&input.event)) {
     around_.judge.take(around_.judge.replies_of(id_).on_request(input.now, request->id, request->deadline));
@@ -343,7 +365,7 @@ void Machine::on_input(const Input& input) {
 void Machine::on_effects(const Effects& effects) {
   encoded_.clear();
   Encoder encoder(encoded_);
-  encode(encoder, effects);
+  write_value(encoder, effects);
   around_.hash.add(effects_record, number_, encoded_);
   const Instant now = loop_->now();
   Judge& judge = around_.judge;
@@ -382,6 +404,7 @@ void Machine::on_effects(const Effects& effects) {
   for (const TraceLine& line : effects.trace) {
     if (line.message == "sending database snapshot to client") judge.backed_up().emplace(status.applied_index, replica);
   }
+  judge_twin(twin_.on_effects(effects, replica));
   if (++turns_ >= invariants_due_) {
     check_invariants();
     // The check takes time in proportion to the number of revisions, so it runs less often when there are many.
@@ -397,10 +420,7 @@ void Machine::on_effects(const Effects& effects) {
 void Machine::trace(const std::vector<TraceLine>& lines) {
   for (const TraceLine& line : lines) {
     ++facts_[std::string(line.message)];
-    if (!around_.trace.is_wanted()) continue;
-    std::string text(line.message);
-    for (const TraceField& field : line.fields) text += field_text(field);
-    around_.trace.add(around_.world.now(), name_, text);
+    if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }
 }
 
@@ -421,6 +441,8 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
   options.config.compaction_pause = tuning.compaction_pause;
   options.config.checkpoint_records = tuning.checkpoint_records;
   options.config.corruption_checks = {tuning.checks_at_start, tuning.check_interval, tuning.compaction_check_interval};
+  options.config.erases_wait = tuning.trace_bytes > 0;
+  options.config.is_redacted = around_.plan.origin != nullptr && around_.plan.origin->is_redacted;
   options.config.token_ttl = around_.plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = around_.plan.token_ttl};
   options.new_cluster = {.self = id_, .cluster = ClusterId(0x5171), .members = {}};

@@ -16,6 +16,7 @@
 
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
+#include "recorder/recorder.h"
 #include "server/member.h"
 #include "sim/checkers/backlog.h"
 #include "sim/checkers/changes.h"
@@ -30,6 +31,8 @@
 #include "sim/faults/message_faults.h"
 #include "sim/judge.h"
 #include "sim/plan.h"
+#include "sim/recordings/origin.h"
+#include "sim/recordings/twin.h"
 #include "sim/rolling_hash.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
@@ -39,6 +42,7 @@
 #include "sim/world/network_sim.h"
 #include "sim/world/trace_log.h"
 #include "sim/world/world.h"
+#include "storage/files_memory.h"
 
 namespace metastore::sim {
 
@@ -170,6 +174,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 
   server::MemberOptions options(const MemberSettings& settings) const;
   void clear();
+  void start_recorder(const std::string& boot_name);
+  void judge_twin(std::string complaint);
   /// Tells the judge what the log on disk holds: after a boot, and after each turn.
   void chart_log();
   void chart(const ReplicaStatus& status, const Effects& effects);
@@ -214,6 +220,11 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::unique_ptr<server::LocalMember> member_;
   WorkerSim* worker_ = nullptr;  ///< Owned by the member, as is the next.
   WorkerSim* engine_worker_ = nullptr;
+  /// The trace is never read. The recorder runs because it changes what the engine holds at a restart.
+  storage::MemoryFiles trace_files_;
+  std::unique_ptr<recorder::Recorder> recorder_;
+  std::unique_ptr<WorkerSim> recorder_worker_;
+  Twin twin_{Prng(around_.plan.seed, "twin"), number_ == 1 + around_.plan.seed % around_.plan.members};
   std::optional<Instant> paused_at_;
   Calling<&Machine::resume> resuming_{*this};
   World::Ticket resumption_;

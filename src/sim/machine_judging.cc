@@ -70,7 +70,7 @@ void Machine::chart_log() {
   const LogIndex compacted = raft.compacted_index();
   DurableLogs& durable_logs = around_.judge.durable_logs();
   durable_logs.on_boot(id_, compacted, raft.mark_at(compacted).term);
-  for (LogIndex index = compacted.next(); index <= raft.persisted_index(); index = index.next()) {
+  for (LogIndex index = compacted.next(); index <= raft.last_index(); index = index.next()) {
     durable_logs.on_found(id_, index, raft.entry(index).term);
   }
 }
@@ -341,7 +341,7 @@ void Machine::tell_of_leases(LogIndex applied) {
 }
 
 void Machine::judge_leases(const ReplicaStatus& status, const Effects& effects) {
-  if (!is_on_own_disk()) return;
+  if (!is_on_own_disk() || !around_.history.is_complete()) return;
   tell_of_leases(status.applied_index);
   if (around_.judge.lease_log().facts.empty()) return;
   const Instant now = loop_->now();
@@ -431,6 +431,7 @@ void Machine::announce_compactions(const Effects& effects) {
 }
 
 void Machine::count(Counts& counts) const {
+  twin_.count(counts);
   const CrashCounts& crash = files().counts();
   counts.add("fault: un-synced writes lost", crash.writes_lost);
   counts.add("fault: un-synced writes torn", crash.writes_torn);

@@ -31,6 +31,15 @@ constexpr std::string_view report_help =
 constexpr std::string_view compare_help =
 #include "sim/tools/help/compare.txt"
     ;
+constexpr std::string_view replay_help =
+#include "sim/tools/help/replay.txt"
+    ;
+constexpr std::string_view merge_help =
+#include "sim/tools/help/merge.txt"
+    ;
+constexpr std::string_view fork_help =
+#include "sim/tools/help/fork.txt"
+    ;
 
 struct Command {
   std::string_view name;
@@ -45,6 +54,9 @@ constexpr Command commands[] = {
     {"shrink", shrink_help, true, metastore::sim::shrink_run},
     {"report", report_help, true, metastore::sim::report_run},
     {"compare", compare_help, true, metastore::sim::compare_runs},
+    {"replay", replay_help, true, metastore::sim::replay_trace},
+    {"merge", merge_help, true, metastore::sim::merge_traces},
+    {"fork", fork_help, true, metastore::sim::fork_trace},
 };
 
 /// Prints the text without its first line break. Returns the exit status.

@@ -25,6 +25,8 @@ if part == 'all' or part == 'checked'
     dependencies: [sim_checkers_dep, doctest_dep]), suite: 'unit', timeout: 120)
   test('peer_link', executable('peer_link_test', peer_link_test_source,
     dependencies: [peer_dep, sim_world_dep, doctest_dep], override_options: 'unity=off'), suite: 'unit')
+  test('recorder', executable('recorder_test', recorder_test_source,
+    dependencies: [recorder_dep, sim_world_dep, doctest_dep]), suite: 'unit')
   test('tls', executable('tls_test', tls_test_source, dependencies: [tls_dep, sim_world_dep, doctest_dep]),
     suite: 'unit')
 endif
@@ -41,14 +43,15 @@ if part not in ['threads', 'checked']
     'drawn_limits.cc', 'engine_sim.cc', 'judge.cc', 'machine.cc', 'machine_judging.cc', 'plan.cc', 'plan_text.cc',
     'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc',
     'tuning.cc', 'verdict.cc', 'words.cc',
-    'backups/backup_client.cc', 'backups/restored_cluster.cc',
+    'recordings/origin.cc', 'recordings/twin.cc', 'backups/backup_client.cc', 'backups/restored_cluster.cc',
     'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc', 'access/users.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep])
-  sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, api_dep, proto_dep])
+  sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, recorder_dep])
   metastore_sim = executable('metastore-sim',
     'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
     'tools/run_posix.cc', 'tools/scenario_posix.cc', 'tools/shrink_posix.cc', 'tools/speed_posix.cc',
-    'tools/swarm_posix.cc', 'main.cc', dependencies: sim_dep, install: true)
+    'tools/swarm_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc', 'tools/replay_posix.cc',
+    'tools/replayer_posix.cc', 'main.cc', dependencies: [sim_dep, playback_dep], install: true)
   if part == 'all'
     test('message_faults', executable('message_faults_test', 'faults/message_faults_test.cc',
       dependencies: [sim_dep, doctest_dep]), suite: 'unit')

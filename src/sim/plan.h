@@ -100,6 +100,8 @@ struct PeerFaults {
   Duration cut_max;
 };
 
+struct Origin;
+
 struct Plan {
   std::uint64_t seed = 0;
   std::uint64_t members = 1;
@@ -185,6 +187,8 @@ struct Plan {
   /// For tests that try every operation: the power fails at the given file operation of the first boot, of the second
   /// boot, and so on. Not drawn.
   std::vector<std::uint64_t> crash_operations;
+
+  Origin* origin = nullptr;  ///< In a fork of a recording. Not drawn.
 
   /// Includes the clients of lock clients and of leader transfers, which have the last numbers.
   std::uint64_t all_clients() const { return clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }

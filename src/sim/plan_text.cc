@@ -72,6 +72,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("checks_at_start", plan.tuning.checks_at_start);
   field("check_interval", plan.tuning.check_interval);
   field("compaction_check_interval", plan.tuning.compaction_check_interval);
+  field("trace_bytes", plan.tuning.trace_bytes);
   field("quota_bytes", plan.quota_bytes);
   field("makes_room", plan.makes_room);
   field("traffic_percent", plan.traffic_percent);

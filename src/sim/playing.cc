@@ -9,7 +9,7 @@
 namespace metastore::sim {
 
 void Simulation::perform(const ActionKind& action) {
-  ASSERT(plan_.is_scripted);
+  ASSERT(plan_.is_scripted || plan_.origin != nullptr);
   ASSERT(can_perform(action));
   // Once the faults have ended, no new ones begin.
   if (stage_.is_final) return;

@@ -20,30 +20,6 @@ std::string_view take_line(std::string_view& text) {
 
 bool is_prose(std::string_view line) { return line.empty() || line.starts_with("#"); }
 
-/// Reads lines of the form "TIME ACTION". If another line is found, returns none and copies it to `wrong`.
-std::optional<std::vector<Action>> read_actions(std::string_view input, std::string& wrong) {
-  std::vector<Action> actions;
-  while (!input.empty()) {
-    const std::string_view line = take_line(input);
-    if (is_prose(line)) continue;
-    std::vector<std::string> words = split_words(line);
-    const auto after = parse_duration(words.front());
-    words.erase(words.begin());
-    std::string reason = "it does not begin with a time";
-    const auto kind = after ? parse_action(words, reason) : std::nullopt;
-    if (!kind) {
-      wrong = std::string(line) + ": " + reason;
-      return std::nullopt;
-    }
-    if (!actions.empty() && Instant() + *after < actions.back().at) {
-      wrong = std::string(line) + ": it comes before the line above";
-      return std::nullopt;
-    }
-    actions.push_back({Instant() + *after, *kind});
-  }
-  return actions;
-}
-
 /// Reads the words and lines after `cluster` into `plan`. Returns "" or the error.
 std::string read_cluster(const std::vector<std::string>& words, std::string_view input, Plan& plan) {
   std::string lines(input);
@@ -111,6 +87,29 @@ std::string scenario_text(std::string_view about, const Plan& plan, std::string_
   out += "cluster\n";
   for (const std::string& line : settings(plan)) out += line + "\n";
   return out + "----\nok\n\nschedule\n" + std::string(actions) + "----\nok\n\nconverge\n----\npass\n";
+}
+
+std::optional<std::vector<Action>> read_actions(std::string_view input, std::string& wrong) {
+  std::vector<Action> actions;
+  while (!input.empty()) {
+    const std::string_view line = take_line(input);
+    if (is_prose(line)) continue;
+    std::vector<std::string> words = split_words(line);
+    const auto after = parse_duration(words.front());
+    words.erase(words.begin());
+    std::string reason = "it does not begin with a time";
+    const auto kind = after ? parse_action(words, reason) : std::nullopt;
+    if (!kind) {
+      wrong = std::string(line) + ": " + reason;
+      return std::nullopt;
+    }
+    if (!actions.empty() && Instant() + *after < actions.back().at) {
+      wrong = std::string(line) + ": it comes before the line above";
+      return std::nullopt;
+    }
+    actions.push_back({Instant() + *after, *kind});
+  }
+  return actions;
 }
 
 std::optional<WrittenRun> read_written_run(std::string_view text, std::string& wrong) {

@@ -46,6 +46,8 @@ struct WrittenRun {
   std::vector<Action> actions;
 };
 std::optional<WrittenRun> read_written_run(std::string_view text, std::string& wrong);
+/// Reads lines of the form "TIME ACTION". If another line is found, returns none and copies it to `wrong`.
+std::optional<std::vector<Action>> read_actions(std::string_view input, std::string& wrong);
 
 /// The plan from which scenarios start: no drawn requests or faults, and everything takes about a millisecond.
 Plan story_plan();

@@ -28,7 +28,7 @@ Duration request_timeout(const Plan& plan) {
 Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_of_actions, Timeline* timeline)
     : plan_(plan),
       trace_(is_trace_wanted),
-      history_(plan_.user_clients()),
+      history_(plan_.user_clients(), plan_.origin == nullptr),
       workload_(plan_, history_),
       judge_(plan_, request_timeout(plan_) + reply_patience_beyond_request_timeout),
       actions_(told_of_actions),
@@ -46,6 +46,13 @@ Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_
       users_(stage_, transports_),
       auditor_(stage_, transports_, Client::Role::auditor, plan_.all_clients() + 1),
       writer_(stage_, transports_, Client::Role::writer, plan_.all_clients() + 2) {
+  if (plan_.origin != nullptr) {
+    const Replica& recorded = *plan_.origin->replica;
+    const raft::Mark committed = recorded.raft().mark_at(recorded.raft().commit_index());
+    judge_.commits().begin_at(committed.index, committed.term);
+    judge_.replay().begin_at(recorded.status().applied_index);
+    history_.saw_revision(recorded.store().current_revision().value());
+  }
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {
     const Machine::Surroundings around = {plan_, world_, network_, judge_, history_, hash_, trace_, timeline};
     machines_.push_back(std::make_unique<Machine>(around, transports_.at(number - 1), number));
@@ -109,7 +116,7 @@ Report Simulation::run() {
 }
 
 bool Simulation::is_workload_over() const {
-  return plan_.is_scripted ? is_end_wanted_ && has_played() : stage_.operations_left == 0;
+  return has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
 }
 
 bool Simulation::is_everybody_idle() const {
@@ -284,7 +291,7 @@ void Simulation::judge_final_phase() {
     for (const auto& machine : machines_) {
       if (!machine->is_down()) machine->check_invariants();
     }
-    judge_.conclude(history_);
+    if (history_.is_complete()) judge_.conclude(history_);
     is_over_ = true;
     return;
   }

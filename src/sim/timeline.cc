@@ -30,6 +30,10 @@ MemberState state_of(const Simulation& simulation, std::uint64_t number) {
   const ReplicaStatus status = machine.status();
   std::uint64_t leader = machines.size();
   while (leader > 0 && machines[leader - 1]->id() != status.leader) --leader;
+  return state_of(status, leader);
+}
+
+MemberState state_of(const ReplicaStatus& status, std::uint64_t leader) {
   return {.is_up = true,
           .role = status.is_leader    ? "leads"
                   : status.is_learner ? "learns"
@@ -51,7 +55,8 @@ std::string describe(std::uint64_t number, const MemberState& state) {
 
 void Timeline::add(std::string lane, MarkKind kind, std::string text) {
   has_something_ = true;
-  happenings_.push_back({next_moment(), std::move(lane), kind, std::move(text), std::nullopt});
+  const bool is_landmark = kind == MarkKind::fault || kind == MarkKind::network || kind == MarkKind::violation;
+  happenings_.push_back({next_moment(), std::move(lane), kind, std::move(text), std::nullopt, is_landmark});
 }
 
 void Timeline::on_input(std::uint64_t member, const Input& input) {
@@ -69,7 +74,12 @@ void Timeline::on_input(std::uint64_t member, const Input& input) {
   // A message that arrives twice is drawn once. Among equal messages, the first pending one is taken.
   has_something_ = true;
   std::deque<std::size_t>& same = found->second;
-  while (same.size() > 1 && arrows_[same.front()].to_moment) same.pop_front();
+  const auto is_over = [this](const Arrow& sent) {
+    const bool is_old =
+        sent.from_moment < next_moment() && moments_.back().at - moments_[place_of(sent.from_moment)].at > lost_after_;
+    return sent.to_moment.has_value() || is_old;
+  };
+  while (same.size() > 1 && is_over(arrows_[same.front()])) same.pop_front();
   Arrow& arrow = arrows_[same.front()];
   if (!arrow.to_moment) arrow.to_moment = next_moment();
 }
@@ -115,40 +125,92 @@ void Timeline::on_action(const ActionKind& action) {
 }
 
 void Timeline::after_step(const Simulation& simulation) {
-  look_at_members(simulation);
+  for (std::uint64_t member = 1; member <= simulation.machines().size(); ++member)
+    set_state(member, state_of(simulation, member));
   look_at_clients(simulation);
   look_at_watches(simulation);
   if (simulation.violation() && !std::exchange(has_told_violation_, true)) {
     add("network", MarkKind::violation,
         std::string(simulation.violation()->oracle) + ": " + simulation.violation()->message);
   }
-  if (std::exchange(has_something_, false)) moments_.push_back({simulation.now(), simulation.events()});
+  end_moment(simulation.now(), simulation.events());
 }
 
-void Timeline::after_death(const Simulation& simulation) {
-  moments_.push_back({simulation.now(), simulation.events()});
+void Timeline::end_moment(Instant at, std::uint64_t event) {
+  if (std::exchange(has_something_, false)) moments_.push_back({at, event, next_moment_++});
+  if (moments_.size() > 3 * moments_kept) thin_out();
 }
 
-void Timeline::look_at_members(const Simulation& simulation) {
-  states_.resize(simulation.machines().size());
-  for (std::size_t i = 0; i < states_.size(); ++i) {
-    MemberState state = state_of(simulation, i + 1);
-    if (state == states_[i]) continue;
-    const MemberState& before = states_[i];
-    std::string text;
-    if (before.is_up != state.is_up) {
-      text = state.is_up ? "is up" : "is down";
-    } else if (before.role != state.role) {
-      text = state.role + " in term " + std::to_string(state.term);
-    } else if (before.term != state.term) {
-      text = "term " + std::to_string(state.term);
-    } else if (before.revision != state.revision) {
-      text = "revision " + std::to_string(state.revision);
-    }
-    add(member_lane(i + 1), MarkKind::state, text);
-    happenings_.back().state = state;
-    states_[i] = std::move(state);
+std::size_t Timeline::place_of(std::size_t moment) const {
+  return static_cast<std::size_t>(std::ranges::lower_bound(moments_, moment, {}, &Moment::number) - moments_.begin());
+}
+
+bool Timeline::is_kept(std::size_t moment) const { return moments_[place_of(moment)].number == moment; }
+
+void Timeline::thin_out_moments() {
+  std::set<std::size_t> landmarks = {0, moments_.back().number};
+  for (const Happening& happening : happenings_) {
+    if (happening.is_landmark) landmarks.insert(happening.moment);
   }
+  const auto distance = [&](const Moment& moment) {
+    const std::size_t after = *landmarks.lower_bound(moment.number) - moment.number;
+    const std::size_t before = moment.number - *std::prev(landmarks.upper_bound(moment.number));
+    // The end gets more, because a failed run ends with its failure.
+    return std::min({before, after, (next_moment_ - moment.number) / 16});
+  };
+  std::vector<std::size_t> distances;
+  for (const Moment& moment : moments_) distances.push_back(distance(moment));
+  std::sort(distances.begin(), distances.end());
+  const std::size_t too_far = std::max<std::size_t>(distances[moments_kept], 1);
+  std::erase_if(moments_, [&](const Moment& moment) { return distance(moment) >= too_far; });
+}
+
+void Timeline::thin_out() {
+  if (moments_.size() > moments_kept) thin_out_moments();
+  // The last state of each member in a gap moves to the moment after it.
+  for (Happening& happening : std::exchange(happenings_, {})) {
+    const std::size_t moment = moments_[place_of(happening.moment)].number;
+    if (moment == happening.moment) {
+      happenings_.push_back(std::move(happening));
+    } else if (happening.state) {
+      auto same = happenings_.rbegin();
+      while (same != happenings_.rend() && same->moment == moment && same->lane != happening.lane) ++same;
+      const bool is_new = same == happenings_.rend() || same->moment != moment;
+      (is_new ? happenings_.emplace_back() : *same) = {moment, happening.lane, MarkKind::state, "", happening.state};
+    }
+  }
+  std::map<std::size_t, std::size_t> pending_places;
+  std::size_t place = 0;
+  for (Arrow& arrow : std::exchange(arrows_, {})) {
+    ++place;
+    if (!is_kept(arrow.from_moment) || !is_kept(arrow.to_moment.value_or(arrow.from_moment))) continue;
+    if (!arrow.to_moment) pending_places[place - 1] = arrows_.size();
+    arrows_.push_back(std::move(arrow));
+  }
+  for (const auto& [way, places] : std::exchange(under_way_, {})) {
+    for (const std::size_t former : places) {
+      if (pending_places.contains(former)) under_way_[way].push_back(pending_places[former]);
+    }
+  }
+}
+
+void Timeline::set_state(std::uint64_t member, MemberState state) {
+  states_.resize(std::max<std::size_t>(states_.size(), member));
+  MemberState& before = states_[member - 1];
+  if (state == before) return;
+  std::string text;
+  if (before.is_up != state.is_up) {
+    text = state.is_up ? "is up" : state.role;
+  } else if (before.role != state.role && state.is_up) {
+    text = state.role + " in term " + std::to_string(state.term);
+  } else if (before.term != state.term) {
+    text = "term " + std::to_string(state.term);
+  } else if (before.revision != state.revision) {
+    text = "revision " + std::to_string(state.revision);
+  }
+  add(member_lane(member), MarkKind::state, text);
+  happenings_.back().is_landmark = before.role != state.role && !text.empty();
+  happenings_.back().state = before = std::move(state);
 }
 
 void Timeline::look_at_clients(const Simulation& simulation) {

@@ -17,6 +17,7 @@
 #include "core/host/port/loop.h"
 #include "core/replica/effects.h"
 #include "core/replica/input.h"
+#include "core/replica/replica.h"
 #include "sim/action.h"
 
 namespace metastore::sim {
@@ -35,6 +36,8 @@ struct MemberState {
   std::int64_t revision = 0;
   bool operator==(const MemberState&) const = default;
 };
+/// `leader`: the number of its leader.
+MemberState state_of(const ReplicaStatus& status, std::uint64_t leader);
 /// `number` is that of one of the simulation's machines.
 MemberState state_of(const Simulation& simulation, std::uint64_t number);
 /// "member 1 leads term=2 leader=1 commit=5 applied=5 revision=3".
@@ -50,6 +53,7 @@ struct Happening {
   MarkKind kind = MarkKind::note;
   std::string text;
   std::optional<MemberState> state;  ///< For a member: its state from here on.
+  bool is_landmark = false;          ///< The overview shows it: a fault, a violation, a new role.
 };
 
 /// Leads from a moment on one lane to a moment on another.
@@ -61,14 +65,21 @@ struct Arrow {
   std::string text;
 };
 
+/// A page shows about this many moments, because browsers draw them without delay.
+inline constexpr std::size_t moments_kept = 50'000;
+
+/// Moments are named by their numbers. Of a long run, only those near a landmark or near the end are kept.
 class Timeline {
  public:
   /// A step of the simulation that changed something visible.
   struct Moment {
     Instant at;
     std::uint64_t event = 0;  ///< The number of the event in the simulated world.
+    std::size_t number = 0;
   };
 
+  /// A message counts as lost after `lost_after`, if an equal one was sent later.
+  explicit Timeline(Duration lost_after = Duration::max()) : lost_after_(lost_after) {}
   /// The member with this number has this id.
   void on_boot(std::uint64_t member, MemberId id) { numbers_[id] = member; }
   /// Called at the boundary of a member's replica.
@@ -80,8 +91,19 @@ class Timeline {
 
   /// Records a problem in words. after_step() records the simulation's own violation.
   void on_violation(const std::string& text) { add("network", MarkKind::violation, text); }
-  /// Replaces after_step() for a step that an assertion has interrupted.
-  void after_death(const Simulation& simulation);
+  /// For recordings, and for a step that an assertion has interrupted: the parts of after_step().
+  void add(std::string lane, MarkKind kind, std::string text);
+  void set_state(std::uint64_t member, MemberState state);
+  void end_moment(Instant at, std::uint64_t event);
+  /// Returns 0 for a member that never ran.
+  std::uint64_t number_of(MemberId id) const {
+    const auto found = numbers_.find(id);
+    return found == numbers_.end() ? 0 : found->second;
+  }
+  /// Drops moments beyond moments_kept.
+  void thin_out();
+  /// The position in moments() of the first one that has at least this number.
+  std::size_t place_of(std::size_t moment) const;
 
   const std::deque<Moment>& moments() const { return moments_; }
   const std::deque<Happening>& happenings() const { return happenings_; }
@@ -90,23 +112,20 @@ class Timeline {
  private:
   using Way = std::tuple<std::uint64_t, std::uint64_t, std::string>;
 
-  /// Returns 0 for a member that never ran.
-  std::uint64_t number_of(MemberId id) const {
-    const auto found = numbers_.find(id);
-    return found == numbers_.end() ? 0 : found->second;
-  }
-  void add(std::string lane, MarkKind kind, std::string text);
-  std::size_t next_moment() const { return moments_.size(); }
-  void look_at_members(const Simulation& simulation);
+  std::size_t next_moment() const { return next_moment_; }
+  bool is_kept(std::size_t moment) const;
+  void thin_out_moments();
   void look_at_clients(const Simulation& simulation);
   void look_at_watches(const Simulation& simulation);
 
+  const Duration lost_after_;
   std::deque<Moment> moments_;
   std::deque<Happening> happenings_;
   std::deque<Arrow> arrows_;
   std::map<Way, std::deque<std::size_t>> under_way_;  ///< Arrows of messages that have not arrived.
   std::map<MemberId, std::uint64_t> numbers_;
   std::vector<MemberState> states_;
+  std::size_t next_moment_ = 0;
   std::size_t operations_seen_ = 0;
   std::map<std::size_t, std::size_t> pending_;  ///< The moments at which requests without an answer were sent.
   std::vector<std::size_t> watch_events_seen_;  ///< By session.

@@ -14,6 +14,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.checks_at_start = prng.chance(1, 8);
   if (prng.chance(1, 8)) tuning.check_interval = interval();
   if (prng.chance(1, 8)) tuning.compaction_check_interval = interval();
+  if (prng.chance(1, 4)) tuning.trace_bytes = std::uint64_t{16'384} << prng.below(8);
   return tuning;
 }
 

@@ -16,6 +16,7 @@ struct Tuning {
   bool checks_at_start = false;
   Duration check_interval;
   Duration compaction_check_interval;
+  std::uint64_t trace_bytes = 0;  ///< --trace-size.
 };
 
 Tuning draw_tuning(std::uint64_t seed);

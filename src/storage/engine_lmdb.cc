@@ -350,6 +350,20 @@ class EngineLmdb final : public port::Engine {
 
 }  // namespace
 
+StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor) {
+  const auto environment = Environment::open(path, 2 * size_of(path) + map_bytes_min);
+  if (!environment) return environment.error();
+  Transaction transaction;
+  TableHandles handles;
+  int code = transaction.begin(*environment.value(), MDB_RDONLY);
+  if (code == 0) code = open_tables(transaction, 0, handles);
+  if (code != 0) return failed("read", path, code);
+  Rows rows(*environment.value(), transaction, handles);
+  const StorageResult<Summary> all = rows.format();
+  Summary found;
+  return all ? rows.read(table, found, all.value(), visitor) : all.error();
+}
+
 StorageStatus EnginesLmdb::create() {
   EngineLmdb engine(files_, directory_, file_before, options_);
   if (const StorageStatus status = engine.create(); !status) return status;

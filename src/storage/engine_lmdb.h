@@ -39,6 +39,10 @@ class EnginesLmdb final : public port::Engines {
   const EngineOptions options_;
 };
 
+/// Reads a table of an existing file without a write transaction. An engine may commit once meanwhile, because LMDB
+/// reuses the pages of a state only in the second transaction after it.
+port::StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor);
+
 }  // namespace metastore::storage
 
 #endif  // METASTORE_STORAGE_ENGINE_LMDB_H_

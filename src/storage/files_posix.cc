@@ -256,6 +256,20 @@ StorageStatus PosixFiles::rename(std::string_view from, std::string_view to) {
   return Done{};
 }
 
+bool PosixFiles::is_locked(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return false;
+  const bool locked = ::flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  ::close(descriptor);
+  return locked;
+}
+
+StorageStatus PosixFiles::link(std::string_view from, std::string_view to) {
+  if (::linkat(descriptor_, relative(from).c_str(), descriptor_, relative(to).c_str(), 0) != 0)
+    return failed("link", full_path(from));
+  return Done{};
+}
+
 StorageStatus PosixFiles::remove(std::string_view path) {
   if (::unlinkat(descriptor_, relative(path).c_str(), 0) != 0) return failed("remove", full_path(path));
   return Done{};

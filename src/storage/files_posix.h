@@ -21,6 +21,8 @@ class PosixFiles final : public port::Files {
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_exclusively(const std::string& directory);
   /// For a tool that only reads. The directory must exist; another process may be using it.
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_existing(const std::string& directory);
+  /// Whether a process has locked the file exclusively. False if it cannot be opened.
+  static bool is_locked(const std::string& path);
   /// One file outside any data directory.
   static port::StorageResult<std::unique_ptr<port::File>> open_to_read(const std::string& path);
 
@@ -41,6 +43,8 @@ class PosixFiles final : public port::Files {
   port::StorageStatus remove(std::string_view path) override;
   port::StorageStatus sync_directory(std::string_view directory) override;
 
+  port::StorageStatus link(std::string_view from, std::string_view to) override;
+  std::string full_path(std::string_view path) const;
   /// Files that are opened later, and directories, are not synced (--unsafe-no-fsync).
   void stop_syncing() { syncs_ = false; }
 
@@ -49,7 +53,6 @@ class PosixFiles final : public port::Files {
 
   /// `path` for the system calls: relative to this directory, or absolute.
   std::string relative(std::string_view path) const;
-  std::string full_path(std::string_view path) const;
 
   const std::string directory_;
   const int descriptor_;

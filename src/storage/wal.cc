@@ -53,13 +53,13 @@ Wal::Wal(port::Files& files, std::string directory, const Limits& limits, const 
       frames_(crc) {}
 
 StorageStatus Wal::create(port::Files& files, std::string directory, const Metadata& metadata,
-                          const raft::LogWrite& first) {
+                          const raft::LogWrite& first, const raft::Mark& after) {
   Wal wal(files, std::move(directory), Limits{}, metadata, 0);
   if (const StorageStatus status = wal.remove_next(); !status) return status;
   if (const StorageStatus status = wal.open_next(); !status) return status;
   wal.frames_.add_crc();
   wal.frames_.add(metadata);
-  wal.frames_.add(raft::Mark{});
+  wal.frames_.add(after);
   wal.take(first);
   wal.frames_.add(wal.hard_state_);
   return wal.publish_next(Segment{});

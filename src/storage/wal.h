@@ -23,9 +23,10 @@ namespace metastore::storage {
 
 class Wal {
  public:
-  /// Creates a log of one segment with one batch. The segment gets its name only when it is durable.
+  /// Creates a log of one segment with one batch, which follows `after`. The segment gets its name only when it is
+  /// durable.
   static port::StorageStatus create(port::Files& files, std::string directory, const Metadata& metadata,
-                                    const raft::LogWrite& first);
+                                    const raft::LogWrite& first, const raft::Mark& after = {});
 
   /// What a reader found out about a log.
   struct Position {

@@ -2,7 +2,8 @@
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
 the median of the rounds. Prints a table and writes it as JSON.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [recovery | growth] [--quick | --smoke] [--only=WORD] [--json=PATH]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT [recovery | growth | recorder] [--quick | --smoke]
+                [--only=WORD] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
 the number of puts, and the kernel wrote at least the puts' bytes to disk for this server. Before anything is measured,
@@ -25,6 +26,7 @@ from servers import Server
 from cluster_rows import ClusterRows
 from growth_rows import GrowthRows
 from login_rows import add_login_rows
+from recorder_rows import SIDES, add_recorder_rows
 from tls_rows import TlsRows
 
 VALUE_BYTES = 256
@@ -41,12 +43,15 @@ class Settings:
     def __init__(self, words):
         self.recovery = "recovery" in words
         self.is_growth = "growth" in words
+        self.is_recorder = "recorder" in words
         self.quick = "--quick" in words
         self.smoke = "--smoke" in words
         values = dict(word[2:].split("=", 1) for word in words if word.startswith("--") and "=" in word)
         self.only = values.get("only", "")
         self.json = values.get("json", "build/bench.json")
         self.rounds = 1 if self.smoke else 3 if self.quick else 5
+        # A difference of 2% needs many rounds.
+        self.rounds *= 8 if self.is_recorder else 1
         self.seconds = 0.02 if self.smoke else 0.3 if self.quick else 1.0
         self.keys = 1_000 if self.smoke else 20_000 if self.quick else 100_000
         self.many_keys = 2_000 if self.smoke else 50_000 if self.quick else 1_000_000
@@ -393,6 +398,9 @@ class Bench:
         if self.settings.is_growth:
             GrowthRows(self).run()
             return
+        if self.settings.is_recorder:
+            add_recorder_rows(self)
+            return
         if self.settings.recovery:
             ClusterRows(self).recovery()
             return
@@ -444,6 +452,8 @@ def main():
         binaries = {OURS: metastore, ETCD: etcd}
         if settings.is_growth:
             binaries = {f"{keys:,} keys": metastore for keys in settings.growth}
+        if settings.is_recorder:
+            binaries = dict.fromkeys(SIDES, metastore)
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()
         bench.run()

@@ -115,8 +115,8 @@ class BrokenMachine(unittest.TestCase):
         """Checks that the process ended with a failure while it served."""
         self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
         errors = [line for line in self.member.said() if json.loads(line)["level"] == "error"]
-        self.assertEqual(1, len(errors), errors)
-        self.assertEqual(self.member.said()[-1], errors[0])
+        self.assertEqual(self.member.said()[-2:], errors)
+        self.assertIn("metastore-sim replay", errors[1])
         for word in words:
             self.assertIn(word, json.loads(errors[0])["error"])
 

@@ -58,6 +58,8 @@ test('hostile peers', python, args: [files('hostile_peer_test.py'), metastore, l
   timeout: 180)
 test('flags', python, args: [files('flags_test.py'), metastore], suite: 'integration', timeout: 180)
 test('http', python, args: [files('http_test.py'), metastore], suite: 'integration', timeout: 300)
+test('traces', python, args: [files('trace_test.py'), metastore, metastore_sim, load_client], suite: 'integration',
+  timeout: 180)
 test('locks', python, args: [files('locks_test.py'), metastore], suite: 'integration', timeout: 180)
 test('examples', python, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python, args: [files('gateway_clients_test.py'), metastore], suite: 'ecosystem', timeout: 900)

@@ -1,6 +1,7 @@
 """Starts real servers for the integration tests: MetaStore and Debian's etcd, on ports chosen by the kernel, each in
 its own directory. No server outlives its `with` block."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -180,10 +181,13 @@ class Cluster:
         raise AssertionError("no leader:\n" + "\n".join(member.log()[-2000:] for member in members))
 
     def __enter__(self):
-        for member in self.members:
-            member.start(wait=False)
-        for member in self.members:
-            member.wait_ready()
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self)
+            for member in self.members:
+                member.start(wait=False)
+            for member in self.members:
+                member.wait_ready()
+            on_failure.pop_all()
         return self
 
     def __exit__(self, *_):

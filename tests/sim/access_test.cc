@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "core/base/field_codec.h"
 #include "core/kv/message.h"
 #include "server/member.h"
 #include "sim/access/access_checker.h"
@@ -96,11 +97,11 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
   }
   void on_input(const Input& input) override {
     checker.on_input(1, input, member_->replica());
-    if (Encoder out(seen); !seen.empty()) encode(out, input);
+    if (Encoder out(seen); !seen.empty()) write_value(out, input);
   }
   void on_effects(const Effects& effects) override {
     checker.on_effects(1, loop_.now(), effects, member_->replica());
-    if (Encoder out(seen); !seen.empty()) encode(out, effects);
+    if (Encoder out(seen); !seen.empty()) write_value(out, effects);
   }
   void member_failed(const port::StorageError& error) override { FAIL(error.message); }
   void member_removed() override { FAIL("removed"); }

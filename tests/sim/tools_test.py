@@ -177,6 +177,10 @@ class Page(unittest.TestCase):
             "for (let i = 0; i < 20; ++i) { element('back').click(); look(); } return seen; })()")
         wanted = dict(zip(sorted(set(steps)), self.told_panels(sorted(set(steps))), strict=True))
         self.assertEqual(seen, [wanted[step] for step in steps])
+        opening, clicked = chromium.evaluate(
+            "go(0); overview.onclick({offsetX: overviewX(model.opening)}); [model.opening, moment]")
+        self.assertGreater(opening, 0)
+        self.assertEqual(self.data["moments"][clicked][0], self.data["moments"][opening][0])
         self.assertEqual(chromium.complaints(), [])
         self.assertEqual(chromium.requests(), [self.path.as_uri()])
         self.assertEqual(chromium.evaluate("performance.getEntriesByType('resource').length"), 0)

@@ -19,10 +19,11 @@ MAY_INCLUDE = {
     "net": ["core"],
     "storage": ["core"],
     "backup": ["core", "storage"],
+    "recorder": ["core", "storage"],
     "api": ["core"],
     "login": ["core", "net"],
-    "server": ["core", "net", "storage", "backup", "api", "login"],
-    "sim": ["core", "net", "storage", "backup", "api", "login", "server"],
+    "server": ["core", "net", "storage", "backup", "recorder", "api", "login"],
+    "sim": ["core", "net", "storage", "backup", "recorder", "api", "login", "server"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or

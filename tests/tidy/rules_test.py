@@ -8,6 +8,9 @@ from source_tree import SourceTree
 
 # rule -> (files that break it, words of the finding), (files that do not).
 EXAMPLES = {
+    "listed_fields": [
+        ({"src/core/a.h": "class A {\n  int a_ = 0;\n  Term b_;\n  METASTORE_FIELDS(a_);\n};\n"}, "add b_"),
+        {"src/core/a.h": "class A {\n  Term b_;\n  Calls& c_;\n  // b_ is a cache.\n  METASTORE_FIELDS();\n};\n"}],
     "include_directions": [
         ({"src/core/mvcc/store.cc": '#include "core/lease/lessor.h"\n'}, "core/mvcc may not include"),
         ({"src/core/raft/raft.h": '#include "core/kv/method.h"\n'}, "core/raft may not include"),

@@ -13,6 +13,7 @@
 
 #include "core/auth/role.h"
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/result.h"
 
 namespace metastore::auth {
@@ -29,6 +30,7 @@ struct User {
   bool has_no_password = false;  ///< Only a certificate proves this user.
   Names roles = {};
   bool operator==(const User&) const = default;
+  METASTORE_FIELDS(password_hash, has_no_password, roles);
 };
 
 /// Invariant: while authentication is enabled, the user root exists and has the role root.
@@ -71,6 +73,7 @@ class Accounts {
     bool any = false;
     Names users;
     Names roles;
+    METASTORE_FIELDS(any, users, roles);
   };
   /// What has changed since the last call; for a checkpoint.
   Changes take_changes() { return std::exchange(changes_, {}); }
@@ -86,6 +89,7 @@ class Accounts {
   std::map<std::string, Role, std::less<>> roles_;
   Changes changes_;
   mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
+  METASTORE_FIELDS(is_enabled_, revision_, users_, roles_, changes_, hash_);
 };
 
 }  // namespace metastore::auth

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 
@@ -34,6 +35,7 @@ struct Caller {
     return {Kind::user, Bytes::copy_of(name), revision};
   }
   bool operator==(const Caller&) const = default;
+  METASTORE_FIELDS(kind, name, proven_at, expires_at);
 };
 
 }  // namespace metastore::auth

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 
 namespace metastore::auth {
 
@@ -21,6 +22,7 @@ struct Permission {
   std::string key;
   std::string range_end;  ///< Empty: `key` alone. One zero byte: all keys from `key` on.
   bool operator==(const Permission&) const = default;
+  METASTORE_FIELDS(access, key, range_end);
 };
 
 /// The end of an interval that has none.
@@ -47,6 +49,7 @@ class Role {
   std::vector<Permission> permissions_;
   /// For reading and for writing: the end of each interval by its first key. No two of them touch.
   std::array<std::map<std::string, std::string, std::less<>>, 2> intervals_;
+  METASTORE_FIELDS(permissions_, intervals_);
 };
 
 }  // namespace metastore::auth

@@ -22,6 +22,10 @@ void Tokens::expire(Instant since, std::size_t count_max) {
   }
 }
 
+void Tokens::on_loaded() {
+  for (auto token = by_use_.begin(); token != by_use_.end(); ++token) by_digest_.emplace(token->digest, token);
+}
+
 void Tokens::revoke(BytesView user) {
   std::erase_if(by_use_,
                 [&](const Token& token) { return token.user.view() == user && by_digest_.erase(token.digest) > 0; });

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/time.h"
 
 namespace metastore::auth {
@@ -29,9 +30,14 @@ class Tokens {
     std::string digest;
     Bytes user;
     Instant used_at;
+    METASTORE_FIELDS(digest, user, used_at);
   };
+  void on_loaded();
+
   std::list<Token> by_use_;  ///< The least recently used one is first.
   std::map<std::string, std::list<Token>::iterator, std::less<>> by_digest_;
+  // Rebuilt: by_digest_.
+  METASTORE_FIELDS(by_use_);
 };
 
 }  // namespace metastore::auth

@@ -36,8 +36,7 @@ std::uint64_t Decoder::u64() {
     value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
     if (byte < 0x80) return value;
   }
-  ok_ = false;
-  rest_ = {};
+  fail();
   return 0;
 }
 
@@ -49,8 +48,7 @@ std::int64_t Decoder::i64() {
 bool Decoder::boolean() {
   const std::uint64_t raw = u64();
   if (raw > 1) {
-    ok_ = false;
-    rest_ = {};
+    fail();
     return false;
   }
   return raw == 1;
@@ -59,8 +57,7 @@ bool Decoder::boolean() {
 BytesView Decoder::bytes() {
   const std::uint64_t size = u64();
   if (!ok_ || size > rest_.size()) {
-    ok_ = false;
-    rest_ = {};
+    fail();
     return {};
   }
   const BytesView value = rest_.substr(0, size);

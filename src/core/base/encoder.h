@@ -57,6 +57,11 @@ class Decoder {
   bool ok() const { return ok_; }
   bool at_end() const { return rest_.empty(); }
   BytesView rest() const { return rest_; }
+  /// For a value that was read but is invalid.
+  void fail() {
+    ok_ = false;
+    rest_ = {};
+  }
 
   std::uint64_t u64();
   std::int64_t i64();

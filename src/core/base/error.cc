@@ -14,7 +14,7 @@ struct Row {
   Outcome outcome;
 };
 
-constexpr std::array rows = {
+constexpr Row rows[] = {
 #define METASTORE_ERROR_ROW(name, code, text, outcome) Row{#name, StatusCode::code, text, Outcome::outcome},
     METASTORE_ERRORS(METASTORE_ERROR_ROW)
 #undef METASTORE_ERROR_ROW
@@ -22,7 +22,7 @@ constexpr std::array rows = {
 
 const Row& row(ErrorCode code) {
   const auto position = static_cast<std::size_t>(code);
-  ASSERT(position < rows.size());
+  ASSERT(position < std::size(rows));
   return rows[position];
 }
 
@@ -32,5 +32,12 @@ StatusCode status_code(ErrorCode code) { return row(code).status; }
 std::string_view text(ErrorCode code) { return row(code).text; }
 Outcome outcome(ErrorCode code) { return row(code).outcome; }
 std::string_view name(ErrorCode code) { return row(code).name; }
+
+std::optional<ErrorCode> error_named(std::string_view name) {
+  for (std::size_t position = 0; position < std::size(rows); ++position) {
+    if (rows[position].name == name) return static_cast<ErrorCode>(position);
+  }
+  return std::nullopt;
+}
 
 }  // namespace metastore

@@ -5,6 +5,7 @@
 #define METASTORE_CORE_BASE_ERROR_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -131,6 +132,7 @@ std::string_view text(ErrorCode code);
 Outcome outcome(ErrorCode code);
 /// The enumerator's own name, such as "future_revision"; for transcripts.
 std::string_view name(ErrorCode code);
+std::optional<ErrorCode> error_named(std::string_view name);
 
 }  // namespace metastore
 

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <span>
 
+#include "core/base/fields.h"
+
 namespace metastore {
 
 /// `count` bounds, each twice the previous one.
@@ -43,6 +45,7 @@ class Histogram {
  private:
   std::array<std::uint64_t, bounds.size() + 1> counts_{};
   std::uint64_t sum_ = 0;
+  METASTORE_FIELDS(sum_);
 };
 
 }  // namespace metastore

@@ -132,6 +132,17 @@ struct Limits {
 #define METASTORE_LIMIT_FIELD(name, value, unit, reason) std::uint64_t name = value;
   METASTORE_LIMITS(METASTORE_LIMIT_FIELD)
 #undef METASTORE_LIMIT_FIELD
+  // What METASTORE_FIELDS writes for other classes.
+#define METASTORE_LIMIT_NAME(name, value, unit, reason) #name ", "
+#define METASTORE_LIMIT_ITEM(name, value, unit, reason) , name
+  void list_fields(auto& visit) {
+    visit(METASTORE_LIMITS(METASTORE_LIMIT_NAME) METASTORE_LIMITS(METASTORE_LIMIT_ITEM));
+  }
+  void list_fields(auto& visit) const {
+    visit(METASTORE_LIMITS(METASTORE_LIMIT_NAME) METASTORE_LIMITS(METASTORE_LIMIT_ITEM));
+  }
+#undef METASTORE_LIMIT_NAME
+#undef METASTORE_LIMIT_ITEM
   bool operator==(const Limits&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/base/fields.h"
 #include "core/base/time.h"
 
 namespace metastore {
@@ -31,6 +32,7 @@ class Prng {
 
  private:
   std::array<std::uint64_t, 4> state_;
+  METASTORE_FIELDS(state_);
 };
 
 }  // namespace metastore

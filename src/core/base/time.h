@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <limits>
 
+#include "core/base/fields.h"
+
 namespace metastore {
 
 class Duration {
@@ -59,6 +61,7 @@ class Instant {
 struct WallTime {
   std::int64_t unix_nanoseconds = 0;
   auto operator<=>(const WallTime&) const = default;
+  METASTORE_FIELDS(unix_nanoseconds);
 };
 
 }  // namespace metastore

@@ -15,7 +15,7 @@ void Host::start(const Executors& executors, std::unique_ptr<Replica> replica) {
 
 void Host::post(Event event) {
   if (failed_) return;
-  inbox_.push_back(std::move(event));
+  inbox_.push_back({Instant(), std::move(event)});
   if (replica_ != nullptr) loop_.run_soon(*this);
 }
 
@@ -29,26 +29,27 @@ void Host::storage_failed(const port::StorageError& error) {
 void Host::run() {
   if (failed_) return;
   const Instant now = loop_.now();
-  std::vector<Event> batch = std::exchange(inbox_, {});
+  turn_.swap(inbox_);
+  if (now >= wake_at_) turn_.insert(turn_.begin(), {now, Woken{}});
+  turn_.push_back({now, BatchEnded{}});
+  for (Input& input : turn_) input.now = now;
+  if (recorder_ != nullptr) recorder_->begin_turn(turn_);
   Effects effects;
   const ReplicaProgress before = replica_->progress();
-  if (now >= wake_at_) step(now, Woken{}, effects);
-  for (Event& event : batch) step(now, std::move(event), effects);
-  step(now, BatchEnded{}, effects);
+  for (const Input& input : turn_) {
+    if (executors_->observer != nullptr) executors_->observer->on_input(input);
+    replica_->step(input, effects);
+  }
   const Duration late = now > wake_at_ ? now - wake_at_ : Duration();
   if (auto line = times_.record(before, replica_->progress(), late, loop_.now() - now))
     effects.trace.push_back(*std::move(line));
   execute(std::move(effects));
 }
 
-void Host::step(Instant now, Event event, Effects& effects) {
-  const Input input{now, std::move(event)};
-  if (executors_->observer != nullptr) executors_->observer->on_input(input);
-  replica_->step(input, effects);
-}
-
 void Host::execute(Effects effects) {
   if (executors_->observer != nullptr) executors_->observer->on_effects(effects);
+  if (recorder_ != nullptr) recorder_->end_turn(effects);
+  turn_.clear();
   wake_at_ = effects.wake_at;
   loop_.run_at(*this, wake_at_);
   if (!effects.trace.empty()) executors_->trace.trace(effects.trace);

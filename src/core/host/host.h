@@ -37,23 +37,27 @@ class Host final : public port::Inbox, private port::Task {
   /// Begins to step events. Not done by the constructor, because executors often need the inbox first.
   void start(const Executors& executors, std::unique_ptr<Replica> replica);
 
+  /// Requires: before the first turn.
+  void record_with(port::Recorder& recorder) { recorder_ = &recorder; }
   void post(Event event) override;
   void storage_failed(const port::StorageError& error) override;
 
   /// Requires: started.
   const Replica& replica() const { return *replica_; }
+  port::RecorderCounts recorded() const { return recorder_ != nullptr ? recorder_->counts() : port::RecorderCounts(); }
   const TurnTimes& times() const { return times_; }
 
  private:
   void run() override;
-  void step(Instant now, Event event, Effects& effects);
   void execute(Effects effects);
 
   port::Loop& loop_;
   TurnTimes times_;
   std::unique_ptr<Executors> executors_;
   std::unique_ptr<Replica> replica_;
-  std::vector<Event> inbox_;
+  port::Recorder* recorder_ = nullptr;
+  std::vector<Input> inbox_;  ///< They get their time when the turn begins.
+  std::vector<Input> turn_;
   Instant wake_at_ = Instant::never();
   bool failed_ = false;
 };

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 
 namespace metastore::kv {
@@ -25,6 +26,7 @@ struct Alarm {
   AlarmType type = AlarmType::none;
   MemberId member;
   auto operator<=>(const Alarm&) const = default;
+  METASTORE_FIELDS(type, member);
 };
 
 class Alarms {
@@ -60,6 +62,7 @@ class Alarms {
  private:
   absl::btree_set<Alarm> raised_;
   absl::btree_set<Alarm> changed_;
+  METASTORE_FIELDS(raised_, changed_);
 };
 
 }  // namespace metastore::kv

@@ -56,6 +56,13 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
   return reply(header, response);
 }
 
+void Applier::on_loaded() {
+  store_.range(mvcc::KeyRange::all(), store_.current_revision(), [&](mvcc::Record record) {
+    if (record.lease() != LeaseId()) lessor_.attach(record.lease(), record.key());
+    return true;
+  });
+}
+
 Result<Listing> Applier::list(Request request, const Header& header) {
   Result<Listing> listing = Listing::begin(store_, std::move(request), header);
   if (listing) counts_.add(RangeRequest());

@@ -11,6 +11,7 @@
 #include "core/auth/accounts.h"
 #include "core/auth/tokens.h"
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/base/trace.h"
@@ -88,6 +89,8 @@ class Applier {
  private:
   std::optional<ErrorCode> refusal_of(const Command& command, std::uint64_t cost) const;
   AlarmResponse apply_alarm(const AlarmRequest& request, Applied& applied);
+  /// Attaches the keys to their leases.
+  void on_loaded();
 
   mvcc::Store store_;
   lease::Lessor lessor_;
@@ -96,6 +99,7 @@ class Applier {
   auth::Tokens tokens_;
   Counts counts_;
   std::uint64_t txn_keys_read_ = 0;
+  METASTORE_FIELDS(store_, lessor_, alarms_, accounts_, tokens_, counts_, txn_keys_read_);
 };
 
 }  // namespace metastore::kv

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "core/base/fields.h"
 #include "core/kv/request.h"
 #include "core/kv/response.h"
 
@@ -25,6 +26,7 @@ struct Counts {
 
  private:
   void add_operations(const TxnRequest& txn, const TxnResponse& response);
+  METASTORE_FIELDS(puts, put_bytes, deletes, ranges, txns);
 };
 
 }  // namespace metastore::kv

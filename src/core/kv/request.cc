@@ -248,6 +248,11 @@ Consistency Request::consistency() const {
   return std::visit(choose, body_);
 }
 
+void Request::on_loaded() {
+  body_ = empty_body(method_);
+  ASSERT(std::visit([&](auto& out) { return read(message_.view(), out); }, body_));
+}
+
 Result<Request> decode(Method method, Bytes message, const Limits& limits) {
   Request::Body body = empty_body(method);
   const bool is_readable = std::visit([&](auto& out) { return read(message.view(), out); }, body);

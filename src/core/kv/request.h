@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/kv/alarms.h"
@@ -175,6 +176,7 @@ class Request {
                    StatusRequest, AlarmRequest, DefragmentRequest, HashRequest, HashKvRequest, MoveLeaderRequest,
                    DowngradeRequest, HealthCheckRequest, AuthRequest, SnapshotRequest>;
 
+  Request() = default;
   Request(Method method, Bytes message, Body body)
       : method_(method), message_(std::move(message)), body_(std::move(body)) {}
 
@@ -184,9 +186,13 @@ class Request {
   Consistency consistency() const;
 
  private:
-  Method method_;
+  void on_loaded();
+
+  Method method_ = Method::range;
   Bytes message_;
   Body body_;
+  // Rebuilt: body_.
+  METASTORE_FIELDS(method_, message_);
 };
 
 /// Decodes and checks a client's request.

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/histogram.h"
 #include "core/base/result.h"
 #include "core/base/tagged.h"
@@ -44,6 +45,7 @@ struct Remaining {
   LeaseId id;
   std::int64_t seconds = 0;
   bool operator==(const Remaining&) const = default;
+  METASTORE_FIELDS(id, seconds);
 };
 
 /// In seconds: up to 97 days.
@@ -56,6 +58,7 @@ struct Counts {
   std::uint64_t renewed = 0;  ///< Renewed by this member while it was leader.
   std::uint64_t expired = 0;  ///< Expired on this member while it was leader.
   Histogram<ttl_bounds> ttl_seconds;
+  METASTORE_FIELDS(granted, revoked, renewed, expired, ttl_seconds);
 };
 
 class Lessor {
@@ -164,6 +167,8 @@ class Lessor {
     bool is_handed_out = false;  ///< Returned by take_expired().
     bool is_noting = false;      ///< A note is under way.
     Duration left() const { return Duration::seconds(remaining_seconds > 0 ? remaining_seconds : ttl_seconds); }
+    // The keys follow from the store.
+    METASTORE_FIELDS(ttl_seconds, remaining_seconds, deadline, is_handed_out, is_noting);
   };
 
   void schedule(LeaseId id, Lease& lease, Instant deadline);
@@ -183,6 +188,7 @@ class Lessor {
   /// Those of them that live long enough to need a note, and have none under way.
   absl::btree_set<std::pair<Instant, LeaseId>> notes_;
   std::vector<Remaining> resets_;
+  METASTORE_FIELDS(note_interval_, is_primary_, hash_, counts_, leases_, changed_, deadlines_, notes_, resets_);
 };
 
 }  // namespace metastore::lease

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/mvcc/record.h"
 #include "core/mvcc/revision.h"
 #include "core/mvcc/store.h"
@@ -24,6 +25,7 @@ struct HashOfKeys {
   Revision revision;
   Revision compacted;
   std::uint32_t hash = 0;
+  METASTORE_FIELDS(revision, compacted, hash);
 };
 
 class HashScan {

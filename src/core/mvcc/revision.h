@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 
 namespace metastore::mvcc {
@@ -14,6 +15,7 @@ struct RevisionPair {
   Revision main;
   std::int64_t sub = 0;
   auto operator<=>(const RevisionPair&) const = default;
+  METASTORE_FIELDS(main, sub);
 };
 
 /// The compact revision of a store that was never compacted. It is below every revision that a client can name.

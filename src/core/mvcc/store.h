@@ -19,6 +19,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/result.h"
 #include "core/base/tagged.h"
 #include "core/mvcc/arena.h"
@@ -154,6 +155,8 @@ class Store {
   /// The approximate size of what take_changes() will return.
   std::uint64_t unsaved_bytes() const { return unsaved_bytes_; }
   std::size_t unsaved_count() const { return unsaved_.size() + freed_.size(); }
+  /// Whether take_changes() has returned every record.
+  bool is_saved() const { return saved_ == current_; }
 
   /// dbSizeInUse: the encoded size of the retained records, plus a fixed base. It depends only on the calls so far, not
   /// on what compact_some() has already freed, so it is equal on all members.
@@ -163,6 +166,7 @@ class Store {
   std::uint64_t live_keys() const { return live_keys_; }
   /// The number of records that compactions have freed since the start; for status pages.
   std::uint64_t freed_records() const { return freed_records_; }
+  std::uint64_t freed_bytes() const { return freed_bytes_; }
   /// Continues the counters of the store that this one replaces.
   void continue_figures(const Store& former) { freed_records_ += former.freed_records_; }
 
@@ -230,6 +234,10 @@ class Store {
   std::vector<RevisionPair> freed_;  ///< Revisions up to `saved_` that were freed.
   std::uint64_t unsaved_bytes_ = 0;
   Revision saved_{1};
+  // A Restoration rebuilds arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
+  // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
+  // unsaved_bytes_.
+  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_);
 };
 
 /// The changes of one request. They share one revision. Reads at revision() see them at once; reads at

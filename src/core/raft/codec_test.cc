@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/raft/types.h"
+#include "core/raft/wire_codec.h"
 
 namespace metastore::raft {
 namespace {
@@ -10,8 +11,8 @@ namespace {
 template <typename T>
 std::string encoded(const T& value) {
   std::string out;
-  Encoder encoder(out);
-  encode(encoder, value);
+  Writer encoder{Encoder(out)};
+  write_value(encoder, value);
   return out;
 }
 

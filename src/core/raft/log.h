@@ -10,6 +10,7 @@
 #include <deque>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/raft/types.h"
 
@@ -70,6 +71,7 @@ class Log {
   struct Batch {
     LogWriteId id;
     LogIndex last;  ///< The newest of its entries that has not been replaced.
+    METASTORE_FIELDS(id, last);
   };
 
   void compact(LogIndex checkpointed, LogIndex held, const Limits& limits);
@@ -82,6 +84,8 @@ class Log {
   LogIndex persisted_;
   std::deque<Batch> batches_;        ///< The batches under way; ids and last indexes rise.
   std::uint64_t applied_bytes_ = 0;  ///< The size of the applied entries in memory.
+  METASTORE_FIELDS(compacted_index_, compacted_term_, entries_, applied_, written_, persisted_, batches_,
+                   applied_bytes_);
 };
 
 /// The size of an entry as limits count it: its data and a fixed overhead.

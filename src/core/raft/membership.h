@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/raft/types.h"
 
 namespace metastore::raft {
@@ -33,8 +34,10 @@ class Membership {
   struct Version {
     LogIndex index;
     ConfState conf_state;
+    METASTORE_FIELDS(index, conf_state);
   };
   std::vector<Version> history_;  ///< Indexes rise; never empty.
+  METASTORE_FIELDS(history_);
 };
 
 /// Returns `before` with the change of `entry` applied. A change that cannot be decoded, or that would leave no voter,

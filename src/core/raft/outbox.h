@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/time.h"
 #include "core/raft/raft.h"
 
@@ -36,6 +37,7 @@ class Outbox {
   struct Held {
     LogWriteId write;
     Envelope envelope;
+    METASTORE_FIELDS(write, envelope);
   };
   bool is_idle() const { return durable_ == last_write_; }
 
@@ -43,6 +45,7 @@ class Outbox {
   LogWriteId durable_;
   Instant progress_at_;  ///< When the disk last finished a write, or began one while it was idle.
   std::vector<Held> held_;
+  METASTORE_FIELDS(last_write_, durable_, progress_at_, held_);
 };
 
 }  // namespace metastore::raft

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 
+#include "core/base/fields.h"
 #include "core/raft/types.h"
 
 namespace metastore::raft {
@@ -18,6 +19,7 @@ class Progress {
  public:
   enum class Mode : std::uint8_t { probe, replicate, snapshot };
 
+  Progress() = default;
   /// Starts in mode `replicate` at `next`, because the logs of a healthy cluster agree. A wrong guess costs one
   /// rejection.
   explicit Progress(LogIndex next) : next_index_(next) {}
@@ -51,6 +53,7 @@ class Progress {
   struct Inflight {
     LogIndex last;
     std::uint64_t bytes;
+    METASTORE_FIELDS(last, bytes);
   };
 
   void forget_inflights();
@@ -60,6 +63,7 @@ class Progress {
   LogIndex next_index_;
   std::deque<Inflight> inflights_;
   std::uint64_t inflight_bytes_ = 0;
+  METASTORE_FIELDS(mode_, match_index_, next_index_, inflights_, inflight_bytes_);
 };
 
 }  // namespace metastore::raft

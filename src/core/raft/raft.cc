@@ -291,6 +291,13 @@ const ConfState& Raft::conf_state() const { return state_->conf(); }
 LogIndex Raft::conf_index() const { return state_->membership.index(); }
 const Entry& Raft::entry(LogIndex index) const { return state_->log.entry(index); }
 
+std::optional<LogWriteId> Raft::unfinished_write() const {
+  const Outbox& outbox = state_->outbox;
+  return outbox.durable() == outbox.last_write() ? std::nullopt : std::optional(outbox.last_write());
+}
+
+HardState Raft::hard_state() const { return {state_->term, state_->vote, state_->commit}; }
+
 Mark Raft::mark_at(LogIndex index) const { return {index, state_->log.term_at(index), state_->membership.at(index)}; }
 
 std::vector<PeerStatus> Raft::peers() const {

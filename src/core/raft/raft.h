@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
@@ -62,6 +63,7 @@ struct ReadReady {
   std::uint64_t context = 0;
   LogIndex index;
   bool operator==(const ReadReady&) const = default;
+  METASTORE_FIELDS(context, index);
 };
 
 /// The effects of a call. Raft appends to these lists and never clears them.
@@ -73,6 +75,8 @@ struct Output {
   std::vector<MemberId> snapshots_wanted;   ///< Peers that cannot catch up from this log. See on_snapshot_opened().
   std::vector<Envelope> snapshots_offered;  ///< SnapshotOffers of the leader that this member needs.
   std::vector<TraceLine> trace;
+  // No decision depends on the trace.
+  METASTORE_FIELDS(log_writes, messages, reads_ready, reads_failed, snapshots_wanted, snapshots_offered);
 };
 
 std::string describe(Role role);
@@ -146,6 +150,9 @@ class Raft {
   LogIndex commit_index() const;
   LogIndex last_index() const;
   LogIndex persisted_index() const;
+  /// The newest log write, unless it is durable.
+  std::optional<LogWriteId> unfinished_write() const;
+  HardState hard_state() const;
   const ConfState& conf_state() const;
   /// The index of the newest configuration change in the log.
   LogIndex conf_index() const;
@@ -163,6 +170,7 @@ class Raft {
 
  private:
   std::unique_ptr<State> state_;
+  METASTORE_FIELDS(state_);
 };
 
 }  // namespace metastore::raft

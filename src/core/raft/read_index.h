@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/raft/raft.h"
 
 namespace metastore::raft {
@@ -18,6 +19,7 @@ struct ReadAsked {
   MemberId by;
   std::uint64_t context = 0;
   bool operator==(const ReadAsked&) const = default;
+  METASTORE_FIELDS(by, context);
 };
 
 /// The rounds of one leadership, numbered from 1.
@@ -43,6 +45,7 @@ class ReadRounds {
   LogIndex index_;                  ///< The reads of the current round wait until this index is applied.
   std::vector<ReadAsked> reading_;  ///< The reads of the current round.
   std::vector<ReadAsked> waiting_;  ///< The reads of the next round, which came after the current one began.
+  METASTORE_FIELDS(number_, index_, reading_, waiting_);
 };
 
 /// The reads that a follower has forwarded to its leader.
@@ -67,6 +70,7 @@ class ForwardedReads {
   std::vector<std::uint64_t> asked_;
   std::vector<std::uint64_t> waiting_;
   Instant ask_again_at_;
+  METASTORE_FIELDS(asked_, waiting_, ask_again_at_);
 };
 
 }  // namespace metastore::raft

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/fields.h"
 #include "core/base/prng.h"
 #include "core/raft/log.h"
 #include "core/raft/membership.h"
@@ -35,6 +36,8 @@ struct Peer {
   LogIndex snapshot_index = {};
   /// The peer has received a snapshot. If it has not acknowledged its index by then, the snapshot counts as lost.
   Instant snapshot_lost_at = Instant::never();
+  METASTORE_FIELDS(progress, heard, moved_at, commit_sent, round_sent, round_echoed, is_owed, snapshot_index,
+                   snapshot_lost_at);
 };
 
 /// A leader transfer that is under way (thesis 3.10).
@@ -42,6 +45,7 @@ struct Handover {
   MemberId to;
   Instant ends_at;       ///< When this member gives up and continues to lead.
   bool is_told = false;  ///< TimeoutNow was sent. It is sent again with each heartbeat.
+  METASTORE_FIELDS(to, ends_at, is_told);
 };
 
 /// The state that exists only while this member leads.
@@ -51,6 +55,7 @@ struct Leadership {
   std::map<MemberId, Peer> peers;
   ReadRounds reads;
   std::optional<Handover> handover;
+  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover);
 };
 
 struct State {
@@ -92,6 +97,9 @@ struct State {
   void commit_added_voter();
   /// The new term and vote become durable with the next write.
   void set_term_and_vote(Term new_term, MemberId new_vote);
+  METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
+                   vote_write, written_hard_state, marked, election_deadline, leader_heard, votes, leadership,
+                   forwarded_reads, is_installing);
 };
 
 /// Sends `message` once `write` is durable here.

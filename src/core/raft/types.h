@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 
 namespace metastore::raft {
@@ -23,6 +24,7 @@ struct Entry {
   EntryType type = EntryType::normal;
   Bytes data;  ///< Empty for the first entry of a leader's term.
   bool operator==(const Entry&) const = default;
+  METASTORE_FIELDS(term, index, type, data);
 };
 
 /// It must be durable before a message that claims it is sent (thesis 3.8).
@@ -31,6 +33,7 @@ struct HardState {
   MemberId vote;  ///< 0 if this member has not voted in this term.
   LogIndex commit;
   bool operator==(const HardState&) const = default;
+  METASTORE_FIELDS(term, vote, commit);
 };
 
 /// The voters and learners of a configuration, each list sorted by id. Etcd's ConfState also has three fields for joint
@@ -40,6 +43,7 @@ struct ConfState {
   std::vector<MemberId> voters;
   std::vector<MemberId> learners;
   bool operator==(const ConfState&) const = default;
+  METASTORE_FIELDS(voters, learners);
 };
 
 /// A point of the log. A checkpoint or a snapshot replaces all entries up to it.
@@ -48,6 +52,7 @@ struct Mark {
   Term term;
   ConfState conf_state;
   bool operator==(const Mark&) const = default;
+  METASTORE_FIELDS(index, term, conf_state);
 };
 
 /// One atomic change of the durable log. An appended entry replaces all entries at and after its index. Writes are
@@ -59,6 +64,7 @@ struct LogWrite {
   std::optional<Mark> mark;   ///< A durable checkpoint has everything up to here. Written behind `append`.
   LogIndex release_to;        ///< Once this write is durable, segments with entries up to here only may be removed.
   bool operator==(const LogWrite&) const = default;
+  METASTORE_FIELDS(id, hard_state, append, mark, release_to);
 };
 
 struct VoteRequest {
@@ -68,6 +74,7 @@ struct VoteRequest {
   bool pre_vote = false;
   bool leader_transfer = false;  ///< Members grant it although their leader is alive (thesis 4.2.3).
   bool operator==(const VoteRequest&) const = default;
+  METASTORE_FIELDS(term, last_index, last_term, pre_vote, leader_transfer);
 };
 
 struct VoteReply {
@@ -76,6 +83,7 @@ struct VoteReply {
   bool pre_vote = false;
   bool granted = false;
   bool operator==(const VoteReply&) const = default;
+  METASTORE_FIELDS(term, campaign_term, pre_vote, granted);
 };
 
 struct AppendRequest {
@@ -86,6 +94,7 @@ struct AppendRequest {
   LogIndex commit;
   std::uint64_t read_round = 0;  ///< The leader's newest ReadIndex round (thesis 6.4). The reply repeats it.
   bool operator==(const AppendRequest&) const = default;
+  METASTORE_FIELDS(term, previous_index, previous_term, entries, commit, read_round);
 };
 
 struct AppendReply {
@@ -97,12 +106,14 @@ struct AppendReply {
   Term hint_term;           ///< If rejected: the term at hint_index.
   std::uint64_t read_round = 0;
   bool operator==(const AppendReply&) const = default;
+  METASTORE_FIELDS(term, accepted, match_index, rejected_index, hint_index, hint_term, read_round);
 };
 
 /// The leader tells its successor to campaign at once (thesis 3.10).
 struct TimeoutNow {
   Term term;  ///< Of the leader that hands over.
   bool operator==(const TimeoutNow&) const = default;
+  METASTORE_FIELDS(term);
 };
 
 /// A follower asks the leader of `term` which index its reads must wait for (thesis 6.4).
@@ -110,6 +121,7 @@ struct ReadIndexRequest {
   Term term;
   std::uint64_t context = 0;  ///< The newest read. The answer also counts for all earlier ones.
   bool operator==(const ReadIndexRequest&) const = default;
+  METASTORE_FIELDS(term, context);
 };
 
 struct ReadIndexReply {
@@ -118,6 +130,7 @@ struct ReadIndexReply {
   bool confirmed = false;  ///< False if the receiver does not lead that term.
   LogIndex index;          ///< If confirmed.
   bool operator==(const ReadIndexReply&) const = default;
+  METASTORE_FIELDS(term, context, confirmed, index);
 };
 
 /// The leader offers a snapshot to a peer that needs entries which have left the leader's memory (thesis 5).
@@ -127,6 +140,7 @@ struct SnapshotOffer {
   std::uint64_t image = 0;       ///< Identifies the snapshot, so that a broken transfer can resume.
   std::uint64_t size_bytes = 0;  ///< An estimate, for logs only.
   bool operator==(const SnapshotOffer&) const = default;
+  METASTORE_FIELDS(term, mark, image, size_bytes);
 };
 
 struct SnapshotReply {
@@ -136,6 +150,7 @@ struct SnapshotReply {
   std::uint64_t parts = 0;        ///< If wanted: the number of parts that are durable here.
   std::uint64_t incarnation = 0;  ///< If wanted: the receiver's. The next incarnation starts from part 0.
   bool operator==(const SnapshotReply&) const = default;
+  METASTORE_FIELDS(term, image, wanted, parts, incarnation);
 };
 
 using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, TimeoutNow, ReadIndexRequest,
@@ -146,12 +161,10 @@ struct Envelope {
   MemberId to;
   Message message;
   bool operator==(const Envelope&) const = default;
+  METASTORE_FIELDS(from, to, message);
 };
 
-void encode(Encoder& out, const Entry& entry);
-void encode(Encoder& out, const HardState& state);
 void encode(Encoder& out, const ConfState& state);
-void encode(Encoder& out, const LogWrite& write);
 /// Returns nothing if encode() writes no such bytes.
 std::optional<ConfState> decode_conf_state(Decoder& in);
 

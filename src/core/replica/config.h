@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
@@ -29,6 +30,7 @@ struct CorruptionChecks {
   bool at_start = false;  ///< Before this member serves clients.
   Duration interval;
   Duration compaction_interval;  ///< After a compaction, and at most this often.
+  METASTORE_FIELDS(at_start, interval, compaction_interval);
 };
 
 struct Config {
@@ -47,13 +49,16 @@ struct Config {
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::milliseconds(1000);
   bool pre_vote = true;
-  bool has_engine = true;  ///< False: checkpoints are discarded (--engine=memory).
+  bool has_engine = true;    ///< False: checkpoints are discarded (--engine=memory).
+  bool erases_wait = false;  ///< The flight recorder may delay erases (see Erases).
+  bool is_redacted = false;  ///< In a replay with other values: hashes of the original state cannot match.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.
   std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.
   CorruptionChecks corruption_checks;
   bool is_unhealthy_in_defragment = false;  ///< For grpc.health.v1, so that clients turn to other members.
   bool prefers_revocations = false;         ///< Revocations of leases are accepted up to twice the limits of overload.
+  bool has_fast_keep_alives = false;        ///< A known lease is renewed before committed entries are applied.
   Duration checkpoint_interval = Duration::milliseconds(100);
   Duration watch_progress_interval = Duration::seconds(600);
   Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.
@@ -78,6 +83,11 @@ struct Config {
   Duration lease_note_interval() const {
     return Duration::milliseconds(static_cast<std::int64_t>(limits.lease_checkpoint_ms));
   }
+  METASTORE_FIELDS(member, cluster, incarnation, data_id, seed, name, version, client_urls, heartbeat_interval,
+                   election_timeout, pre_vote, has_engine, erases_wait, is_redacted, advances_first_election,
+                   compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
+                   prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
+                   quota_bytes, retention, strict_reconfig_check, max_learners, initial_peers, limits);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

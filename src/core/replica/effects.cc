@@ -3,34 +3,11 @@
 namespace metastore {
 namespace {
 
-void encode(Encoder& out, const Reply& reply) {
-  out.tagged(reply.id);
-  out.u64(reply.result.index());
-  if (const Bytes* message = std::get_if<Bytes>(&reply.result)) {
-    out.bytes(*message);
-  } else {
-    out.u64(static_cast<std::uint64_t>(std::get<ErrorCode>(reply.result)));
-  }
-}
-
 std::string describe(const Reply& reply) {
   std::string line = "reply #" + std::to_string(reply.id.value()) + ": ";
   if (const Bytes* message = std::get_if<Bytes>(&reply.result))
     return line + std::to_string(message->size()) + " bytes";
   return line + std::string(name(std::get<ErrorCode>(reply.result)));
-}
-
-void encode(Encoder& out, const Chunk& chunk) {
-  out.tagged(chunk.id);
-  out.u64(chunk.message_bytes);
-  out.u64(chunk.parts.size());
-  for (const Bytes& part : chunk.parts) out.bytes(part);
-}
-
-void encode(Encoder& out, const StreamEnd& end) {
-  out.tagged(end.id);
-  out.boolean(end.error.has_value());
-  if (end.error.has_value()) out.u64(static_cast<std::uint64_t>(*end.error));
 }
 
 std::string describe(const Chunk& chunk) {
@@ -41,13 +18,6 @@ std::string describe(const Chunk& chunk) {
   return "stream #" + std::to_string(chunk.id.value()) + ": " + place + std::to_string(bytes) + " bytes";
 }
 
-void encode(Encoder& out, const ImageStep& step) {
-  out.u64(static_cast<std::uint64_t>(step.kind));
-  out.u64(step.image);
-  out.u64(step.parts);
-  out.bytes(step.rows);
-}
-
 std::string describe(const ImageStep& step) {
   const std::string image = "image " + std::to_string(step.image);
   if (step.kind == ImageStep::Kind::install) return image + ": install";
@@ -56,24 +26,10 @@ std::string describe(const ImageStep& step) {
          (step.kind == ImageStep::Kind::last_rows ? ", the last" : "");
 }
 
-void encode(Encoder& out, const BackupStep& step) {
-  out.u64(static_cast<std::uint64_t>(step.kind));
-  out.tagged(step.id);
-  out.bytes(step.rows);
-}
-
 std::string describe(const BackupStep& step) {
   const std::string backup = "backup #" + std::to_string(step.id.value());
   if (step.kind == BackupStep::Kind::rows) return backup + ": " + std::to_string(step.rows.size()) + " bytes of rows";
   return backup + (step.kind == BackupStep::Kind::read ? ": read" : ": drop");
-}
-
-void encode(Encoder& out, const Peer& peer) {
-  out.tagged(peer.id);
-  out.u64(peer.urls.size());
-  for (const std::string& url : peer.urls) out.bytes(url);
-  out.u64(peer.data_id);
-  out.boolean(peer.is_removed);
 }
 
 std::string describe(const Peer& peer) {
@@ -88,45 +44,6 @@ std::string describe(const StreamEnd& end) {
 }
 
 }  // namespace
-
-void encode(Encoder& out, const Effects& effects) {
-  out.u64(effects.log_writes.size());
-  for (const raft::LogWrite& write : effects.log_writes) raft::encode(out, write);
-  out.u64(effects.messages.size());
-  for (const Envelope& message : effects.messages) encode(out, message);
-  out.u64(effects.replies.size());
-  for (const Reply& reply : effects.replies) encode(out, reply);
-  out.u64(effects.chunks.size());
-  for (const Chunk& chunk : effects.chunks) encode(out, chunk);
-  out.u64(effects.stream_ends.size());
-  for (const StreamEnd& end : effects.stream_ends) encode(out, end);
-  out.u64(effects.password_checks.size());
-  for (const PasswordCheck& check : effects.password_checks) {
-    out.tagged(check.id);
-    out.u64(check.login);
-    out.bytes(check.hash);
-    out.u64(check.auth_revision);
-  }
-  out.boolean(effects.checkpoint.has_value());
-  if (effects.checkpoint.has_value()) {
-    out.tagged(effects.checkpoint->applied_index);
-    out.bytes(effects.checkpoint->rows);
-  }
-  out.u64(effects.image_steps.size());
-  for (const ImageStep& step : effects.image_steps) encode(out, step);
-  out.u64(effects.backup_steps.size());
-  for (const BackupStep& step : effects.backup_steps) encode(out, step);
-  out.boolean(effects.defragment);
-  out.boolean(effects.peers.has_value());
-  if (effects.peers.has_value()) {
-    out.u64(effects.peers->size());
-    for (const Peer& peer : *effects.peers) encode(out, peer);
-  }
-  out.boolean(effects.serve);
-  out.boolean(effects.leave);
-  out.boolean(effects.stop_as_corrupt);
-  out.instant(effects.wake_at);
-}
 
 std::string describe(const Effects& effects) {
   std::string lines;

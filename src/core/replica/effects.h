@@ -12,6 +12,7 @@
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/error.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/base/trace.h"
@@ -25,6 +26,7 @@ struct Reply {
   RequestId id;
   std::variant<Bytes, ErrorCode> result;  ///< The response's protobuf message, or the error.
   bool operator==(const Reply&) const = default;
+  METASTORE_FIELDS(id, result);
 };
 
 /// A part of a response message: on a stream, or of a unary reply that is too large for one step. The replica keeps the
@@ -35,6 +37,7 @@ struct Chunk {
   std::uint64_t message_bytes = 0;
   std::vector<Bytes> parts;  ///< To be sent in this order. Streams share the bytes of events and records.
   bool operator==(const Chunk&) const = default;
+  METASTORE_FIELDS(id, message_bytes, parts);
 };
 
 /// Ends a stream, or a unary reply that was sent in chunks.
@@ -42,6 +45,7 @@ struct StreamEnd {
   RequestId id;
   std::optional<ErrorCode> error;  ///< None: the call succeeded.
   bool operator==(const StreamEnd&) const = default;
+  METASTORE_FIELDS(id, error);
 };
 
 /// Another member from the member table. The peer link connects to it and accepts its connections.
@@ -52,6 +56,7 @@ struct Peer {
   std::uint64_t data_id = 0;
   bool is_removed = false;  ///< Do not connect to it. If it connects, tell it that it was removed.
   bool operator==(const Peer&) const = default;
+  METASTORE_FIELDS(id, urls, data_id, is_removed);
 };
 
 /// A step of installing a snapshot in the engine. The snapshot's rows are staged in a second file, which then replaces
@@ -68,6 +73,7 @@ struct ImageStep {
   std::uint64_t parts = 0;
   Bytes rows;
   bool operator==(const ImageStep&) const = default;
+  METASTORE_FIELDS(kind, image, parts, rows);
 };
 
 /// Asks whether the password that came with an Authenticate request matches a bcrypt hash.
@@ -77,6 +83,7 @@ struct PasswordCheck {
   std::string hash;
   std::uint64_t auth_revision = 0;
   bool operator==(const PasswordCheck&) const = default;
+  METASTORE_FIELDS(id, login, hash, auth_revision);
 };
 
 /// A step in making the file for a Snapshot call. None follows a read before its answer.
@@ -90,6 +97,7 @@ struct BackupStep {
   RequestId id;
   Bytes rows = {};
   bool operator==(const BackupStep&) const = default;
+  METASTORE_FIELDS(kind, id, rows);
 };
 
 struct Effects {
@@ -102,7 +110,7 @@ struct Effects {
   std::optional<Checkpoint> checkpoint;        ///< At most one is under way. Answered by CheckpointWritten.
   std::vector<ImageStep> image_steps;          ///< In order. Rows are answered by ImageStaged.
   std::vector<BackupStep> backup_steps;        ///< In order, after the checkpoint and before the image steps.
-  bool defragment = false;                     ///< Rewrite the engine's file, one at a time. Answered by Defragmented.
+  bool defragment = false;                     ///< Rewrite the file after the checkpoint. Answered by Defragmented.
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
@@ -111,10 +119,11 @@ struct Effects {
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
   std::vector<TraceLine> trace;        ///< Log lines, in order. Not part of the hash.
   bool operator==(const Effects&) const = default;
+  // The trace is left out.
+  METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
+                   backup_steps, defragment, peers, serve, leave, stop_as_corrupt, wake_at);
 };
 
-/// Encodes everything but the trace.
-void encode(Encoder& out, const Effects& effects);
 std::string describe(const Effects& effects);
 
 }  // namespace metastore

@@ -3,72 +3,6 @@
 namespace metastore {
 namespace {
 
-struct EventEncoder {
-  Encoder& out;
-
-  void operator()(const Woken&) {}
-  void operator()(const Stopping&) {}
-  void operator()(const Envelope& event) { encode(out, event); }
-  void operator()(const LogWritten& event) { out.tagged(event.id); }
-  void operator()(const ClientRequest& event) {
-    out.tagged(event.id);
-    out.u64(static_cast<std::uint64_t>(event.method));
-    out.bytes(event.message);
-    out.instant(event.deadline);
-    out.i64(event.asked_at.unix_nanoseconds);
-    put(event.caller);
-  }
-  void operator()(const BatchEnded&) {}
-  void operator()(const StreamOpened& event) {
-    out.tagged(event.id);
-    out.u64(static_cast<std::uint64_t>(event.method));
-    out.instant(event.deadline);
-    out.boolean(event.require_leader);
-    put(event.caller);
-  }
-  void operator()(const StreamRequest& event) {
-    out.tagged(event.id);
-    out.bytes(event.message);
-  }
-  void operator()(const StreamRequestsEnded& event) { out.tagged(event.id); }
-  void operator()(const StreamDrained& event) {
-    out.tagged(event.id);
-    out.u64(event.bytes);
-  }
-  void operator()(const StreamClosed& event) { out.tagged(event.id); }
-  void operator()(const CheckpointWritten& event) { out.tagged(event.applied_index); }
-  void operator()(const Defragmented& event) { out.bytes(event.failure); }
-  void operator()(const PeerConnected& event) { out.tagged(event.peer); }
-  void operator()(const PeerUnreachable& event) { out.tagged(event.peer); }
-  void operator()(const PeerLost& event) { out.tagged(event.peer); }
-  void operator()(const Expelled& event) { out.tagged(event.by); }
-  void operator()(const ImageStaged& event) {
-    out.u64(event.image);
-    out.u64(event.parts);
-  }
-  void operator()(const BackupRead& event) {
-    out.tagged(event.id);
-    out.bytes(event.pages);
-    out.u64(event.remaining_bytes);
-    out.bytes(event.digest);
-  }
-  void operator()(const ImageInstalled& event) { out.u64(event.image); }
-  void operator()(const PasswordChecked& event) {
-    out.u64(event.login);
-    out.u64(event.auth_revision);
-    out.bytes(event.error.has_value() ? name(*event.error) : "");
-    out.bytes(event.token_digest);
-  }
-
-  void put(const auth::Caller& caller) {
-    out.u64(static_cast<std::uint64_t>(caller.kind));
-    if (caller.kind == auth::Caller::Kind::anonymous) return;
-    out.bytes(caller.name);
-    out.u64(caller.proven_at);
-    out.instant(caller.expires_at);
-  }
-};
-
 struct EventDescriber {
   std::string operator()(const Woken&) { return "woken"; }
   std::string operator()(const Stopping&) { return "stopping"; }
@@ -115,12 +49,6 @@ struct EventDescriber {
 };
 
 }  // namespace
-
-void encode(Encoder& out, const Input& input) {
-  out.instant(input.now);
-  out.u64(input.event.index());
-  std::visit(EventEncoder{out}, input.event);
-}
 
 std::string describe(const Input& input) {
   return "[" + std::to_string(input.now.nanoseconds() / 1'000) + " us] " + std::visit(EventDescriber{}, input.event);

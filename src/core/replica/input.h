@@ -10,6 +10,7 @@
 #include "core/auth/caller.h"
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/kv/method.h"
@@ -31,30 +32,35 @@ struct Stopping {
 struct PeerConnected {
   MemberId peer;
   bool operator==(const PeerConnected&) const = default;
+  METASTORE_FIELDS(peer);
 };
 
 /// The connection to this peer was refused or reset, so its process has probably ended (decisions: One loop thread).
 struct PeerUnreachable {
   MemberId peer;
   bool operator==(const PeerUnreachable&) const = default;
+  METASTORE_FIELDS(peer);
 };
 
 /// The connection to this peer ended in another way: the peer is silent, or rejects this member's hello.
 struct PeerLost {
   MemberId peer;
   bool operator==(const PeerLost&) const = default;
+  METASTORE_FIELDS(peer);
 };
 
 /// A peer reports that this member has been removed from the cluster.
 struct Expelled {
   MemberId by;
   bool operator==(const Expelled&) const = default;
+  METASTORE_FIELDS(by);
 };
 
 /// All log writes up to `id` are durable.
 struct LogWritten {
   LogWriteId id;
   bool operator==(const LogWritten&) const = default;
+  METASTORE_FIELDS(id);
 };
 
 /// One unary RPC. It gets exactly one Reply, or one message in chunks.
@@ -66,6 +72,7 @@ struct ClientRequest {
   WallTime asked_at = {};  ///< Set for member_add only: the new member's id depends on it.
   auth::Caller caller = {};
   bool operator==(const ClientRequest&) const = default;
+  METASTORE_FIELDS(id, method, message, deadline, asked_at, caller);
 };
 
 /// A streaming RPC begins. All later inputs and effects of the stream carry its id. It ends with one StreamEnd or one
@@ -77,6 +84,7 @@ struct StreamOpened {
   bool require_leader = false;  ///< The stream must end when no leader is known (etcd: Every call).
   auth::Caller caller = {};
   bool operator==(const StreamOpened&) const = default;
+  METASTORE_FIELDS(id, method, deadline, require_leader, caller);
 };
 
 /// One request message on a stream, as received.
@@ -84,12 +92,14 @@ struct StreamRequest {
   RequestId id;
   Bytes message;
   bool operator==(const StreamRequest&) const = default;
+  METASTORE_FIELDS(id, message);
 };
 
 /// The client has sent its last request on the stream. It still reads responses.
 struct StreamRequestsEnded {
   RequestId id;
   bool operator==(const StreamRequestsEnded&) const = default;
+  METASTORE_FIELDS(id);
 };
 
 /// The connection has taken `bytes` of the call's chunks since the last such event. At most one per call and turn.
@@ -97,18 +107,21 @@ struct StreamDrained {
   RequestId id;
   std::uint64_t bytes = 0;
   bool operator==(const StreamDrained&) const = default;
+  METASTORE_FIELDS(id, bytes);
 };
 
 /// The client has closed a stream, or a unary call whose reply is sent in chunks. No effect for it may follow.
 struct StreamClosed {
   RequestId id;
   bool operator==(const StreamClosed&) const = default;
+  METASTORE_FIELDS(id);
 };
 
 /// The checkpoint up to `applied_index` is durable in the engine.
 struct CheckpointWritten {
   LogIndex applied_index;
   bool operator==(const CheckpointWritten&) const = default;
+  METASTORE_FIELDS(applied_index);
 };
 
 /// The first `parts` parts of the image are durable. If they include the last part, all rows were read back and
@@ -117,18 +130,21 @@ struct ImageStaged {
   std::uint64_t image = 0;
   std::uint64_t parts = 0;
   bool operator==(const ImageStaged&) const = default;
+  METASTORE_FIELDS(image, parts);
 };
 
 /// The image has durably replaced the engine's state.
 struct ImageInstalled {
   std::uint64_t image = 0;
   bool operator==(const ImageInstalled&) const = default;
+  METASTORE_FIELDS(image);
 };
 
 /// The engine's file was rewritten without its unused space. If that failed, the file is unchanged.
 struct Defragmented {
   std::string failure;  ///< The reason as a sentence. Empty on success.
   bool operator==(const Defragmented&) const = default;
+  METASTORE_FIELDS(failure);
 };
 
 /// The result of a PasswordCheck, with its login and auth revision.
@@ -138,6 +154,7 @@ struct PasswordChecked {
   std::optional<ErrorCode> error;  ///< None: the password matches.
   std::string token_digest;        ///< Of the simple token to issue. Empty for a JWT, which needs no entry.
   bool operator==(const PasswordChecked&) const = default;
+  METASTORE_FIELDS(login, auth_revision, error, token_digest);
 };
 
 /// The next slice of the file for a Snapshot call.
@@ -147,6 +164,7 @@ struct BackupRead {
   std::uint64_t remaining_bytes = 0;  ///< Of the pages after these.
   Bytes digest;                       ///< The hash of all pages, in the last slice only.
   bool operator==(const BackupRead&) const = default;
+  METASTORE_FIELDS(id, pages, remaining_bytes, digest);
 };
 
 /// The end of a turn: the host has stepped all waiting events. The proposals, reads and acknowledgements that they
@@ -164,9 +182,9 @@ struct Input {
   Instant now;
   Event event;
   bool operator==(const Input&) const = default;
+  METASTORE_FIELDS(now, event);
 };
 
-void encode(Encoder& out, const Input& input);
 std::string describe(const Input& input);
 
 }  // namespace metastore

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "core/base/fields.h"
 #include "core/base/prng.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -47,6 +48,7 @@ class LeaseDuty {
   Term term_;               ///< The term in which the countdown began.
   LogIndex last_proposed_;  ///< The last revocation or note of this leader's term.
   Prng ids_;                ///< Of leases whose clients leave the choice to this member.
+  METASTORE_FIELDS(term_, last_proposed_, ids_);
 };
 
 }  // namespace metastore

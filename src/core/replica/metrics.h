@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/base/histogram.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
@@ -40,6 +41,7 @@ struct SnapshotCounts {
   std::uint64_t successes = 0;
   std::uint64_t failures = 0;
   Histogram<long_work_bounds> nanoseconds;
+  METASTORE_FIELDS(began, successes, failures, nanoseconds);
 };
 
 /// Cheap enough to be read in every turn, to tell what the turn did.
@@ -60,6 +62,8 @@ struct ReplicaCounts {
   Histogram<long_work_bounds> defragment_nanoseconds;
   std::map<MemberId, SnapshotCounts> snapshots_sent;
   std::map<MemberId, SnapshotCounts> snapshots_received;
+  METASTORE_FIELDS(leader_changes, proposals_failed, reads_failed, reads_late, compaction_milliseconds, compacted_at,
+                   defragment_nanoseconds, snapshots_sent, snapshots_received);
 };
 
 struct ReplicaMetrics {

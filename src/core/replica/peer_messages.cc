@@ -3,23 +3,9 @@
 #include <tuple>
 #include <utility>
 
-#include "core/raft/fields.h"
+#include "core/raft/wire_codec.h"
 
 namespace metastore {
-
-static auto fields(raft::Either<ProposalForward> auto& m) {
-  return std::tie(m.term, m.incarnation, m.sequence, m.type, m.data);
-}
-static auto fields(raft::Either<ProposalRefused> auto& m) {
-  return std::tie(m.term, m.incarnation, m.sequence, m.reason);
-}
-static auto fields(raft::Either<LeaderCall> auto& m) { return std::tie(m.term, m.id, m.method, m.message); }
-static auto fields(raft::Either<LeaderReply> auto& m) { return std::tie(m.term, m.id, m.ok, m.error, m.message); }
-static auto fields(raft::Either<StateHash> auto& m) { return std::tie(m.term, m.index, m.hash); }
-static auto fields(raft::Either<SnapshotPart> auto& m) {
-  return std::tie(m.term, m.image, m.number, m.is_last, m.checksum, m.state_hash, m.rows);
-}
-
 namespace {
 
 bool is_well_formed(const raft::AppendRequest& request) {
@@ -36,17 +22,6 @@ bool is_well_formed(const raft::AppendRequest& request) {
 /// A snapshot holds committed entries. So its term is not above the leader's, and its configuration has voters.
 bool is_well_formed(const raft::SnapshotOffer& offer) {
   return offer.mark.term <= offer.term && !offer.mark.conf_state.voters.empty();
-}
-
-template <std::size_t alternative = 0>
-bool get_message(raft::Reader& reader, std::uint64_t number, PeerMessage& message) {
-  if constexpr (alternative == std::variant_size_v<PeerMessage>) {
-    return false;
-  } else {
-    if (number != alternative) return get_message<alternative + 1>(reader, number, message);
-    reader.get(message.emplace<alternative>());
-    return reader.ok();
-  }
 }
 
 std::string text(std::uint64_t value) { return std::to_string(value); }
@@ -83,19 +58,14 @@ struct MessageText {
 
 void encode(Encoder& out, const Envelope& envelope) {
   raft::Writer writer{out};
-  writer.put(envelope.from);
-  writer.put(envelope.to);
-  writer.put(static_cast<std::uint64_t>(envelope.message.index()));
-  std::visit([&writer](const auto& message) { writer.put(message); }, envelope.message);
+  write_value(writer, envelope);
 }
 
 std::optional<Envelope> decode_envelope(BytesView bytes) {
-  Decoder in(bytes);
-  raft::Reader reader{in};
+  raft::Reader in{Decoder(bytes)};
   Envelope envelope;
-  reader.get(envelope.from);
-  reader.get(envelope.to);
-  if (!get_message(reader, in.u64(), envelope.message) || !in.at_end()) return std::nullopt;
+  read_value(in, envelope);
+  if (!in.ok() || !in.at_end()) return std::nullopt;
   const auto* append = std::get_if<raft::AppendRequest>(&envelope.message);
   if (append != nullptr && !is_well_formed(*append)) return std::nullopt;
   const auto* offer = std::get_if<raft::SnapshotOffer>(&envelope.message);

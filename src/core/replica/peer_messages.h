@@ -11,6 +11,7 @@
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/error.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/raft/types.h"
 
@@ -24,6 +25,7 @@ struct ProposalForward {
   raft::EntryType type = raft::EntryType::normal;
   Bytes data;
   bool operator==(const ProposalForward&) const = default;
+  METASTORE_FIELDS(term, incarnation, sequence, type, data);
 };
 
 /// The proposal was not appended and never will be.
@@ -33,6 +35,7 @@ struct ProposalRefused {
   std::uint64_t sequence = 0;
   ErrorCode reason = ErrorCode::no_leader;
   bool operator==(const ProposalRefused&) const = default;
+  METASTORE_FIELDS(term, incarnation, sequence, reason);
 };
 
 /// A follower's client asks something that only the leader of `term` knows.
@@ -42,6 +45,7 @@ struct LeaderCall {
   Bytes method;          ///< The name of the call.
   Bytes message;
   bool operator==(const LeaderCall&) const = default;
+  METASTORE_FIELDS(term, id, method, message);
 };
 
 struct LeaderReply {
@@ -51,6 +55,7 @@ struct LeaderReply {
   ErrorCode error = ErrorCode::no_leader;  ///< If not ok.
   Bytes message;                           ///< If ok.
   bool operator==(const LeaderReply&) const = default;
+  METASTORE_FIELDS(term, id, ok, error, message);
 };
 
 /// A member reports to the leader of `term` the hash of its state after the entry at `index`. With term 0,
@@ -60,6 +65,7 @@ struct StateHash {
   LogIndex index;
   std::uint64_t hash = 0;
   bool operator==(const StateHash&) const = default;
+  METASTORE_FIELDS(term, index, hash);
 };
 
 /// One part of a snapshot that the receiver wants.
@@ -72,6 +78,7 @@ struct SnapshotPart {
   std::uint64_t state_hash = 0;  ///< In the last part: that of the whole state.
   Bytes rows;
   bool operator==(const SnapshotPart&) const = default;
+  METASTORE_FIELDS(term, image, number, is_last, checksum, state_hash, rows);
 };
 
 /// New alternatives are added at the end, because the position is the message's number on the wire.
@@ -86,6 +93,7 @@ struct Envelope {
   MemberId to;
   PeerMessage message;
   bool operator==(const Envelope&) const = default;
+  METASTORE_FIELDS(from, to, message);
 };
 
 void encode(Encoder& out, const Envelope& envelope);

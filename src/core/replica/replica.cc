@@ -55,7 +55,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       key_hashes(state, calls),
       backups(state, calls, checkpoints),
       compactions(state, calls, snapshots, backups, now),
-      defragmentation(state, calls, space),
+      defragmentation(state, calls, space, checkpoints),
       transfers(state, calls),
       publication(state, calls, proposals, leader),
       peers(state) {}
@@ -141,6 +141,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.peers.announce(effects);
   parts_.peers.leave_if_removed(effects);
   parts_.leader.observe(now);
+  parts_.defragmentation.run(now, effects);
   parts_.backups.run(now, effects);
   parts_.checkpoints.take_if_due(now, effects);
 
@@ -280,6 +281,13 @@ void Replica::take_confirmed_reads(Effects& effects) {
     }
     serve_later(std::move(read), effects);
   }
+  if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
+  calls_.reads.take_early([&](const Read& read) {
+    const auto* asked = std::get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
+    if (asked == nullptr || !state_.lessor().exists(LeaseId(asked->id))) return false;
+    if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
+    return true;
+  });
 }
 
 void Replica::serve_later(Read read, Effects& effects) {
@@ -417,6 +425,21 @@ ReplicaMetrics Replica::metrics() const {
           .auth_revision = state_.applier->accounts().revision(),
           .is_defragmenting = parts_.defragmentation.is_under_way(),
           .is_installing = parts_.snapshots.is_installing()};
+}
+
+bool Replica::can_be_saved() const {
+  return state_.config.has_engine && store().is_saved() && store().is_compacted() && calls_.ranges.size() == 0 &&
+         parts_.key_hashes.is_idle() && parts_.snapshots.is_idle();
+}
+
+std::optional<std::vector<Event>> Replica::change_host() {
+  if (!parts_.snapshots.is_idle() || !parts_.backups.is_idle()) return std::nullopt;
+  parts_.peers.on_replaced();
+  std::vector<Event> owed;
+  if (const auto write = state_.raft.unfinished_write()) owed.emplace_back(LogWritten{*write});
+  if (parts_.checkpoints.is_under_way()) owed.emplace_back(CheckpointWritten{parts_.checkpoints.emitted()});
+  if (parts_.defragmentation.is_engine_told()) owed.emplace_back(Defragmented{});
+  return owed;
 }
 
 void Replica::check_invariants() const {

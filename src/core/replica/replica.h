@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/lease_duty.h"
 #include "core/replica/maintenance/backups.h"
 #include "core/replica/maintenance/compactions.h"
@@ -79,6 +80,17 @@ class Replica {
   std::uint64_t hash() const { return state_.hash(); }
   void check_invariants() const;
 
+  const Config& config() const { return state_.config; }
+  const kv::Applier& applier() const { return *state_.applier; }
+  /// The hash that this member compares with its peers.
+  const std::optional<StateHash>& compared_hash() const { return parts_.comparison.own(); }
+  /// Whether the configuration, the fields and the records of all checkpoints so far are the whole state. That is so
+  /// between turns, if no record is new and nothing reads or frees records in slices.
+  bool can_be_saved() const;
+  /// Prepares to continue with another host, whose storage has everything that was written. Returns the inputs that
+  /// the former host owed. None, and nothing changes, while a snapshot or a backup is under way.
+  std::optional<std::vector<Event>> change_host();
+
  private:
   /// Each part has wake_at(now), which returns when the part next has something to do, or `now` if it has work left.
   struct Parts {
@@ -102,6 +114,9 @@ class Replica {
     LeaderTransfers transfers;
     Publication publication;
     PeerList peers;
+    METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
+                     leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
+                     publication, peers);
   };
 
   // Requests of clients and peers, as they arrive.
@@ -141,6 +156,7 @@ class Replica {
   std::vector<Waiting::Key> admitted_;  ///< Held calls that continue in the next turn.
   bool watches_have_more_ = false;
   bool is_stopping_ = false;
+  METASTORE_FIELDS(state_, calls_, parts_, admitted_, watches_have_more_, is_stopping_);
 };
 
 }  // namespace metastore

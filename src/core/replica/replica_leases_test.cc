@@ -82,6 +82,23 @@ TEST_CASE("a lease without keep-alives expires with its keys, and a renewed leas
   }
 }
 
+TEST_CASE("with FastLeaseKeepAlive, only the keep-alive of a known lease overtakes committed entries") {
+  for (const bool is_fast : {false, true}) {
+    Config config = test_config();
+    config.has_fast_keep_alives = is_fast;
+    config.limits.apply_bytes_a_step = 1;
+    LessorLeader leader(config);
+    leader.ask(kv::Method::lease_grant, grant(7, 5));
+    leader.turn({StreamOpened{renewals, kv::Method::lease_keep_alive}});
+    for (int id = 10; id < 20; ++id) leader.turn({leader.request(id, kv::Method::lease_grant, grant(id, 6))});
+    leader.turn({LogWritten{leader.log.back().id}});
+    leader.turn({StreamRequest{renewals, keep_alive(7)}, StreamRequest{renewals, keep_alive(19)}});
+    CHECK(leader.told() == (is_fast ? Told{5} : Told{}));
+    leader.settle();
+    CHECK(leader.told() == (is_fast ? Told{6} : Told{5, 6}));
+  }
+}
+
 TEST_CASE("an idle member wakes up for the lease that ends next") {
   LessorLeader leader;
   leader.ask(kv::Method::lease_grant, grant(7, 5));

@@ -212,6 +212,25 @@ TEST_CASE("a number of changed records starts a checkpoint before its interval i
   }
 }
 
+TEST_CASE("Defragment first erases what a compaction has freed since the last checkpoint") {
+  Driver driver;
+  driver.lead();
+  for (std::uint64_t id = 1; id <= 3; ++id) driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
+  driver.now = driver.now + Duration::seconds(1);
+  driver.turn({LogWritten{driver.log.back().id}});
+  driver.settle();
+  const std::size_t rows = driver.rows.size();
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(4);
+  driver.turn({driver.request(4, kv::Method::compact, encoded(compaction))});
+  driver.settle();
+  driver.turn({driver.request(5, kv::Method::defragment, {})});
+  CHECK(driver.defragmentations == 1);
+  REQUIRE(driver.checkpoint.has_value());
+  driver.write_checkpoint();
+  CHECK(driver.rows.size() == rows - 2);
+}
+
 TEST_CASE("Defragment resets dbSize to the size in use") {
   Driver driver;
   driver.lead();
@@ -234,6 +253,7 @@ TEST_CASE("Defragment resets dbSize to the size in use") {
   for (const std::uint64_t id : {3, 4, 5}) CHECK(driver.error(id) == ErrorCode::not_defragmented);
   CHECK(driver.replica.status().size_bytes == before.size_bytes);
 
+  driver.settle();
   driver.turn({driver.request(6, kv::Method::defragment, Bytes())});
   CHECK(driver.defragmentations == 2);
   driver.turn({Defragmented{}});

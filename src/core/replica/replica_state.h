@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/kv/applier.h"
 #include "core/raft/raft.h"
 #include "core/replica/config.h"
@@ -63,6 +64,7 @@ struct ReplicaState {
   LogIndex applied_index;
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
+  METASTORE_FIELDS(raft, raft_output, sent, applier, members, cluster_version, applied_index, counts, last_proposal_id);
 };
 
 }  // namespace metastore

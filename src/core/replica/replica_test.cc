@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/field_codec.h"
 #include "core/kv/command.h"
 #include "core/replica/driver_test.h"
 
@@ -229,14 +230,14 @@ TEST_CASE("equal inputs give equal effects, byte for byte") {
     for (int i = 0; i < 20; ++i) {
       driver.now = driver.now + Duration::milliseconds(200);
       const Input input{driver.now, driver.request(static_cast<std::uint64_t>(i), kv::Method::put, put("a", "b"))};
-      encode(out, input);
+      write_value(out, input);
       driver.replica.step(input, effects);
       driver.replica.step({driver.now, Woken{}}, effects);
       driver.replica.step({driver.now, BatchEnded{}}, effects);
       if (!effects.log_writes.empty())
         driver.replica.step({driver.now, LogWritten{effects.log_writes.back().id}}, effects);
     }
-    encode(out, effects);
+    write_value(out, effects);
     return bytes;
   };
   CHECK(run() == run());

@@ -362,12 +362,29 @@ void Hub::become_lagging(Watcher& watcher) {
 void Hub::become_blocked(Stream& stream, Watcher& watcher) {
   if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
   watcher.state = WatcherState::blocked;
+  watcher.blocked_as = stream.blocked.empty() ? 0 : stream.blocked.back()->blocked_as + 1;
   stream.blocked.push_back(&watcher);
   cancel_if_compacted(watcher);
 }
 
 bool Hub::is_synced(const Watcher& watcher, Revision current) {
   return watcher.state == WatcherState::live && watcher.next <= current.next();
+}
+
+void Hub::on_loaded() {
+  std::vector<Watcher*> all;
+  for (auto& [id, stream] : streams_) {
+    for (const auto& [watch_id, watcher] : stream.watchers) {
+      all.push_back(watcher.get());
+      if (watcher->state == WatcherState::lagging) become_lagging(*watcher);
+      if (watcher->state == WatcherState::blocked) stream.blocked.push_back(watcher.get());
+    }
+    // These numbers are unique, so this is a total order.
+    std::ranges::sort(stream.blocked, {}, &Watcher::blocked_as);
+  }
+  // The index keeps watchers of one range in the order of their creation, which is a total order.
+  std::ranges::sort(all, {}, &Watcher::sequence);
+  for (Watcher* watcher : all) index_.insert(watcher->range(), *watcher);
 }
 
 std::size_t Hub::slow_watcher_count() const {

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/prng.h"
 #include "core/base/tagged.h"
@@ -84,6 +85,8 @@ class Hub {
     std::int64_t next_watch_id = 0;
     std::vector<Watcher*> blocked;
     Instant progress_at = Instant::never();
+    // Rebuilt: blocked.
+    METASTORE_FIELDS(id, credit, watchers, next_watch_id, progress_at);
   };
 
   void create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
@@ -108,6 +111,7 @@ class Hub {
   void become_lagging(Watcher& watcher);
   void become_blocked(Stream& stream, Watcher& watcher);
   static bool is_synced(const Watcher& watcher, Revision current);
+  void on_loaded();
 
   const Limits limits_;
   const Duration progress_interval_;
@@ -129,6 +133,10 @@ class Hub {
   std::size_t watcher_count_ = 0;
   std::uint64_t watchers_bytes_ = 0;  ///< The memory of all watchers.
   std::uint64_t events_sent_ = 0;
+  // Rebuilt: index_, lagging_. Empty between turns: joined_events_, joined_, touched_, compacted_, the batches in
+  // spare_.
+  METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
+                   watcher_count_, watchers_bytes_, events_sent_);
 };
 
 }  // namespace metastore::watch

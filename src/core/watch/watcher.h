@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/kv/response.h"
 #include "core/mvcc/key_range.h"
@@ -30,6 +31,7 @@ struct Watcher {
   bool progress_notify = false;
 
   WatcherState state = WatcherState::live;
+  std::uint64_t blocked_as = 0;  ///< Greater than that of the watchers of its stream that were blocked before it.
   /// All earlier events were sent or not wanted. While the watcher is live and has a batch, `next` is the batch's first
   /// revision.
   Revision next;
@@ -40,6 +42,9 @@ struct Watcher {
   mvcc::KeyRange range() const { return {key, range_end}; }
   /// The approximate memory use. The index also stores the range, and stores the end up to twice.
   std::uint64_t held_bytes() const { return 256 + 2 * key.size() + 3 * range_end.size(); }
+  // The batch is empty between turns.
+  METASTORE_FIELDS(stream, id, sequence, key, range_end, no_put, no_delete, prev_kv, fragment, progress_notify, state,
+                   blocked_as, next, is_compacted, sent_in_interval);
 };
 
 /// The fields of a WatchResponse besides its header and events.

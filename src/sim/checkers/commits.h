@@ -32,6 +32,8 @@ class CommitChecker {
  public:
   /// The log of a new cluster begins with an entry of term 1 for each of its `founders`. These count as committed.
   CommitChecker(const DurableLogs& disks, std::uint64_t founders);
+  /// The run begins with this entry committed.
+  void begin_at(LogIndex index, Term term) { committed_ = LogOutline(index, term); }
 
   /// Called at the end of a turn of `member`.
   std::optional<Violation> on_turn(Instant now, MemberId member, const CommitContext& context);

@@ -16,6 +16,8 @@ namespace metastore::sim {
 
 class ReplayChecker {
  public:
+  /// No member will have applied less.
+  void begin_at(LogIndex applied) { first_ = applied; }
   /// A member has applied everything up to `applied`, and its state has this `hash`. `life` numbers the runs of all
   /// members, from 1 on.
   std::optional<Violation> on_applied(Instant now, std::uint64_t life, LogIndex applied, std::uint64_t hash);
@@ -32,7 +34,8 @@ class ReplayChecker {
     std::uint64_t life = 0;  ///< The run that reached it last; 0 if none has.
   };
 
-  std::vector<State> states_;  ///< By applied index.
+  LogIndex first_;
+  std::vector<State> states_;  ///< By applied index, from first_ on.
   std::uint64_t judged_ = 0;
   std::map<LogIndex, std::uint32_t> told_;
   std::uint64_t told_again_ = 0;

@@ -198,7 +198,7 @@ std::optional<Request> Client::next_survey() {
   if (settled == stage_.history.newest_revision()) {
     gap_ = 0;
     if (!stage_.is_final || has_concluded_) return std::nullopt;
-    return Get{.keys = all_keys()};
+    return Get{.keys = all_keys(), .is_count_only = !stage_.history.is_complete()};
   }
   // If the answer is only late, the gap closes by itself.
   if (std::exchange(gap_, settled + 1) != settled + 1) return std::nullopt;

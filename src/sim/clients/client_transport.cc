@@ -121,7 +121,10 @@ ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* net
       readers_(plan.seed, numbered("readers", number)),
       reading_pause_max_(plan.reading_pause_max),
       network_(network),
-      credentials_(credentials) {}
+      credentials_(credentials) {
+  // Beyond the ids of recorded calls.
+  if (plan.origin != nullptr) next_request_ <<= 48;
+}
 
 ClientTransport::~ClientTransport() = default;
 
@@ -240,7 +243,7 @@ void ClientTransport::abandon(Client& client) {
 }
 
 ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) : credentials_(plan.users + 1) {
-  if (plan.has_users()) credentials_[0].common_name = "root";
+  if (plan.has_users() || plan.origin != nullptr) credentials_[0].common_name = "root";
   for (std::uint64_t number = 1; number <= plan.machines(); ++number) {
     transports_.push_back(std::make_unique<ClientTransport>(world, plan, network, number, credentials_));
   }

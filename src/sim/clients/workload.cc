@@ -163,6 +163,7 @@ std::string Workload::draw_value() {
 }
 
 KeyRange Workload::draw_range() {
+  if (plan_.origin != nullptr) return {"key/", "key0"};
   switch (prng_.below(4)) {
     case 0:
       return all_keys();

@@ -46,6 +46,13 @@ void MessageFaults::send(std::vector<Envelope> messages) {
   if (!on_time.empty()) link_->send(std::move(on_time));
 }
 
+void MessageFaults::set_peers(std::vector<Peer> peers) {
+  for (Peer& peer : peers) {
+    if (urls_.contains(peer.id)) peer.urls = {urls_[peer.id]};
+  }
+  link_->set_peers(std::move(peers));
+}
+
 void MessageFaults::hold(Envelope message) {
   const std::uint64_t number = next_late_++;
   Late& late = *late_.emplace(number, std::make_unique<Late>(*this, number, std::move(message))).first->second;

@@ -43,7 +43,9 @@ class MessageFaults final : public port::PeerExecutor {
   void heal() { faults_ = {}; }
 
   void send(std::vector<Envelope> messages) override;
-  void set_peers(std::vector<Peer> peers) override { link_->set_peers(std::move(peers)); }
+  void set_peers(std::vector<Peer> peers) override;
+  /// The peer is found at `url`, whatever the member table says.
+  void redirect(MemberId peer, std::string url) { urls_[peer] = std::move(url); }
 
   const MessageFaultCounts& counts() const { return counts_; }
 
@@ -59,6 +61,7 @@ class MessageFaults final : public port::PeerExecutor {
   MessageFaultCounts counts_;
   port::PeerExecutor* link_ = nullptr;
   std::map<std::uint64_t, std::unique_ptr<Late>> late_;
+  std::map<MemberId, std::string> urls_;
   std::uint64_t next_late_ = 1;
   bool is_paused_ = false;
   std::vector<std::uint64_t> held_;  ///< Late messages that became due during a pause.

@@ -112,6 +112,7 @@ void History::add_survey(std::int64_t revision, Survey survey) {
 }
 
 void History::settle(std::int64_t revision) {
+  if (!is_complete_) return;
   const auto at = static_cast<std::size_t>(std::max<std::int64_t>(revision, 0));
   if (known_.size() <= at) known_.resize(at + 1);
   known_[at] = true;

@@ -62,7 +62,10 @@ struct UnaskedCompaction {
 class History {
  public:
   /// Clients 1 to `user_clients` act as users, whose requests may be denied. O7 judges that.
-  explicit History(std::uint64_t user_clients = 0) : user_clients_(user_clients) {}
+  explicit History(std::uint64_t user_clients = 0, bool is_complete = true)
+      : user_clients_(user_clients), is_complete_(is_complete) {}
+  /// False in a fork, which lacks the requests of the recorded clients. No revision is surveyed then.
+  bool is_complete() const { return is_complete_; }
   bool is_of_user(const Operation& operation) const {
     return operation.client > 0 && operation.client <= user_clients_;
   }
@@ -109,7 +112,7 @@ class History {
   /// The newest revision that any client knows of.
   std::int64_t newest_revision() const { return newest_revision_; }
   /// Every change up to this revision is known, from the writer's reply or from a survey.
-  std::int64_t settled_revision() const { return settled_revision_; }
+  std::int64_t settled_revision() const { return is_complete_ ? settled_revision_ : newest_revision_; }
   /// In order of time.
   const std::vector<UnaskedCompaction>& unasked_compactions() const { return unasked_compactions_; }
   /// The largest revision that a client or a leader asked to compact at; 0 if there was no compaction.
@@ -134,6 +137,7 @@ class History {
   void learn_of_lease(std::int64_t id);
 
   std::uint64_t user_clients_;
+  bool is_complete_;
   std::deque<Operation> operations_;
   std::map<std::int64_t, Survey> surveys_;
   std::deque<KeepAlive> keep_alives_;

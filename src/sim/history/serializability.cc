@@ -239,7 +239,13 @@ class SerializabilityCheck {
     const auto survey = history_.surveys().find(revision);
     ASSERT(survey != history_.surveys().end());
     Unexplained change{revision, {}, find_ended_lease(survey->second)};
+    const std::vector<KeyValue>& kvs = survey->second.kvs;
+    const auto written = std::ranges::find(kvs, revision, &KeyValue::mod_revision);
     for (std::size_t i = 0; i < unknown_.size(); ++i) {
+      // Most puts are ruled out without the model.
+      if (const auto* put = std::get_if<Put>(&unknown_[i]->request)) {
+        if (written == kvs.end() || (!put->keeps_value && put->value != written->value)) continue;
+      }
       model_.apply(unknown_[i]->request);
       if (model_.has_changed() && !model_.is_refused() && is_equal(model_.keys(), survey->second)) {
         change.writes.push_back(i);

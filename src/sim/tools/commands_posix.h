@@ -20,6 +20,12 @@ int run_swarm(const Options& options);
 int shrink_run(const Options& options);
 int report_run(const Options& options);
 int compare_runs(const Options& options);
+int replay_trace(const Options& options);
+int merge_traces(const Options& options);
+int fork_trace(const Options& options);
+
+struct WrittenRun;
+int write_report(const Options& options, const WrittenRun& run);
 
 }  // namespace metastore::sim
 

@@ -25,7 +25,6 @@ inline std::optional<WrittenRun> named_run(const Options& options) {
 
 /// Must be called before the first step.
 inline void begin(Simulation& simulation, const WrittenRun& run) {
-  if (!run.plan.is_scripted) return;
   simulation.play(run.actions);
   simulation.conclude();
 }

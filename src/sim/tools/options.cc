@@ -36,6 +36,8 @@ bool take_flag(Options& options, std::string_view name) {
   const std::pair<std::string_view, bool*> flags[] = {{"--calm", &options.is_calm},
                                                       {"--speed", &options.is_speed},
                                                       {"--trace", &options.is_trace_wanted},
+                                                      {"--print", &options.is_trace_wanted},
+                                                      {"--dump", &options.is_dump_wanted},
                                                       {"--print-plan", &options.is_plan_wanted},
                                                       {"--hashes", &options.are_hashes_wanted},
                                                       {"--twice", &options.is_twice}};
@@ -48,6 +50,7 @@ bool take_flag(Options& options, std::string_view name) {
 /// Sets an option that has a value. Returns false if there is no such option, or if the value is invalid.
 bool take_value(Options& options, std::string_view name, std::string_view value) {
   if (name == "--plan") return !(options.plan_path = value).empty();
+  if (name == "--faults") return !(options.faults_path = value).empty();
   if (name == "--with") return !(options.other_binary = value).empty();
   if (name == "--and-plan") return !(options.other_plan_path = value).empty();
   if (name == "-o") return !(options.output_path = value).empty();
@@ -74,6 +77,7 @@ bool take_value(Options& options, std::string_view name, std::string_view value)
   }
   if (*number == 0) return false;
   if (name == "--trace-event") return (options.trace_event = *number) > 0;
+  if (name == "--break") return (options.break_event = *number) > 0;
   if (name == "--members") return (options.members = *number) <= members_max;
   if (name == "--seconds") return (options.seconds = *number) < 1'000'000;
   return name == "--jobs" && (options.jobs = *number) < 1'000;
@@ -84,17 +88,26 @@ bool take_value(Options& options, std::string_view name, std::string_view value)
 std::optional<Options> parse_options(const std::vector<std::string_view>& words, std::string_view help) {
   Options options;
   for (std::size_t i = 0; i < words.size(); ++i) {
+    if (!words[i].starts_with("-") && help.find(" DIR") != std::string_view::npos) {
+      options.traces.emplace_back(words[i]);
+      continue;
+    }
     if (!is_described(words[i], help)) return std::nullopt;
     if (take_flag(options, words[i])) continue;
     if (i + 1 == words.size()) return std::nullopt;
     const std::string_view name = words[i];
     const std::string_view value = words[++i];
-    if (!take_value(options, name, value)) return std::nullopt;
+    if (help.find(std::string(name) + " WHEN") != std::string_view::npos) {
+      options.stop_at = value;
+    } else if (!take_value(options, name, value)) {
+      return std::nullopt;
+    }
   }
   return options;
 }
 
 bool has_one_run(const Options& options) {
+  if (!options.traces.empty()) return true;
   return (options.seed ? 1 : 0) + (options.is_speed ? 1 : 0) + (options.plan_path.empty() ? 0 : 1) == 1;
 }
 
@@ -115,6 +128,9 @@ std::string run_words(const Options& options) {
   std::string words = options.is_speed ? "--speed"
                       : options.seed   ? "--seed " + std::to_string(*options.seed)
                                        : "--plan " + shell_word(options.plan_path);
+  if (!options.traces.empty())
+    words = "fork " + shell_word(options.traces[0]) + " --at " + options.stop_at + " " + words;
+  if (!options.faults_path.empty()) words += " --faults " + shell_word(options.faults_path);
   if (options.members > 0) words += " --members " + std::to_string(options.members);
   if (options.is_calm) words += " --calm";
   for (const std::string& setting : options.settings) words += " --set " + shell_word(setting);

@@ -39,6 +39,13 @@ struct Options {
   std::uint64_t trace_event = 0;            ///< The event to trace; 0 for none.
   std::string output_path;                  ///< "" lets the command choose.
 
+  // For recordings.
+  std::vector<std::string> traces;  ///< Their directories.
+  std::string stop_at;              ///< --until or --at, as typed.
+  std::uint64_t break_event = 0;
+  bool is_dump_wanted = false;
+  std::string faults_path;
+
   // For commands with several runs.
   bool is_twice = false;
   std::optional<std::uint64_t> seconds;  ///< Real time for all runs together.

@@ -1,6 +1,6 @@
 // Writes a run as one self-contained HTML page, without network access or other files. It shows a lane for each member,
 // client and watcher, the messages between them, and the state of each member at every moment. It judges nothing, and
-// leaves out only the beginning of very long runs.
+// leaves out only quiet stretches of very long runs.
 #ifndef METASTORE_SIM_TOOLS_REPORT_PAGE_H_
 #define METASTORE_SIM_TOOLS_REPORT_PAGE_H_
 
@@ -12,12 +12,8 @@
 
 namespace metastore::sim {
 
-/// Of a longer run only the end is shown, because browsers draw this many moments without delay.
-inline constexpr std::size_t report_moments_max = 50'000;
-
 /// `title` names the run, `verdict` is its last line, and `plan` lists its settings, in lines.
-std::string report_page(const Timeline& timeline, std::string_view title, std::string_view verdict,
-                        std::string_view plan);
+std::string report_page(Timeline& timeline, std::string_view title, std::string_view verdict, std::string_view plan);
 
 }  // namespace metastore::sim
 

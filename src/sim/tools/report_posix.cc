@@ -37,7 +37,7 @@ void on_abort(int) {
   // The assertion failed in this thread, between two complete statements, so the data in memory is consistent.
   const std::string verdict = "FAIL assertion at " + seconds_text(unwritten->simulation.now());
   unwritten->timeline.on_violation(verdict);
-  unwritten->timeline.after_death(unwritten->simulation);
+  unwritten->timeline.end_moment(unwritten->simulation.now(), unwritten->simulation.events());
   unwritten->write(verdict);
   std::fflush(nullptr);
   ::_exit(1);
@@ -59,14 +59,18 @@ class ActionsToTimeline final : public port::Task {
 }  // namespace
 
 int report_run(const Options& options) {
+  if (!options.traces.empty()) return merge_traces(options);
   const auto run = named_run(options);
-  if (!run) return 2;
+  return run ? write_report(options, *run) : 2;
+}
+
+int write_report(const Options& options, const WrittenRun& run) {
   Timeline timeline;
   ActionsToTimeline actions(timeline);
-  Simulation simulation(run->plan, false, &actions, &timeline);
+  Simulation simulation(run.plan, false, &actions, &timeline);
   actions.set(simulation);
-  begin(simulation, *run);
-  Unwritten page{timeline, simulation, name_of(options), describe(run->plan),
+  begin(simulation, run);
+  Unwritten page{timeline, simulation, name_of(options), describe(run.plan),
                  options.output_path.empty() ? "report.html" : options.output_path};
   unwritten = &page;
   std::signal(SIGABRT, on_abort);

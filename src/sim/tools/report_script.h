@@ -15,6 +15,8 @@ body { font: 13px system-ui, sans-serif; margin: 0; display: flex; flex-directio
 header { padding: 6px 10px; background: #f2f4f7; border-bottom: 1px solid #cdd3da; }
 header b { margin-right: 12px; } header button { min-width: 32px; } #verdict.fail { color: #b00020; font-weight: bold; }
 #place { display: inline-block; min-width: 260px; font-variant-numeric: tabular-nums; }
+#overview { flex: none; cursor: pointer; border-bottom: 1px solid #cdd3da; }
+#landmarks div { cursor: pointer; font-family: monospace; } #landmarks div:hover { background: #fff3c4; }
 main { flex: 1; display: flex; min-height: 0; }
 #scroller { flex: 1; overflow: auto; position: relative; }
 #canvas { position: sticky; left: 0; top: 0; display: block; }
@@ -31,8 +33,10 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 <button id="out" title="-">&minus;</button><button id="in" title="+">+</button>
 <input id="search" type="search" size="30" placeholder="search; Enter: next, Shift-Enter: previous">
 <span id="found"></span></header>
+<canvas id="overview"></canvas>
 <main><div id="scroller"><canvas id="canvas"></canvas><div id="length"></div></div>
 <aside><div id="panels"></div><h4>At this moment</h4><div id="now"></div>
+<details open><summary>Elections, faults and violations</summary><div id="landmarks"></div></details>
 <details><summary>The plan</summary><pre id="plan"></pre></details></aside></main>
 )html";
 
@@ -44,13 +48,16 @@ class Model {
     this.moments = data.moments.length;
     this.members = data.lanes.map((name, lane) => ({name, lane})).filter(m => m.name.startsWith('member '));
     const down = [0, 'is down', 0, 0, 0, 0, 0];
-    this.states = new Map(this.members.map(m => [m.lane, [[-1, data.before[m.lane] || down]]]));
+    this.states = new Map(this.members.map(m => [m.lane, [[-1, down]]]));
     this.at = Array.from({length: this.moments}, () => []);
     for (const happening of data.happenings) {
       this.at[happening[0]].push(happening);
       if (happening.length > 4) this.states.get(happening[1]).push([happening[0], happening[4]]);
     }
     this.violation = data.happenings.find(happening => happening[2] === 8);
+    this.landmarks = data.landmarks.map(number => data.happenings[number]);
+    this.elections = this.landmarks.filter(happening => happening[3].startsWith('leads in term'));
+    this.opening = (this.violation || this.elections.at(-1) || this.landmarks.at(-1) || [0])[0];
   }
   // The state of a lane's member after all events of this moment.
   state(lane, moment) {
@@ -94,8 +101,54 @@ const colors = ['#1a7f37', '#b00020', '#8250df', '#0969da', '#0969da', '#9a6700'
 let spacing = 14, moment = 0, isDrawing = false;
 const seconds = at => (at / 1e9).toFixed(6) + 's';
 const y = lane => top_ + lane * laneHeight + laneHeight / 2;
+const roleColor = ([isUp, role]) => !isUp ? '#c9ced4' : role === 'leads' ? '#1a7f37' : '#9ec5fe';
+
+// The overview shows the whole run by time.
+const overview = element('overview');
+const duration = data.moments.at(-1)?.[0] || 1;
+const overviewX = at => left + (data.moments[at]?.[0] || 0) / duration * (overview.width - left - 20);
+const landmarkText = ([at, lane, , text]) => `${seconds(data.moments[at][0])} ${data.lanes[lane]}: ${text}`;
+
+function paintOverview() {
+  const ink = overview.getContext('2d'), bottom = overview.height - 4, end = overviewX(model.moments - 1);
+  const rowY = lane => 22 + 16 * Math.min(lane, model.members.length);
+  const write = (text, color, x, height) => { ink.fillStyle = color; ink.fillText(text, x, height); };
+  ink.clearRect(0, 0, overview.width, overview.height);
+  ink.font = '11px system-ui';
+  ink.textAlign = 'left';
+  const signs = {0: ['\u25b2', '#0b4f1f', 'election'], 1: ['\u00d7', '#b00020', 'crash or fault'],
+                 6: ['\u25a0', '#bc6c00', 'network'], 8: ['\u25cf', '#b00020', 'violation']};
+  Object.values(signs).forEach(([sign, color, name], i) => write(sign + ' ' + name, color, left + 110 * i, 11));
+  for (const {name, lane} of [...model.members, {name: 'network', lane: Infinity}]) {
+    write(name, '#24292f', 8, rowY(lane) + 4);
+  }
+  for (const [at, lane, , , state] of model.landmarks.filter(happening => happening[4])) {
+    ink.fillStyle = roleColor(state);
+    ink.fillRect(overviewX(at), rowY(lane) - 3, end - overviewX(at), 6);
+  }
+  ink.textAlign = 'center';
+  for (let i = 0; i <= 10; ++i) {
+    write((duration * i / 1e10).toFixed(1) + 's', '#57606a', left + (end - left) * i / 10, bottom);
+  }
+  ink.font = 'bold 14px system-ui';
+  for (const [at, lane, kind] of [...model.landmarks.filter(happening => happening[2]), ...model.elections]) {
+    write(signs[kind][0], signs[kind][1], overviewX(at), rowY(lane) + 5);
+  }
+  ink.fillStyle = '#24292f';
+  ink.fillRect(overviewX(moment), 14, 1, bottom - 24);
+}
+
+// A landmark near `x`, or else the nearest moment.
+function momentAt(x) {
+  const distance = at => Math.abs(overviewX(at) - x);
+  const nearest = moments => moments.reduce((best, at) => distance(at) < distance(best) ? at : best, 0);
+  const landmark = nearest(model.landmarks.map(happening => happening[0]));
+  return distance(landmark) < 6 ? landmark : nearest([...data.moments.keys()]);
+}
 
 function resize() {
+  overview.width = document.body.clientWidth;
+  overview.height = 50 + 16 * model.members.length;
   element('length').style.width = left + model.moments * spacing + 200 + 'px';
   element('length').style.height = top_ + data.lanes.length * laneHeight - canvas.clientHeight + 'px';
   canvas.width = scroller.clientWidth;
@@ -109,6 +162,7 @@ function draw() {
   requestAnimationFrame(() => {
     isDrawing = false;
     paint();
+    paintOverview();
     document.body.dataset.painted ||= performance.now();
   });
 }
@@ -138,8 +192,7 @@ function paint() {
   });
   for (const member of model.members) {
     for (let at = first; at <= last; ++at) {
-      const [isUp, role] = model.state(member.lane, at);
-      pen.fillStyle = !isUp ? '#c9ced4' : role === 'leads' ? '#1a7f37' : '#9ec5fe';
+      pen.fillStyle = roleColor(model.state(member.lane, at));
       pen.fillRect(x(at) - spacing / 2, y(member.lane) - 3, spacing + 0.5, 6);
     }
   }
@@ -165,6 +218,12 @@ function paint() {
       pen.fillStyle = colors[kind];
       pen.fillText(text.slice(0, 60), x(at) + 5, y(lane) - 6);
     }
+    const missing = at > 0 ? data.moments[at][2] - data.moments[at - 1][2] - 1 : 0;
+    if (missing > 0) {
+      pen.fillStyle = '#57606a';
+      pen.fillRect(x(at) - spacing / 2, top_, 2, data.lanes.length * laneHeight);
+      pen.fillText(`${missing} moments are left out`, x(at), y(data.lanes.length));
+    }
     if (at % Math.max(1, Math.round(120 / spacing)) === 0) {
       pen.fillStyle = '#57606a';
       pen.fillText(seconds(data.moments[at][0]), x(at), 12 + down);
@@ -189,8 +248,8 @@ function go(to, isCentered) {
   if (isCentered || x < left || x > scroller.clientWidth - 40) {
     scroller.scrollLeft = left + moment * spacing - scroller.clientWidth / 2;
   }
-  const [at, event] = data.moments[moment] || [0, 0];
-  element('place').textContent = `moment ${moment + data.skipped} event ${event} at ${seconds(at)}`;
+  const [at, event, number] = data.moments[moment] || [0, 0, 0];
+  element('place').textContent = `moment ${number} event ${event} at ${seconds(at)}`;
   const panels = element('panels');
   panels.textContent = '';
   for (const text of model.panels(moment)) {
@@ -236,6 +295,14 @@ element('in').onclick = () => zoom(1.5);
 element('out').onclick = () => zoom(1 / 1.5);
 element('search').onkeydown = key => { if (key.key === 'Enter') search(key.shiftKey ? -1 : 1); };
 canvas.onclick = click => go(Math.round((click.offsetX + scroller.scrollLeft - left) / spacing));
+overview.onclick = click => go(momentAt(click.offsetX), true);
+overview.onmousemove = move => {
+  const near = model.landmarks.filter(happening => Math.abs(overviewX(happening[0]) - move.offsetX) < 6);
+  overview.title = near.slice(0, 10).map(landmarkText).join('\n');
+};
+for (const landmark of model.landmarks) {
+  line(element('landmarks'), landmarkText(landmark), colors[landmark[2]]).onclick = () => go(landmark[0], true);
+}
 scroller.onscroll = draw;
 window.onresize = resize;
 document.onkeydown = key => {
@@ -245,7 +312,7 @@ document.onkeydown = key => {
   if (steps[key.key]) { steps[key.key](); key.preventDefault(); }
 };
 resize();
-go(model.violation ? model.violation[0] : 0, true);
+go(model.opening, true);
 </script></body></html>
 )html";
 

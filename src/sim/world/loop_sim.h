@@ -33,6 +33,8 @@ class LoopSim final : public port::Loop {
 
   void pause() { is_paused_ = true; }
   void resume();
+  /// Requires: no task was scheduled.
+  void start_at(Instant origin) { origin_ = origin; }
   /// Moves the wall clock forward, or back if `by` is negative.
   void jump(Duration by) { jumped_ = jumped_ + by; }
 

@@ -7,11 +7,14 @@
 #include <utility>
 
 #include "core/base/time.h"
+#include "core/base/trace.h"
 
 namespace metastore::sim {
 
 /// "12.000345s": virtual time since the run's beginning.
 std::string seconds_text(Instant at);
+/// The message, and name=value for each field.
+std::string line_text(const TraceLine& line);
 
 class TraceLog {
  public:

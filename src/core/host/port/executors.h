@@ -3,6 +3,7 @@
 #ifndef METASTORE_CORE_HOST_PORT_EXECUTORS_H_
 #define METASTORE_CORE_HOST_PORT_EXECUTORS_H_
 
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -81,6 +82,25 @@ class Observer {
   virtual ~Observer() = default;
   virtual void on_input(const Input& input) = 0;
   virtual void on_effects(const Effects& effects) = 0;
+};
+
+/// For metrics.
+struct RecorderCounts {
+  std::uint64_t events = 0;
+  std::uint64_t bytes = 0;  ///< Of all blocks.
+  std::uint64_t drops = 0;
+  Duration anchors_took;
+};
+
+/// The flight recorder. It gets whole turns, so that the steps do not wait for it.
+class Recorder {
+ public:
+  virtual ~Recorder() = default;
+  /// The inputs are about to be stepped. They stay valid until end_turn() returns.
+  virtual void begin_turn(std::span<const Input> inputs) = 0;
+  /// The effects are about to be executed. The recorder may move erases between checkpoints.
+  virtual void end_turn(Effects& effects) = 0;
+  virtual const RecorderCounts& counts() const = 0;
 };
 
 /// Learns once of each change in the member's life. After a failure, production exits and the simulator crashes the

@@ -66,6 +66,8 @@ class Files {
   /// Atomic; replaces `to` if it exists. Durable only after sync_directory.
   virtual StorageStatus rename(std::string_view from, std::string_view to) = 0;
   virtual StorageStatus remove(std::string_view path) = 0;
+  /// Gives the file a second name, which must not exist. Not every file system can.
+  virtual StorageStatus link(std::string_view, std::string_view) { return StorageError{"there are no hard links"}; }
   /// Makes all earlier creations, renames and removals in `directory` durable. "" is the data directory itself.
   virtual StorageStatus sync_directory(std::string_view directory) = 0;
 };

@@ -8,6 +8,7 @@
 #include <deque>
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
@@ -19,6 +20,7 @@ struct Retention {
   Duration period;              ///< Keep the revisions of this period.
   std::uint64_t revisions = 0;  ///< Keep this many of the newest revisions.
   bool operator==(const Retention&) const = default;
+  METASTORE_FIELDS(period, revisions);
 };
 
 class AutoCompaction {
@@ -41,6 +43,7 @@ class AutoCompaction {
   Instant compacted_at_;
   Revision compacted_;
   std::deque<Revision> seen_;  ///< The current revision at each look during the last period.
+  METASTORE_FIELDS(look_interval_, wait_, look_at_, compacted_at_, compacted_, seen_);
 };
 
 }  // namespace metastore

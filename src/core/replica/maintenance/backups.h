@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/input.h"
 #include "core/replica/replica_state.h"
@@ -28,6 +29,7 @@ class Backups {
   void run(Instant now, Effects& effects);
   /// Whether a compaction may free records now.
   bool may_free() const;
+  bool is_idle() const { return backups_.empty(); }
   Instant wake_at(Instant now) const;
 
  private:
@@ -39,6 +41,8 @@ class Backups {
     Instant rests_until;
     BackupRead unsent;
     std::uint64_t undrained_bytes = 0;
+    // Empty whenever a replica can be saved: copying.
+    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, undrained_bytes);
   };
 
   bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
@@ -52,6 +56,7 @@ class Backups {
   Calls& calls_;
   CheckpointSchedule& checkpoints_;
   std::map<RequestId, Backup> backups_;  ///< A call that has ended stays while the host owes it a slice.
+  METASTORE_FIELDS(backups_);
 };
 
 }  // namespace metastore

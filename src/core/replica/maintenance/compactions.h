@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/maintenance/auto_compaction.h"
 #include "core/replica/maintenance/backups.h"
 #include "core/replica/replica_state.h"
@@ -37,6 +38,7 @@ class Compactions {
   struct Reply {
     Waiting::Key key;
     Bytes message;
+    METASTORE_FIELDS(key, message);
   };
 
   ReplicaState& state_;
@@ -48,6 +50,7 @@ class Compactions {
   Revision revision_;  ///< The revision of the last compaction.
   Instant began_;      ///< When the last compaction began.
   Instant continues_at_ = Instant::from_nanoseconds(0);
+  METASTORE_FIELDS(automatic_, waiting_, revision_, began_, continues_at_);
 };
 
 }  // namespace metastore

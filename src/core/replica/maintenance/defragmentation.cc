@@ -16,13 +16,17 @@ void Defragmentation::begin(Instant now, const ClientRequest& client, Effects& e
   if (std::exchange(is_under_way_, true)) return;
   began_ = now;
   announce_health(effects);
-  effects.defragment = true;
   effects.trace.push_back({TraceLevel::info, "starting defragment", {}});
+}
+
+void Defragmentation::run(Instant now, Effects& effects) {
+  if (!is_under_way_ || is_engine_told_ || !checkpoints_.take_now(now, effects)) return;
+  effects.defragment = is_engine_told_ = true;
 }
 
 void Defragmentation::on_done(Instant now, const Defragmented& event, Effects& effects) {
   ASSERT(is_under_way_);
-  is_under_way_ = false;
+  is_under_way_ = is_engine_told_ = false;
   announce_health(effects);
   std::variant<Bytes, ErrorCode> result = Bytes();  // This reply has no header (etcd: Errors).
   if (event.failure.empty()) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/maintenance/space_alarm.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -17,9 +18,13 @@ enum class HealthStatus : std::uint8_t { serving = 1, not_serving = 2, service_u
 
 class Defragmentation {
  public:
-  Defragmentation(ReplicaState& state, Calls& calls, SpaceAlarm& space) : state_(state), calls_(calls), space_(space) {}
+  Defragmentation(ReplicaState& state, Calls& calls, SpaceAlarm& space, CheckpointSchedule& checkpoints)
+      : state_(state), calls_(calls), space_(space), checkpoints_(checkpoints) {}
 
   void begin(Instant now, const ClientRequest& client, Effects& effects);
+  /// The rewrite follows a checkpoint, which erases the records that compactions have freed.
+  void run(Instant now, Effects& effects);
+  bool is_engine_told() const { return is_engine_told_; }
   void on_done(Instant now, const Defragmented& event, Effects& effects);
   Instant wake_at(Instant) const { return Instant::never(); }
   bool is_under_way() const { return is_under_way_; }
@@ -31,9 +36,12 @@ class Defragmentation {
   ReplicaState& state_;
   Calls& calls_;
   SpaceAlarm& space_;
+  CheckpointSchedule& checkpoints_;
   std::vector<Waiting::Key> waiting_;
   bool is_under_way_ = false;
+  bool is_engine_told_ = false;
   Instant began_;
+  METASTORE_FIELDS(waiting_, is_under_way_, is_engine_told_, began_);
 };
 
 }  // namespace metastore

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
@@ -34,13 +35,14 @@ class InitialCheck {
   ReplicaState& state_;
   Calls& calls_;
   ProposalRouter& proposals_;
-  const LogIndex recovered_;  ///< Points up to here do not cover all that this member had.
+  LogIndex recovered_;  ///< Points up to here do not cover all that this member had.
   bool is_pending_;
   Waiting::Key proposed_{};
   Instant asks_at_ = Instant::from_nanoseconds(0);
   Instant ends_at_ = Instant::never();
   bool is_confirmed_ = false;
   std::set<MemberId> differing_;
+  METASTORE_FIELDS(recovered_, is_pending_, proposed_, asks_at_, ends_at_, is_confirmed_, differing_);
 };
 
 }  // namespace metastore

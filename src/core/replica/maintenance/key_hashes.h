@@ -6,6 +6,7 @@
 
 #include <deque>
 
+#include "core/base/fields.h"
 #include "core/mvcc/hash_scan.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -21,6 +22,7 @@ class KeyHashes {
   void run(Effects& effects);
   /// Ends all requests, because a snapshot has replaced the state that they hash.
   void end_all(ErrorCode error, Effects& effects);
+  bool is_idle() const { return pending_.empty(); }
   Instant wake_at(Instant now) const { return pending_.empty() ? Instant::never() : now; }
 
  private:
@@ -34,6 +36,8 @@ class KeyHashes {
   Calls& calls_;
   std::deque<Pending> pending_;
   std::deque<mvcc::HashOfKeys> results_;
+  // Empty whenever a replica can be saved: pending_.
+  METASTORE_FIELDS(results_);
 };
 
 }  // namespace metastore

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/base/fields.h"
+
 namespace metastore {
 
 class Quota {
@@ -28,6 +30,7 @@ class Quota {
  private:
   const std::int64_t bytes_;
   std::uint64_t size_bytes_ = 0;
+  METASTORE_FIELDS(size_bytes_);
 };
 
 }  // namespace metastore

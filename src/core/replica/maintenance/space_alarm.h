@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/kv/cost.h"
 #include "core/replica/maintenance/quota.h"
 #include "core/replica/replica_state.h"
@@ -48,6 +49,7 @@ class SpaceAlarm {
   std::vector<Waiting::Key> refused_;  ///< Answered once the alarm is raised.
   bool is_wanted_ = false;
   std::optional<Waiting::Key> proposed_;  ///< The proposal of this member's alarm, if it is under way.
+  METASTORE_FIELDS(quota_, refused_, is_wanted_, proposed_);
 };
 
 }  // namespace metastore

@@ -10,7 +10,7 @@ namespace metastore {
 void StateComparison::hash_state(LogIndex index) {
   ASSERT(index == state_.applied_index);
   hashed_at_ = index;
-  own_ = StateHash{Term(), index, state_.hash()};
+  own_ = StateHash{Term(), index, state_.config.is_redacted ? 0 : state_.hash()};
   reported_to_ = {};
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/maintenance/initial_check.h"
 #include "core/replica/maintenance/state_hashes.h"
@@ -26,6 +27,7 @@ class StateComparison {
         compacted_(state.store().compact_revision()) {}
 
   bool may_serve() const { return !initial_.is_pending(); }
+  const std::optional<StateHash>& own() const { return own_; }
 
   /// Hashes the state at a marked point. Called when the point is applied.
   void hash_state(LogIndex index);
@@ -50,6 +52,8 @@ class StateComparison {
   Instant compaction_marked_at_;
   Revision compacted_;                        ///< The last compaction that got a point.
   std::optional<LogIndex> compaction_point_;  ///< That point, until a majority agrees on it.
+  METASTORE_FIELDS(hashes_, own_, reported_to_, hashed_at_, marked_, initial_, marked_at_, compaction_marked_at_,
+                   compacted_, compaction_point_);
 };
 
 }  // namespace metastore

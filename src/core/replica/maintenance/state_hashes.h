@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 
@@ -17,6 +18,11 @@ namespace metastore {
 
 class StateHashes {
  public:
+  struct Point {
+    std::map<MemberId, std::uint64_t> hashes;
+    std::set<MemberId> suspects;  ///< Already returned by judge().
+    METASTORE_FIELDS(hashes, suspects);
+  };
   struct Suspect {
     MemberId member;
     LogIndex index;
@@ -38,10 +44,6 @@ class StateHashes {
   void clear();
 
  private:
-  struct Point {
-    std::map<MemberId, std::uint64_t> hashes;
-    std::set<MemberId> suspects;  ///< Already returned by judge().
-  };
   static constexpr std::size_t points_max = 64;
 
   const Duration timeout_;
@@ -50,6 +52,7 @@ class StateHashes {
   /// Since when reports differ at a point without a majority.
   std::optional<Instant> differ_since_;
   bool is_new_ = false;  ///< A report has arrived since the last judge().
+  METASTORE_FIELDS(points_, agreed_, differ_since_, is_new_);
 };
 
 }  // namespace metastore

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 
@@ -29,6 +30,7 @@ class LeaderObserver {
   MemberId leader_;
   Instant led_since_;
   std::optional<Instant> leaderless_since_;
+  METASTORE_FIELDS(leader_, led_since_, leaderless_since_);
 };
 
 }  // namespace metastore

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 
@@ -25,11 +26,13 @@ class LeaderTransfers {
   struct Transfer {
     Waiting::Key key = 0;
     MemberId target;
+    METASTORE_FIELDS(key, target);
   };
 
   ReplicaState& state_;
   Calls& calls_;
   std::vector<Transfer> transfers_;
+  METASTORE_FIELDS(transfers_);
 };
 
 }  // namespace metastore

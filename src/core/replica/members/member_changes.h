@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/replica/members/membership_changes.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -41,6 +42,7 @@ class MemberChanges {
   ReplicaState& state_;
   Calls& calls_;
   Connections connections_;
+  METASTORE_FIELDS(connections_);
 };
 
 }  // namespace metastore

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/kv/command.h"
 #include "core/raft/types.h"
@@ -25,6 +26,7 @@ struct Member {
   std::uint64_t data_id = 0;  ///< The id of its data directory, as published.
   std::string version;        ///< As published.
   bool operator==(const Member&) const = default;
+  METASTORE_FIELDS(id, name, peer_urls, client_urls, is_learner, data_id, version);
 };
 
 struct MembershipChange {
@@ -66,6 +68,7 @@ class Members {
   std::set<MemberId> removed_;  ///< Ids of removed members, which are never used again.
   std::uint64_t version_ = 0;
   mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
+  METASTORE_FIELDS(members_, removed_, version_, hash_);
 };
 
 /// The first entries in the log of a new cluster: one configuration change per member, sorted by member id, with term

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/base/error.h"
+#include "core/base/fields.h"
 #include "core/base/time.h"
 #include "core/kv/request.h"
 #include "core/replica/members/members.h"
@@ -37,6 +38,7 @@ bool leaves_too_few_started(const Members& members, const MembershipChange& chan
 struct Connections {
   MemberId self;
   std::map<MemberId, Instant> since;
+  METASTORE_FIELDS(self, since);
 };
 /// Whether the change would leave fewer connected voters than a quorum. A voter counts if it has been connected since
 /// `settled_by` or earlier. This member always counts.

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/replica_state.h"
 
@@ -29,6 +30,7 @@ class PeerList {
   std::optional<std::uint64_t> announced_;  ///< The Members::version() that was announced last.
   bool is_expelled_ = false;
   bool has_left_ = false;
+  METASTORE_FIELDS(announced_, is_expelled_, has_left_);
 };
 
 }  // namespace metastore

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/fields.h"
 #include "core/replica/members/leader_observer.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -38,6 +39,7 @@ class Publication {
   std::pair<Term, std::uint64_t> judged_;          ///< The Members::version() for which the version was decided last.
   std::pair<Term, std::string> proposed_version_;  ///< The version that this leader proposed last.
   bool serves_ = false;
+  METASTORE_FIELDS(proposed_, judged_, proposed_version_, serves_);
 };
 
 }  // namespace metastore

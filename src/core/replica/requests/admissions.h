@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/input.h"
 #include "core/replica/requests/waiting.h"
 
@@ -20,6 +21,7 @@ class Admissions {
     Waiting::Key key = 0;  ///< Of the read that the call waits for.
     std::vector<Event> events = {};
     std::uint64_t bytes = 0;
+    METASTORE_FIELDS(key, events, bytes);
   };
 
   void begin(RequestId id, Waiting::Key key) { calls_.emplace(id, Held{key}); }
@@ -34,6 +36,7 @@ class Admissions {
  private:
   std::map<RequestId, Held> calls_;
   std::uint64_t stream_bytes_ = 0;
+  METASTORE_FIELDS(calls_, stream_bytes_);
 };
 
 }  // namespace metastore

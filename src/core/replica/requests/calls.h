@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/config.h"
 #include "core/replica/effects.h"
 #include "core/replica/requests/admissions.h"
@@ -41,6 +42,7 @@ struct Calls {
   watch::Hub watches;
   KeepAlives keep_alives;
   Ranges ranges;
+  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, ranges);
 };
 
 }  // namespace metastore

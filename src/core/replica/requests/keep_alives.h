@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/replica/requests/waiting.h"
 
@@ -24,6 +25,7 @@ class KeepAlives {
     LeaseId lease;
     bool is_confirmed = false;
     std::optional<Bytes> answer;  ///< The leader's response, if another member leads.
+    METASTORE_FIELDS(key, lease, is_confirmed, answer);
   };
 
   void open(RequestId stream) { streams_.try_emplace(stream); }
@@ -52,12 +54,14 @@ class KeepAlives {
   struct Stream {
     std::deque<Asked> asked;
     bool is_ended = false;
+    METASTORE_FIELDS(asked, is_ended);
   };
   static Asked& find(Stream& stream, Waiting::Key key);
   void update(RequestId id, const Stream& stream);
 
   absl::btree_map<RequestId, Stream> streams_;
   absl::btree_set<RequestId> answerable_;
+  METASTORE_FIELDS(streams_, answerable_);
 };
 
 }  // namespace metastore

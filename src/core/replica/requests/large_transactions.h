@@ -9,6 +9,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/kv/request.h"
@@ -41,11 +42,13 @@ class LargeTransactions {
   struct Turn {
     Transaction transaction;
     std::uint64_t keys = 0;
+    METASTORE_FIELDS(transaction, keys);
   };
 
   const Limits limits_;
   std::deque<Turn> waiting_;
   Instant rested_at_;
+  METASTORE_FIELDS(waiting_, rested_at_);
 };
 
 }  // namespace metastore

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -25,6 +26,7 @@ class LeaderCalls {
     Bytes message;
     auth::Caller caller;
     Instant asked_at = {};
+    METASTORE_FIELDS(key, method, message, caller, asked_at);
   };
 
   LeaderCalls(ReplicaState& state, Calls& calls)
@@ -59,10 +61,12 @@ class LeaderCalls {
     MemberId from;
     Term term;
     std::uint64_t id = 0;
+    METASTORE_FIELDS(from, term, id);
   };
   std::map<RequestId, PeerCall> peer_calls_;  ///< Calls that were accepted and not answered yet.
   std::uint64_t last_peer_call_ = 0;
   std::map<MemberId, std::uint64_t> newest_of_;  ///< The newest call id of each member. Ids rise across its restarts.
+  METASTORE_FIELDS(unsent_, sent_, last_call_, asked_, peer_calls_, last_peer_call_, newest_of_);
 };
 
 }  // namespace metastore

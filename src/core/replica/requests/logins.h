@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "core/base/fields.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposal_router.h"
@@ -37,6 +38,7 @@ class Logins {
   Calls& calls_;
   ProposalRouter& proposals_;
   std::map<Waiting::Key, std::string> users_;
+  METASTORE_FIELDS(users_);
 };
 
 }  // namespace metastore

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/replica/members/member_changes.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
@@ -81,6 +82,8 @@ class ProposalRouter {
   std::map<MemberId, std::pair<std::uint64_t, std::uint64_t>> forwarded_;
   Term forwarded_in_;
   Instant proposed_at_;
+  METASTORE_FIELDS(proposals_, uncommitted_, held_, deferred_, deferred_until_, forwarded_, forwarded_in_,
+                   proposed_at_);
 };
 
 }  // namespace metastore

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/raft/types.h"
 #include "core/replica/requests/waiting.h"
@@ -21,6 +22,7 @@ struct Proposal {
   Waiting::Key key = 0;
   Bytes command;
   raft::EntryType type = raft::EntryType::normal;
+  METASTORE_FIELDS(key, command, type);
 };
 
 class Proposals {
@@ -52,15 +54,18 @@ class Proposals {
     LogIndex index;
     Term term;
     Proposal proposal;
+    METASTORE_FIELDS(index, term, proposal);
   };
   struct HandedOn {
     std::uint64_t sequence = 0;
     Term term;
     Proposal proposal;
+    METASTORE_FIELDS(sequence, term, proposal);
   };
   std::deque<Appended> appended_;
   std::deque<HandedOn> handed_on_;  ///< Sequences rise, terms never fall.
   std::uint64_t last_sequence_ = 0;
+  METASTORE_FIELDS(appended_, handed_on_, last_sequence_);
 };
 
 }  // namespace metastore

@@ -15,6 +15,7 @@
 #include <deque>
 #include <utility>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
@@ -85,6 +86,8 @@ class Ranges {
   std::uint64_t keys_left_;   ///< In this step.
   std::uint64_t bytes_left_;  ///< In this step.
   Instant held_back_until_ = Instant::never();
+  // Empty whenever a replica can be saved: ranges_.
+  METASTORE_FIELDS(ready_, pins_, deadlines_, held_bytes_, undrained_bytes_, keys_left_, bytes_left_, held_back_until_);
 };
 
 }  // namespace metastore

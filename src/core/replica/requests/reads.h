@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/auth/caller.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/kv/request.h"
@@ -24,6 +25,7 @@ struct Read {
   Instant deadline = Instant::never();  ///< The client's deadline.
   auth::Caller caller = {};
   bool is_barrier = false;  ///< Nothing is read: a held call waits for this (see Admissions).
+  METASTORE_FIELDS(key, request, deadline, caller, is_barrier);
 };
 
 class Reads {
@@ -41,6 +43,13 @@ class Reads {
   void regather();
   /// Takes out the confirmed reads that may be served once `applied` is applied.
   std::vector<Read> take_ready(LogIndex applied);
+  /// Offers `take` each confirmed read that still waits for entries, and drops those for which it returns true.
+  template <typename Take>
+  void take_early(Take&& take) {
+    for (Round& round : rounds_) {
+      if (round.index.has_value()) std::erase_if(round.reads, take);
+    }
+  }
 
   void serve_later(Read read) { ready_.push_back(std::move(read)); }
   bool has_ready() const { return !ready_.empty(); }
@@ -55,12 +64,14 @@ class Reads {
     std::uint64_t context = 0;
     std::optional<LogIndex> index;
     std::vector<Read> reads;
+    METASTORE_FIELDS(context, index, reads);
   };
 
   std::uint64_t last_context_;
   std::vector<Read> gathered_;
   std::deque<Round> rounds_;  ///< In the order of their contexts.
   std::deque<Read> ready_;
+  METASTORE_FIELDS(last_context_, gathered_, rounds_, ready_);
 };
 
 }  // namespace metastore

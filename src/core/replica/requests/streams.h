@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/kv/method.h"
@@ -45,11 +46,13 @@ class Streams {
     kv::Method method;
     Instant deadline;
     auth::Caller caller;
+    METASTORE_FIELDS(method, deadline, caller);
   };
   absl::btree_map<RequestId, Stream> streams_;
   absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Only of streams that have one.
   absl::btree_set<RequestId> requiring_leader_;
   absl::btree_set<RequestId> following_health_;
+  METASTORE_FIELDS(streams_, deadlines_, requiring_leader_, following_health_);
 };
 
 }  // namespace metastore

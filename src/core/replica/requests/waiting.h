@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/base/error.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 
@@ -55,6 +56,7 @@ class Waiting {
     Instant since;
     Instant client_deadline;  ///< never() if this member's own limit comes first.
     For what;
+    METASTORE_FIELDS(id, since, client_deadline, what);
   };
 
   /// The next request to expire, and when. Ties go to the older request.
@@ -66,6 +68,7 @@ class Waiting {
   std::size_t proposals_ = 0;  ///< How many of `requests_` are proposals.
   absl::btree_map<Key, Request> requests_;
   absl::btree_set<std::pair<Instant, Key>> client_deadlines_;
+  METASTORE_FIELDS(last_key_, proposals_, requests_, client_deadlines_);
 };
 
 }  // namespace metastore

@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
 
 namespace metastore {
@@ -29,11 +30,21 @@ struct Row {
   std::optional<BytesView> value;  ///< None: delete the row. It need not exist.
 };
 
+/// With Config::erases_wait, the host may move erases of records into later checkpoints, in their order.
+enum class Erases : std::uint8_t {
+  may_wait,
+  must_wait,  ///< A backup reads the records.
+  are_due,    ///< A backup or Defragment follows, which must not copy compacted records.
+};
+
 /// One atomic change of the engine's tables. Rows take effect in their order.
 struct Checkpoint {
-  LogIndex applied_index;  ///< Once this is durable, the engine holds the state after this entry.
-  Bytes rows;              ///< Written by RowWriter, read by RowReader.
+  LogIndex applied_index;          ///< Once this is durable, the engine holds the state after this entry.
+  Bytes rows;                      ///< Written by RowWriter, read by RowReader.
+  std::uint64_t erases_bytes = 0;  ///< So many bytes at the end of the rows erase records that a compaction has freed.
+  Erases erases = Erases::may_wait;
   bool operator==(const Checkpoint&) const = default;
+  METASTORE_FIELDS(applied_index, rows, erases_bytes, erases);
 };
 
 class RowWriter {

@@ -9,14 +9,20 @@ void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
   if (wake_at(now) == Instant::never()) return;
   const std::uint64_t records = state_.config.checkpoint_records;
   const bool is_full = records > 0 && state_.store().unsaved_count() >= records;
-  if (is_full || checkpoints_.is_due(now, state_.applied_index, state_.store())) take_now(now, effects);
+  const bool is_awaited = !may_free() && !state_.store().is_compacted();
+  if (is_full || is_awaited || checkpoints_.is_due(now, state_.applied_index, state_.store())) take(now, effects);
 }
 
 bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
   if (!is_allowed() || is_under_way() || state_.applied_index == LogIndex()) return false;
+  take(now, effects);
+  if (effects.checkpoint->erases == Erases::may_wait) effects.checkpoint->erases = Erases::are_due;
+  return true;
+}
+
+void CheckpointSchedule::take(Instant now, Effects& effects) {
   effects.checkpoint = checkpoints_.take(now, state_.raft.mark_at(state_.applied_index), *state_.applier,
                                          state_.members, state_.cluster_version);
-  return true;
 }
 
 void CheckpointSchedule::on_replaced() {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/snapshots/checkpoints.h"
@@ -18,7 +19,7 @@ class CheckpointSchedule {
   explicit CheckpointSchedule(ReplicaState& state);
 
   void take_if_due(Instant now, Effects& effects);
-  /// Takes a checkpoint even if nothing has changed. Returns false if none can be taken yet.
+  /// Takes a checkpoint for a copy of the rows, even if nothing has changed. Returns false if none can be taken yet.
   bool take_now(Instant now, Effects& effects);
   void on_written(LogIndex applied_index) { checkpoints_.on_written(applied_index); }
   /// A snapshot is about to replace the engine's file: no checkpoint until on_replaced().
@@ -29,9 +30,10 @@ class CheckpointSchedule {
   /// For a reader of the engine's rows; see Checkpoints.
   void keep_erases(bool is_on) { checkpoints_.keep_erases(is_on); }
   std::size_t kept_erases() const { return checkpoints_.kept_erases(); }
-  bool may_free() const { return checkpoints_.may_free(state_.store()); }
+  bool may_free() const { return checkpoints_.may_free(state_.store(), state_.config.erases_wait); }
 
   LogIndex written() const { return checkpoints_.written(); }
+  LogIndex emitted() const { return checkpoints_.emitted(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
   /// Whether too many entries wait to be applied, or too many changes wait for the engine.
   /// `allowance` multiplies the limit of entries.
@@ -40,10 +42,12 @@ class CheckpointSchedule {
 
  private:
   bool is_allowed() const;
+  void take(Instant now, Effects& effects);
 
   ReplicaState& state_;
   Checkpoints checkpoints_;
   bool is_paused_ = false;
+  METASTORE_FIELDS(checkpoints_, is_paused_);
 };
 
 }  // namespace metastore

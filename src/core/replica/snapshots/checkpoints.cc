@@ -159,9 +159,6 @@ Checkpoint Checkpoints::take(Instant now, const raft::Mark& applied, kv::Applier
   }
   applier.store().take_changes([&](mvcc::Record record) { put_record(rows_, record); },
                                [&](mvcc::RevisionPair revision) { kept_erases_.push_back(revision); });
-  for (; !keeps_erases_ && !kept_erases_.empty(); kept_erases_.pop_front()) {
-    rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
-  }
   applier.lessor().take_changes(
       [&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
         put_lease(rows_, id, ttl_seconds, remaining_seconds);
@@ -174,7 +171,12 @@ Checkpoint Checkpoints::take(Instant now, const raft::Mark& applied, kv::Applier
     members_version_ = members.version();
     put_members(rows_, members);
   }
-  return {emitted_, rows_.take()};
+  const std::size_t before_erases = rows_.size();
+  for (; !keeps_erases_ && !kept_erases_.empty(); kept_erases_.pop_front()) {
+    rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
+  }
+  const Bytes rows = rows_.take();
+  return {emitted_, rows, rows.size() - before_erases, keeps_erases_ ? Erases::must_wait : Erases::may_wait};
 }
 
 }  // namespace metastore

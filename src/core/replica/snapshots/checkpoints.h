@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/kv/applier.h"
@@ -77,6 +78,8 @@ class Checkpoints {
   LogIndex written() const { return written_; }
   void on_written(LogIndex applied_index);
   bool is_under_way() const { return is_under_way_; }
+  /// The last applied entry in the newest checkpoint, durable or not.
+  LogIndex emitted() const { return emitted_; }
   /// A snapshot has replaced the engine's state. Requires: !is_under_way().
   void on_replaced(LogIndex applied_index);
 
@@ -93,7 +96,9 @@ class Checkpoints {
   std::size_t kept_erases() const { return kept_erases_.size(); }
   /// Whether a compaction may free records. While erases are kept, a tombstone must be in a checkpoint before it is
   /// freed. Otherwise the engine would keep the records before it without it, and a restart would bring the key back.
-  bool may_free(const mvcc::Store& store) const { return !keeps_erases_ || store.compact_revision() <= revision_; }
+  bool may_free(const mvcc::Store& store, bool do_erases_wait = false) const {
+    return (!keeps_erases_ && !do_erases_wait) || store.compact_revision() <= revision_;
+  }
 
   /// Requires: !is_under_way().
   Checkpoint take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,
@@ -112,6 +117,9 @@ class Checkpoints {
   RowWriter rows_;
   std::uint64_t members_version_ = 0;
   std::string cluster_version_;
+  // Empty between turns: rows_.
+  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, keeps_erases_, kept_erases_,
+                   members_version_, cluster_version_);
 };
 
 }  // namespace metastore

@@ -20,6 +20,27 @@ Bytes small_tables(const kv::Applier& applier, const Members& members, std::stri
   return rows.take();
 }
 
+std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store) {
+  std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records;
+  const auto add = [&](mvcc::Record record) {
+    records.emplace_back(record.revision(), record);
+    return true;
+  };
+  const Revision compacted = store.compact_revision();
+  store.range(mvcc::KeyRange::all(), compacted,
+              [&](mvcc::Record record) { return record.mod_revision() == compacted || add(record); });
+  // Each change has its own revision pair, so this is a total order.
+  std::sort(records.begin(), records.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  store.history(compacted, add);
+  return records;
+}
+
+Bytes record_rows(const mvcc::Store& store) {
+  RowWriter rows;
+  for (const auto& [revision, record] : records_by_revision(store)) put_record(rows, record);
+  return rows.take();
+}
+
 ImageReader::ImageReader(raft::Mark applied, const kv::Applier& applier, const Members& members,
                          std::string_view cluster_version)
     : applied_(std::move(applied)),

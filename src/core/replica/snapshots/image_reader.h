@@ -24,6 +24,11 @@ namespace metastore {
 /// All rows of a state but its records and its applied entry.
 Bytes small_tables(const kv::Applier& applier, const Members& members, std::string_view cluster_version);
 
+/// All records that compactions have left, in the order of their rows. Bounds: O(records log records).
+std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store);
+/// The same as rows.
+Bytes record_rows(const mvcc::Store& store);
+
 class ImageReader {
  public:
   /// Requires: `applied` is the last applied entry. Bounds: O(leases + members).

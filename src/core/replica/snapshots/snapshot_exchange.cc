@@ -13,7 +13,7 @@ SnapshotExchange::SnapshotExchange(ReplicaState& state, CheckpointSchedule& chec
     : state_(state),
       checkpoints_(checkpoints),
       sender_(state.config.member, state.config.incarnation, state.config.election_timeout, state.config.limits),
-      receiver_(state.config.member, state.config.incarnation, state.config.limits) {}
+      receiver_(state.config.member, state.config.incarnation, state.config.limits, !state.config.is_redacted) {}
 
 void SnapshotExchange::on_reply(Instant now, MemberId from, const raft::SnapshotReply& reply) {
   if (!sender_.on_reply(now, from, reply)) return;

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/input.h"
 #include "core/replica/peer_messages.h"
@@ -26,6 +27,7 @@ class SnapshotExchange {
   /// Sends and receives parts, and begins to install a complete snapshot.
   void run(Instant now, Effects& effects);
 
+  bool is_idle() const { return sender_.empty() && receiver_.image() == 0; }
   /// From the mark in the log until take_installed(): nothing is applied, and no checkpoint is taken.
   bool is_installing() const { return installs_at_.has_value(); }
   /// Takes out the snapshot's state, once the engine has installed it.
@@ -53,6 +55,7 @@ class SnapshotExchange {
   LogWriteId log_written_;
   std::uint64_t counted_image_ = 0;
   std::uint64_t installed_image_ = 0;
+  METASTORE_FIELDS(sender_, receiver_, installs_at_, is_engine_told_, log_written_, counted_image_, installed_image_);
 };
 
 }  // namespace metastore

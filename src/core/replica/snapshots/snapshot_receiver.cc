@@ -78,7 +78,7 @@ Status<std::string> SnapshotReceiver::take_part(const SnapshotPart& part, Effect
   Transfer& transfer = *transfer_;
   if (transfer.has_last) return std::string("a part follows the last part");
   transfer.checksum = checksum_of(transfer.checksum, part.rows.view());
-  if (part.checksum != transfer.checksum) return std::string("a part has a wrong checksum");
+  if (checks_hashes_ && part.checksum != transfer.checksum) return std::string("a part has a wrong checksum");
   if (!are_rows(part.rows.view())) return std::string("a part does not contain valid rows");
   RowReader rows(part.rows.view());
   while (const std::optional<Row> row = rows.next()) {
@@ -99,7 +99,8 @@ Result<bool, std::string> SnapshotReceiver::finish_some() {
   if (!finished || !finished.value()) return finished;
   if (transfer_->image.applied != transfer_->offer.mark)
     return std::string("the image ends at another entry than its offer");
-  if (transfer_->image.applier->hash() != transfer_->state_hash) return std::string("the state has a wrong hash");
+  if (checks_hashes_ && transfer_->image.applier->hash() != transfer_->state_hash)
+    return std::string("the state has a wrong hash");
   return finished;
 }
 

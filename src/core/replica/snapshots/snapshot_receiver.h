@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/raft/types.h"
@@ -24,8 +25,8 @@ namespace metastore {
 
 class SnapshotReceiver {
  public:
-  SnapshotReceiver(MemberId self, std::uint64_t incarnation, const Limits& limits)
-      : self_(self), incarnation_(incarnation), limits_(limits) {}
+  SnapshotReceiver(MemberId self, std::uint64_t incarnation, const Limits& limits, bool checks_hashes = true)
+      : self_(self), incarnation_(incarnation), limits_(limits), checks_hashes_(checks_hashes) {}
 
   /// Requires: Raft needs the offered snapshot.
   void on_offer(MemberId from, const raft::SnapshotOffer& offer);
@@ -82,10 +83,13 @@ class SnapshotReceiver {
   const MemberId self_;
   const std::uint64_t incarnation_;
   const Limits limits_;
+  const bool checks_hashes_;
   std::optional<Transfer> transfer_;
   std::uint64_t last_number_ = 0;
   bool has_staged_ = false;  ///< The engine has staged rows, of this transfer or of an earlier one that it replaced.
   bool owes_reply_ = false;
+  // Empty whenever a replica can be saved: transfer_.
+  METASTORE_FIELDS(last_number_, has_staged_, owes_reply_);
 };
 
 }  // namespace metastore

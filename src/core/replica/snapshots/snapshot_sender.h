@@ -11,6 +11,7 @@
 #include <map>
 #include <vector>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/raft/types.h"
@@ -92,6 +93,8 @@ class SnapshotSender {
   std::uint64_t bytes_left_ = 0;  ///< In this step.
   std::uint64_t keys_left_ = 0;   ///< In this step.
   bool has_more_ = false;
+  // Empty whenever a replica can be saved: transfers_.
+  METASTORE_FIELDS(last_image_, bytes_left_, keys_left_, has_more_);
 };
 
 }  // namespace metastore

@@ -1,0 +1,166 @@
+#include "recorder/block_reader.h"
+
+#include "core/base/field_codec.h"
+#include "core/raft/state.h"
+#include "core/replica/snapshots/checkpoints.h"
+#include "recorder/redaction.h"
+
+namespace metastore::recorder {
+namespace {
+
+/// An input for read_value().
+class BlockReader : public Decoder {
+ public:
+  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction)
+      : Decoder(block.fields),
+        payloads_(block.payloads),
+        is_anchor_(block.kind == BlockKind::anchor),
+        log_(log),
+        redaction_(redaction) {}
+
+  Turn turn() {
+    now_ = now_ + Duration::nanoseconds(i64());
+    Turn turn;
+    for (std::uint64_t count = u64(); count > 0 && ok(); --count) {
+      turn.inputs.push_back({now_, {}});
+      read_value(*this, turn.inputs.back().event);
+    }
+    turn.is_finished = boolean();
+    read_value(*this, turn.digest);
+    if (turn.inputs.empty()) fail();
+    return turn;
+  }
+  const std::string& failure() const { return failure_; }
+
+  void get(Instant* instant) { *instant = boolean() ? now_ + Duration::nanoseconds(i64()) : Instant::never(); }
+  void get(Bytes* value) { *value = boolean() ? payload() : Bytes::copy_of(bytes()); }
+  void get(auth::Caller* caller) {
+    if (boolean()) get_fields(*caller);
+  }
+  template <typename T>
+  void get_fields(T& value) {
+    Fields::visit(value, [this](std::string_view names, auto&... fields) {
+      const Target targets[] = {{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}...};
+      read_fields(names, targets);
+    });
+    if (!ok()) return;
+    if constexpr (requires { redaction_->apply(value); }) {
+      if (redaction_ != nullptr) redaction_->apply(value);
+    }
+    Fields::complete(value);
+  }
+
+ private:
+  struct Target {
+    void* field;
+    void (*read)(BlockReader&, void*);
+  };
+  template <typename T>
+  static void read_into(BlockReader& reader, void* field) {
+    read_value(reader, *static_cast<T*>(field));
+  }
+
+  /// A field that the anchor does not have keeps its first value.
+  void read_fields(std::string_view names, std::span<const Target> targets) {
+    std::string_view saved = is_anchor_ ? saved_names() : names;
+    if (saved == names) {
+      for (const Target& target : targets) target.read(*this, target.field);
+      return;
+    }
+    while (!saved.empty() && ok()) {
+      const std::string_view name = take_field_name(saved);
+      std::size_t place = 0;
+      for (std::string_view rest = names; !rest.empty() && take_field_name(rest) != name;) ++place;
+      if (place == targets.size()) return fail_with("this build has no field " + std::string(name));
+      targets[place].read(*this, targets[place].field);
+    }
+  }
+  std::string_view saved_names() {
+    const std::uint64_t number = u64();
+    if (number > names_.size()) fail();
+    return number == 0 || !ok() ? names_.emplace_back(bytes()) : names_[number - 1];
+  }
+  Bytes payload() {
+    const auto term = payloads_.tagged<Term>();
+    if (term == Term()) {
+      const BytesView whole = payloads_.bytes();
+      if (!payloads_.ok()) fail();
+      return Bytes::copy_of(whole);
+    }
+    index_ = index_.plus(static_cast<std::uint64_t>(payloads_.i64()));
+    const std::uint64_t offset = payloads_.u64();
+    const std::uint64_t size = payloads_.u64();
+    const auto entry = log_.find({index_, term});
+    if (entry != log_.end() && offset <= entry->second.size() && size <= entry->second.size() - offset)
+      return entry->second.slice(offset, size);
+    fail_with("the log lacks entry " + std::to_string(index_.value()) + " of term " + std::to_string(term.value()));
+    return {};
+  }
+  void fail_with(std::string why) {
+    failure_ = std::move(why);
+    fail();
+  }
+
+  Decoder payloads_;
+  const bool is_anchor_;
+  const LogEntries& log_;
+  Redaction* const redaction_;
+  Instant now_;
+  LogIndex index_;
+  std::vector<std::string_view> names_;
+  std::string failure_ = "this build cannot decode it";
+};
+
+}  // namespace
+
+Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
+                               std::deque<Turn>& turns) {
+  BlockReader in(block, log, redaction);
+  while (!in.at_end()) {
+    Turn turn = in.turn();
+    if (!in.ok()) return in.failure();
+    turns.push_back(std::move(turn));
+  }
+  return Done{};
+}
+
+port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& visitor) {
+  const Bytes rows = record_rows(store);
+  RowReader reader(rows.view());
+  while (const std::optional<Row> row = reader.next()) {
+    if (const auto status = visitor.row(row->key, *row->value); !status) return status;
+  }
+  return Done{};
+}
+
+AnchorLoader::AnchorLoader(const Head& head, Redaction* redaction)
+    : head_(head), redaction_(redaction), records_(image_.applier->store()) {}
+
+port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
+  const auto revision = decode_revision(key);
+  has_all_ = revision.has_value() && revision->main > head_.revision;
+  if (has_all_) return Done{};
+  const Bytes redacted = redaction_ != nullptr ? redaction_->in_record(value) : Bytes();
+  if (redaction_ != nullptr) value = redacted.view();
+  if (revision.has_value() && !value.empty() && records_.add(*revision, value[0] == 1, value.substr(1))) return Done{};
+  return port::StorageError{"a row is not a valid record"};
+}
+
+Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load(const Block& anchor, const LogEntries& log) {
+  const mvcc::Store& store = image_.applier->store();
+  const bool has_other_values = redaction_ != nullptr && redaction_->is_decided();
+  if (!records_.finish(head_.revision, head_.compacted) || store.encoded_bytes() != head_.store_bytes ||
+      (store.hash() != head_.store_hash && !has_other_values)) {
+    return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
+  }
+  BlockReader in(anchor, log, redaction_);
+  Config config;
+  read_value(in, config);
+  if (!in.ok()) return in.failure();
+  auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);
+  read_value(in, *replica);
+  if (!in.ok() || !in.at_end()) return in.failure();
+  return replica;
+}
+
+}  // namespace metastore::recorder

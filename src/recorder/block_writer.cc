@@ -1,0 +1,121 @@
+#include "recorder/block_writer.h"
+
+#include "core/base/crc32c.h"
+#include "core/base/field_codec.h"
+#include "core/raft/state.h"
+#include "recorder/digest.h"
+
+namespace metastore::recorder {
+
+void BlockWriter::put_without(const auto& value, const Bytes* apart) {
+  apart_ = apart;
+  Fields::visit(value, [this](std::string_view names, const auto&... fields) {
+    put_names(names);
+    (write_value(*this, fields), ...);
+  });
+  apart_ = nullptr;
+}
+
+void BlockWriter::put(const Instant* instant) {
+  u64(*instant != Instant::never());
+  if (*instant != Instant::never()) i64((*instant - now_).nanoseconds());
+}
+
+void BlockWriter::put(const Bytes* value) {
+  u64(value == apart_);
+  if (value != apart_) bytes(value->view());
+}
+
+void BlockWriter::put(const auth::Caller* caller) {
+  const bool is_known = *caller != auth::Caller();
+  u64(is_known);
+  if (is_known) put_without(*caller, nullptr);
+}
+
+void BlockWriter::put(const raft::Entry* entry) {
+  payloads_.add(*entry, raft_);
+  put_without(*entry, &entry->data);
+}
+
+void BlockWriter::put(const ClientRequest* request) {
+  if (request->method != kv::Method::put && request->method != kv::Method::txn) return put_without(*request, nullptr);
+  // Its command begins with a tag and the size.
+  payloads_.add(request->message, 1 + varint_size(request->message.size()));
+  put_without(*request, &request->message);
+}
+
+void BlockWriter::put(const ProposalForward* forward) {
+  payloads_.add(forward->data, 0);
+  put_without(*forward, &forward->data);
+}
+
+void BlockWriter::name(std::string_view names) {
+  const auto known = std::find(names_.rbegin(), names_.rend(), names);
+  u64(static_cast<std::uint64_t>(names_.rend() - known));
+  if (known == names_.rend()) bytes(names_.emplace_back(names));
+}
+
+void BlockWriter::add_inputs(std::span<const Input> inputs) {
+  i64((inputs.front().now - now_).nanoseconds());
+  now_ = inputs.front().now;
+  u64(inputs.size());
+  for (const Input& input : inputs) write_value(*this, input.event);
+}
+
+void BlockWriter::add_turn(std::span<const Input> inputs, const Effects& effects) {
+  add_inputs(inputs);
+  u64(true);
+  u64(digest_of(effects));
+  if (raft_ == nullptr) return;
+  for (const raft::LogWrite& write : effects.log_writes) {
+    for (const raft::Entry& entry : write.append) payloads_.on_appended(entry);
+  }
+  payloads_.end_turn(*raft_);
+}
+
+void BlockWriter::add_unfinished_turn(std::span<const Input> inputs, std::uint32_t state) {
+  // The log may be in the middle of a change.
+  raft_ = nullptr;
+  add_inputs(inputs);
+  u64(false);
+  u64(state);
+}
+
+Block BlockWriter::take_turns() {
+  now_ = Instant();
+  return {BlockKind::turns, take(), payloads_.take(raft_)};
+}
+
+Block BlockWriter::anchor(const Replica& replica) {
+  ASSERT(size() == 0);
+  is_anchor_ = true;
+  write_value(*this, replica.config());
+  write_value(*this, replica);
+  is_anchor_ = false;
+  names_.clear();
+  return {BlockKind::anchor, take(), payloads_.take(raft_)};
+}
+
+Head head_of(const Replica& replica) {
+  const Config& config = replica.config();
+  const mvcc::Store& store = replica.store();
+  return {.build = std::string(build_id()),
+          .name = config.name,
+          .member = config.member,
+          .data_id = config.data_id,
+          .incarnation = config.incarnation,
+          .first_entry = replica.raft().compacted_index().next(),
+          .revision = store.current_revision(),
+          .compacted = store.compact_revision(),
+          .store_hash = store.hash(),
+          .store_bytes = store.encoded_bytes()};
+}
+
+std::uint32_t state_digest(const Replica& replica) {
+  const Block state = BlockWriter().anchor(replica);
+  return crc32c_extend(crc32c_extend(static_cast<std::uint32_t>(replica.store().hash()), state.fields),
+                       state.payloads) |
+         1;
+}
+
+}  // namespace metastore::recorder

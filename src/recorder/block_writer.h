@@ -1,0 +1,60 @@
+// Encodes turns and anchors as blocks. Times are relative to their turn, and payloads stand apart (payloads.h). An
+// anchor also has the names of its fields, so that a build with more fields can load it.
+#ifndef METASTORE_RECORDER_BLOCK_WRITER_H_
+#define METASTORE_RECORDER_BLOCK_WRITER_H_
+
+#include <span>
+#include <vector>
+
+#include "core/replica/replica.h"
+#include "recorder/format.h"
+#include "recorder/payloads.h"
+
+namespace metastore::recorder {
+
+class BlockWriter : public Buffer {
+ public:
+  /// With a `raft`, payloads may refer to its log.
+  explicit BlockWriter(const raft::Raft* raft = nullptr) : raft_(raft) {}
+
+  void add_turn(std::span<const Input> inputs, const Effects& effects);
+  /// The turn in which the process failed. `state`: see state_digest(); 0 if it is unknown.
+  void add_unfinished_turn(std::span<const Input> inputs, std::uint32_t state);
+  std::size_t block_bytes() const { return size() + payloads_.size(); }
+  Block take_turns();
+  /// Requires: no turn was added since take_turns().
+  Block anchor(const Replica& replica);
+
+  /// For write_value().
+  void put(const Instant* instant);
+  void put(const Bytes* value);
+  void put(const auth::Caller* caller);
+  void put(const raft::Entry* entry);
+  void put(const ClientRequest* request);
+  void put(const ProposalForward* forward);
+  void put_names(std::string_view names) {
+    if (is_anchor_) name(names);
+  }
+
+ private:
+  void add_inputs(std::span<const Input> inputs);
+  /// Writes the fields of `value`. If `apart` is one of them, it was added to the payloads.
+  void put_without(const auto& value, const Bytes* apart);
+  void name(std::string_view names);
+
+  const raft::Raft* raft_;
+  Payloads payloads_;
+  Instant now_;
+  const Bytes* apart_ = nullptr;
+  bool is_anchor_ = false;
+  std::vector<std::string_view> names_;
+};
+
+/// What a head says about the replica. The caller adds the times and the place in the run.
+Head head_of(const Replica& replica);
+/// A digest of all saved fields and the current keys, even within a step. Never 0.
+std::uint32_t state_digest(const Replica& replica);
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_BLOCK_WRITER_H_

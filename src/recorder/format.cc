@@ -1,0 +1,124 @@
+#include "recorder/format.h"
+
+#include <charconv>
+
+#include "core/base/crc32c.h"
+#include "core/base/field_codec.h"
+
+namespace metastore::recorder {
+namespace {
+
+constexpr std::string_view signature = "metastore-trace 1\n";
+constexpr std::size_t name_digits = 16;
+constexpr std::size_t frame_bytes = 13;
+
+/// The kind, both sizes, and a checksum of these and the block.
+std::string frame_of(const Block& block) {
+  std::string frame(1, static_cast<char>(block.kind));
+  const auto add = [&frame](std::uint64_t word) {
+    for (int shift = 0; shift < 32; shift += 8) frame += static_cast<char>(word >> shift);
+  };
+  add(block.fields.size());
+  add(block.payloads.size());
+  add(crc32c_extend(crc32c_extend(crc32c_extend(0, frame), block.fields), block.payloads));
+  return frame;
+}
+
+std::uint64_t word_at(BytesView frame, std::size_t offset) {
+  std::uint64_t word = 0;
+  for (std::size_t i = 4; i-- > 0;) word = word << 8 | static_cast<unsigned char>(frame[offset + i]);
+  return word;
+}
+
+}  // namespace
+
+std::string numbered_name(std::uint64_t number, std::string_view suffix) {
+  std::string name(name_digits, '0');
+  for (std::size_t i = name_digits; i-- > 0; number >>= 4) name[i] = "0123456789abcdef"[number & 15];
+  return name.append(suffix);
+}
+
+std::optional<std::uint64_t> number_in(std::string_view name, std::string_view suffix) {
+  std::uint64_t number = 0;
+  std::from_chars(name.data(), name.data() + name.size(), number, 16);
+  return name == numbered_name(number, suffix) ? std::optional(number) : std::nullopt;
+}
+
+Block head_block(const Head& head) {
+  Block block{BlockKind::head};
+  Encoder out(block.fields);
+  write_value(out, head);
+  return block;
+}
+
+port::StorageResult<FileWriter> FileWriter::create(port::Files& files, std::string_view name) {
+  auto file = files.open(name, port::OpenMode::create);
+  if (!file) return file.error();
+  FileWriter writer;
+  writer.file_ = std::move(file).value();
+  return writer;
+}
+
+port::StorageStatus FileWriter::append(const Block& block) {
+  const std::string frame = std::string(size_ == 0 ? signature : "") + frame_of(block);
+  const BytesView parts[] = {frame, block.fields, block.payloads};
+  if (const auto written = file_->write_at(size_, parts); !written) {
+    const auto cut = file_->truncate(size_);
+    return cut ? written : cut;
+  }
+  size_ += frame.size() + block.size();
+  return Done{};
+}
+
+port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name) {
+  auto file = files.open(name, port::OpenMode::read);
+  if (!file) return file.error();
+  const auto size = file.value()->size();
+  if (!size) return size.error();
+  FileReader reader;
+  reader.file_ = std::move(file).value();
+  reader.name_ = std::move(name);
+  reader.size_ = size.value();
+  std::string first_line;
+  if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
+  if (first_line != signature) return reader.damage("it is not of the format 'metastore-trace 1'");
+  return reader;
+}
+
+port::StorageStatus FileReader::read(std::string& bytes, std::uint64_t size) {
+  if (size > size_ - offset_) return damage("the file is truncated, or a size is wrong");
+  bytes.resize(size);
+  if (const auto got = file_->read_at(offset_, bytes); !got) return got.error();
+  offset_ += size;
+  return Done{};
+}
+
+port::StorageResult<std::optional<Block>> FileReader::next() {
+  block_offset_ = offset_;
+  if (offset_ == size_) return std::optional<Block>();
+  std::string frame;
+  if (const auto status = read(frame, frame_bytes); !status) return status.error();
+  if (frame == std::string(frame_bytes, '\0')) return damage("a write is torn: zeros stand in place of a block");
+  Block block{static_cast<BlockKind>(frame[0])};
+  if (const auto status = read(block.fields, word_at(frame, 1)); !status) return status.error();
+  if (const auto status = read(block.payloads, word_at(frame, 5)); !status) return status.error();
+  if (frame != frame_of(block)) return damage("the checksum of a block does not match");
+  return std::optional(std::move(block));
+}
+
+port::StorageResult<Head> FileReader::next_head() {
+  const auto block = next();
+  if (!block) return block.error();
+  if (!block.value() || block.value()->kind != BlockKind::head) return damage("the head is missing");
+  Head head;
+  Decoder in(block.value()->fields);
+  read_value(in, head);
+  if (!in.ok()) return damage("the head cannot be read");
+  return head;
+}
+
+port::StorageError FileReader::damage(std::string_view what) const {
+  return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what)};
+}
+
+}  // namespace metastore::recorder

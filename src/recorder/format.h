@@ -1,0 +1,95 @@
+// The files of a trace: their names, and the checksummed blocks that they consist of. docs/trace_format.md describes
+// the bytes.
+#ifndef METASTORE_RECORDER_FORMAT_H_
+#define METASTORE_RECORDER_FORMAT_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/fields.h"
+#include "core/base/tagged.h"
+#include "core/host/port/files.h"
+
+namespace metastore::recorder {
+
+inline constexpr std::string_view turns_suffix = ".trace";
+inline constexpr std::string_view log_link_suffix = ".trace";  ///< Follows the segment's own name.
+inline constexpr std::string_view engine_link_suffix = ".mdb.trace";
+inline constexpr std::string_view rows_suffix = ".rows";
+inline constexpr std::string_view engine_directory = "member/db";
+inline constexpr std::string_view engine_file = "data.mdb";
+
+/// 16 hexadecimal digits and the suffix.
+std::string numbered_name(std::uint64_t number, std::string_view suffix);
+std::optional<std::uint64_t> number_in(std::string_view name, std::string_view suffix);
+
+/// A hash of the core's sources.
+std::string_view build_id();
+
+enum class BlockKind : std::uint8_t { head = 1, anchor, turns, note, rows };
+
+struct Block {
+  BlockKind kind = BlockKind::turns;
+  std::string fields;
+  std::string payloads = {};
+  std::size_t size() const { return fields.size() + payloads.size(); }
+};
+
+/// The first block of a file of turns. The anchor follows.
+struct Head {
+  std::string build;
+  std::string name;
+  MemberId member;
+  std::uint64_t data_id = 0;
+  std::uint64_t incarnation = 0;
+  std::uint64_t turns = 0;  ///< Of this run, before the anchor.
+  bool continues = false;   ///< The previous file has all turns up to the anchor.
+  Instant now;
+  WallTime wall_now;
+  LogIndex first_entry;  ///< No payload of this file lies in an earlier entry.
+  Revision revision;
+  Revision compacted;
+  std::uint64_t store_hash = 0;
+  std::uint64_t store_bytes = 0;
+  METASTORE_FIELDS(build, name, member, data_id, incarnation, turns, continues, now, wall_now, first_entry, revision,
+                   compacted, store_hash, store_bytes);
+};
+
+Block head_block(const Head& head);
+
+class FileWriter {
+ public:
+  static port::StorageResult<FileWriter> create(port::Files& files, std::string_view name);
+  /// A block that fails is cut off again.
+  port::StorageStatus append(const Block& block);
+  std::uint64_t size() const { return size_; }
+
+ private:
+  std::unique_ptr<port::File> file_;
+  std::uint64_t size_ = 0;
+};
+
+class FileReader {
+ public:
+  static port::StorageResult<FileReader> open(port::Files& files, std::string name);
+  /// None at the end of the file. Errors name the file and the offset.
+  port::StorageResult<std::optional<Block>> next();
+  port::StorageResult<Head> next_head();
+  /// An error about the block that was read last.
+  port::StorageError damage(std::string_view what) const;
+
+ private:
+  port::StorageStatus read(std::string& bytes, std::uint64_t size);
+
+  std::unique_ptr<port::File> file_;
+  std::string name_;
+  std::uint64_t size_ = 0;
+  std::uint64_t offset_ = 0;
+  std::uint64_t block_offset_ = 0;
+};
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_FORMAT_H_

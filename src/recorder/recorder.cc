@@ -1,0 +1,178 @@
+#include "recorder/recorder.h"
+
+#include <utility>
+
+namespace metastore::recorder {
+namespace {
+
+/// A block ends at this size or age. So a killed process loses about that much.
+constexpr std::uint64_t block_bytes_max = 131'072;
+constexpr Duration block_age_max = Duration::milliseconds(100);
+constexpr std::uint64_t unwritten_bytes_max = 16 << 20;
+/// A full ring has about so many files.
+constexpr std::uint64_t ring_files = 8;
+/// What an entry takes in the log, besides its data.
+constexpr std::uint64_t entry_frame_bytes = 40;
+/// After a failed write, and after a slow one.
+constexpr Duration failure_pause = Duration::seconds(10);
+constexpr Duration overflow_pause = Duration::seconds(1);
+
+}  // namespace
+
+Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports)
+    : replica_(replica),
+      bytes_max_(bytes_max),
+      ports_(ports),
+      ring_(ports.files, ports.data, bytes_max),
+      writer_(&replica.raft()) {
+  ASSERT(replica.config().erases_wait);
+}
+
+port::StorageStatus Recorder::start() {
+  if (const auto status = ring_.open(replica_.config().data_id); !status) return status;
+  number_ = ring_.last_number();
+  oldest_compaction_ = ring_.oldest_compaction();
+  take_anchor(ports_.loop.now());
+  return Done{};
+}
+
+void Recorder::end_turn(Effects& effects) {
+  const std::span<const Input> inputs = std::exchange(inputs_, {});
+  const Instant now = inputs.front().now;
+  ++turns_;
+  if (is_recording_) record(inputs, effects);
+  keep_records(effects);
+  if (!wants_anchor(now)) return;
+  if (replica_.can_be_saved()) return take_anchor(now);
+  if (is_recording_ && file_bytes_ > bytes_max_ / 2 + anchor_bytes_) {
+    run();
+    drop("the file is full, and no anchor can be taken yet; raise --trace-size", Duration());
+  }
+}
+
+void Recorder::record(std::span<const Input> inputs, const Effects& effects) {
+  if (writer_.size() == 0) ports_.loop.run_at(*this, inputs.front().now + block_age_max);
+  writer_.add_turn(inputs, effects);
+  counts_.events += inputs.size();
+  for (const raft::LogWrite& log_write : effects.log_writes) {
+    for (const raft::Entry& entry : log_write.append) file_bytes_ += entry.data.size() + entry_frame_bytes;
+  }
+  if (writer_.block_bytes() >= block_bytes_max) run();
+}
+
+void Recorder::keep_records(Effects& effects) {
+  if (effects.checkpoint.has_value()) {
+    const mvcc::Store& store = replica_.store();
+    const Revision unneeded = erases_.weight() / 4 > bytes_max_ ? store.compact_revision()
+                              : erases_.weight() > bytes_max_   ? newest_compaction_
+                                                                : oldest_compaction_;
+    erases_.exchange(*effects.checkpoint, store, unneeded);
+  }
+  for (const ImageStep& step : effects.image_steps) {
+    // Not only when it is installed, because the next start may do that.
+    if (step.kind == ImageStep::Kind::last_rows)
+      ports_.engine_worker.submit(engine_links_.emplace_back(*this, number_));
+    if (step.kind == ImageStep::Kind::install) erases_.clear();
+  }
+}
+
+bool Recorder::wants_anchor(Instant now) const {
+  if (!is_recording_) return writes_.empty() && now >= resumes_at_;
+  const bool holds_too_much = erases_.weight() > bytes_max_ && newest_compaction_ < replica_.store().compact_revision();
+  return file_bytes_ >= bytes_max_ / ring_files + anchor_bytes_ || holds_too_much ||
+         newest_compaction_ < erases_.released();
+}
+
+void Recorder::take_anchor(Instant now) {
+  ASSERT(replica_.can_be_saved());
+  run();
+  const Instant began = ports_.loop.now();
+  Head head = head_of(replica_);
+  head.turns = turns_;
+  head.continues = std::exchange(is_recording_, true);
+  head.now = now;
+  head.wall_now = {ports_.loop.wall_now().unix_nanoseconds - (began - now).nanoseconds()};
+  Block anchor = writer_.anchor(replica_);
+  ++number_;
+  newest_compaction_ = head.compacted;
+  anchor_bytes_ = anchor.size();
+  counts_.anchors_took = counts_.anchors_took + (ports_.loop.now() - began);
+  write(std::move(anchor), std::move(head));
+  file_bytes_ = 0;
+}
+
+void Recorder::run() {
+  if (writer_.size() > 0) write(writer_.take_turns());
+}
+
+void Recorder::flush(std::string_view note) {
+  run();
+  write({BlockKind::note, std::string(note)});
+}
+
+void Recorder::finish(std::string_view note, bool is_state_readable) {
+  has_worker_ = false;
+  if (!inputs_.empty()) writer_.add_unfinished_turn(inputs_, is_state_readable ? state_digest(replica_) : 0);
+  flush(note);
+  while (!writes_.empty()) {
+    if (!writes_.front().has_run) writes_.front().run();
+    on_written();
+  }
+}
+
+void Recorder::write(Block block, std::optional<Head> head) {
+  if (!is_recording_) return;
+  if (has_worker_ && unwritten_bytes_ > unwritten_bytes_max + anchor_bytes_)
+    return drop("the disk is too slow", overflow_pause);
+  unwritten_bytes_ += block.size();
+  file_bytes_ += block.size();
+  counts_.bytes += block.size();
+  Write& job = writes_.emplace_back(*this, std::move(block));
+  job.head = std::move(head);
+  job.number = number_;
+  if (has_worker_) ports_.worker.submit(job);
+}
+
+void Recorder::Write::run() {
+  Ring& ring = owner.ring_;
+  if (head.has_value()) written = ring.begin_file(number, *head);
+  if (written) written = ring.append(block);
+  kept_up = ring.keep_up(!block.payloads.empty());
+  oldest_compaction = ring.oldest_compaction();
+  has_run = true;
+}
+
+void Recorder::on_written() {
+  const Write& job = writes_.front();
+  if (!job.written) drop(job.written.error().message, failure_pause);
+  warn(job.kept_up);
+  oldest_compaction_ = job.oldest_compaction;
+  unwritten_bytes_ -= job.block.size();
+  writes_.pop_front();
+}
+
+void Recorder::EngineLink::run() {
+  port::Files& data = owner.ports_.data;
+  const std::string link = storage::path_in(engine_directory, numbered_name(number, engine_link_suffix));
+  if (!data.exists(link)) status = data.link(storage::path_in(engine_directory, engine_file), link);
+}
+
+void Recorder::EngineLink::done() {
+  owner.warn(status);
+  owner.engine_links_.pop_front();
+}
+
+void Recorder::drop(std::string reason, Duration pause) {
+  resumes_at_ = ports_.loop.now() + pause;
+  if (!std::exchange(is_recording_, false)) return;
+  ++counts_.drops;
+  ports_.log.trace(
+      {{TraceLevel::warn, "the flight recorder drops turns until its next anchor", {{"reason", std::move(reason)}}}});
+}
+
+void Recorder::warn(const port::StorageStatus& status) {
+  if (status || std::exchange(last_warning_, status.error().message) == status.error().message) return;
+  ports_.log.trace({{TraceLevel::warn, "the trace may be incomplete", {{"error", last_warning_}}}});
+}
+
+}  // namespace metastore::recorder

@@ -1,0 +1,103 @@
+// The flight recorder on the loop: it encodes each turn, decides when to take an anchor, and hands blocks to the ring
+// on a worker. It never waits for the disk. If the disk is slow or fails, it drops the rest of the file, logs that, and
+// begins again at a later anchor.
+#ifndef METASTORE_RECORDER_RECORDER_H_
+#define METASTORE_RECORDER_RECORDER_H_
+
+#include <deque>
+
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+#include "recorder/block_writer.h"
+#include "recorder/ring.h"
+#include "recorder/waiting_erases.h"
+
+namespace metastore::recorder {
+
+struct RecorderPorts {
+  port::Loop& loop;
+  port::Files& files;  ///< The trace's directory.
+  port::Files& data;
+  port::Worker& worker;
+  port::Worker& engine_worker;
+  port::TraceSink& log;
+};
+
+/// Must outlive the last jobs of both workers: destroy them first.
+class Recorder final : public port::Recorder, private port::Task {
+ public:
+  /// Requires: the replica's configuration has erases_wait.
+  Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports);
+  ~Recorder() override { ports_.loop.cancel(*this); }
+
+  /// Opens the ring and takes the first anchor. Call it before the first turn.
+  port::StorageStatus start();
+  void begin_turn(std::span<const Input> inputs) override { inputs_ = inputs; }
+  void end_turn(Effects& effects) override;
+  /// Hands everything to the worker, with a note why.
+  void flush(std::string_view note);
+  /// Writes everything now, even in the middle of a turn. Requires: the worker was destroyed.
+  void finish(std::string_view note, bool is_state_readable);
+  const port::RecorderCounts& counts() const override { return counts_; }
+
+ private:
+  struct Write final : port::Job {
+    Write(Recorder& owner_, Block block_) : owner(owner_), block(std::move(block_)) {}
+    void run() override;
+    void done() override { owner.on_written(); }
+    Recorder& owner;
+    const Block block;
+    std::optional<Head> head;  ///< The block is the anchor of the file `number`.
+    std::uint64_t number = 0;
+    bool has_run = false;
+    port::StorageStatus written = Done{};
+    port::StorageStatus kept_up = Done{};
+    Revision oldest_compaction;
+  };
+  /// Keeps the engine's file for the anchors up to `number`, before a snapshot replaces it.
+  struct EngineLink final : port::Job {
+    EngineLink(Recorder& owner_, std::uint64_t number_) : owner(owner_), number(number_) {}
+    void run() override;
+    void done() override;
+    Recorder& owner;
+    const std::uint64_t number;
+    port::StorageStatus status = Done{};
+  };
+
+  /// Ends the block.
+  void run() override;
+  void record(std::span<const Input> inputs, const Effects& effects);
+  void keep_records(Effects& effects);
+  bool wants_anchor(Instant now) const;
+  void take_anchor(Instant now);
+  void write(Block block, std::optional<Head> head = {});
+  void on_written();
+  void drop(std::string reason, Duration pause);
+  void warn(const port::StorageStatus& status);
+
+  const Replica& replica_;
+  const std::uint64_t bytes_max_;
+  const RecorderPorts ports_;
+  Ring ring_;  ///< After start(), only the worker uses it.
+  BlockWriter writer_;
+  WaitingErases erases_;
+  std::deque<Write> writes_;
+  std::deque<EngineLink> engine_links_;
+  std::span<const Input> inputs_;  ///< Empty between turns.
+  std::uint64_t turns_ = 0;
+  std::uint64_t number_ = 0;      ///< Of the newest file.
+  std::uint64_t file_bytes_ = 0;  ///< Its turns and their log entries.
+  std::uint64_t anchor_bytes_ = 0;
+  std::uint64_t unwritten_bytes_ = 0;
+  Revision oldest_compaction_;  ///< At the oldest anchor.
+  Revision newest_compaction_;
+  bool is_recording_ = false;
+  bool has_worker_ = true;
+  Instant resumes_at_;
+  std::string last_warning_;
+  port::RecorderCounts counts_;
+};
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_RECORDER_H_

@@ -1,0 +1,141 @@
+#include "recorder/recorder.h"
+
+#include <doctest/doctest.h>
+
+#include "core/replica/driver_test.h"
+#include "recorder/block_reader.h"
+#include "recorder/digest.h"
+#include "recorder/redaction.h"
+#include "sim/world/loop_sim.h"
+#include "storage/files_memory.h"
+
+namespace metastore::recorder {
+namespace {
+
+/// A leader whose recorder writes only when the world runs.
+struct Recorded final : testing::Driver, port::TraceSink {
+  static Config recorded_config() {
+    Config recorded = testing::test_config();
+    recorded.erases_wait = true;
+    return recorded;
+  }
+  Recorded() : Driver(recorded_config()) {
+    lead();
+    loop.start_at(now);
+    REQUIRE(recorder.start().ok());
+  }
+  void trace(const std::vector<TraceLine>& lines) override {
+    logged.push_back(std::get<std::string>(lines[0].fields[0].value));
+  }
+  /// Returns whether the request was answered in its turn.
+  bool read(std::size_t key_bytes) {
+    const Input inputs[] = {
+        {loop.now(), request(1, kv::Method::range, testing::range(std::string(key_bytes, 'k'), true))},
+        {loop.now(), BatchEnded{}}};
+    Effects effects;
+    recorder.begin_turn(inputs);
+    for (const Input& input : inputs) replica.step(input, effects);
+    recorder.end_turn(effects);
+    return effects.replies.size() == 1;
+  }
+  void run_disk() {
+    while (world.step()) {
+    }
+  }
+
+  sim::World world;
+  sim::LoopSim loop{world, Prng(1, "loop")};
+  sim::WorkerSim worker{world, Prng(1, "worker"), {Duration::seconds(20), Duration::seconds(20)}};
+  storage::MemoryFiles files;
+  std::vector<std::string> logged;
+  Recorder recorder{replica, 512 << 20, {loop, files, files, worker, worker, *this}};
+};
+
+/// The number of blocks before the end or the first damage, and whether there was damage.
+std::pair<int, bool> read_blocks(port::Files& files, std::uint64_t number) {
+  auto file = FileReader::open(files, numbered_name(number, turns_suffix));
+  if (!file) return {0, true};
+  for (int count = 0;; ++count) {
+    const auto block = file.value().next();
+    if (!block || !block.value()) return {count, !block};
+  }
+}
+
+TEST_CASE("a slow or full disk costs turns of the trace, and no request") {
+  for (const bool is_full : {false, true}) {
+    Recorded member;
+    if (is_full) member.files.room = 1'500'000;
+    for (int i = 0; i < (is_full ? 5 : 40); ++i) CHECK(member.read(1'000'000));
+    CHECK(member.recorder.counts().bytes < 20'000'000);
+    member.run_disk();
+    CHECK(member.logged == std::vector<std::string>{is_full ? "the disk failed" : "the disk is too slow"});
+    CHECK_FALSE(read_blocks(member.files, 1).second);
+    member.files.room = 1'000'000;
+    CHECK(member.read(1));
+    member.run_disk();
+    CHECK_FALSE(FileReader::open(member.files, numbered_name(2, turns_suffix)).value().next_head().value().continues);
+  }
+}
+
+TEST_CASE("a flipped bit is found in every byte of a file") {
+  Recorded member;
+  member.read(1);
+  member.run_disk();
+  REQUIRE(read_blocks(member.files, 1) == std::pair(3, false));
+  int bit = 0;
+  for (char& byte : member.files.contents.begin()->second) {
+    const char original = std::exchange(byte, static_cast<char>(byte ^ (1 << (++bit % 8))));
+    REQUIRE(read_blocks(member.files, 1).second);
+    byte = original;
+  }
+}
+
+TEST_CASE("an anchor of another build is loaded by the names of its fields") {
+  Recorded member;
+  const auto loaded = [&](std::string_view names, std::string_view other) {
+    Block anchor = BlockWriter().anchor(member.replica);
+    anchor.fields.replace(anchor.fields.find(names), names.size(), other);
+    return AnchorLoader(head_of(member.replica)).load(anchor, {});
+  };
+  CHECK(loaded("member, cluster", "cluster, member").value()->config().member == MemberId(9));
+  CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");
+}
+
+TEST_CASE("the digest covers the bytes of a reply, and not the log lines") {
+  const auto replying = [](char last) {
+    return Effects{.replies = {{RequestId(1), Bytes::copy_of(std::string(99, 'x') + last)}}};
+  };
+  Effects effects = replying('a');
+  effects.trace.push_back({});
+  CHECK(digest_of(effects) == digest_of(replying('a')));
+  CHECK(digest_of(effects) != digest_of(replying('b')));
+}
+
+TEST_CASE("replacements keep the length and the order of values") {
+  Prng prng(1, "values");
+  std::set<std::string> values;
+  for (int i = 0; i < 20'000; ++i) {
+    std::string value(prng.below(4), '\0');
+    for (char& byte : value) byte = static_cast<char>(prng.chance(1, 2) ? 255 : prng.next());
+    values.insert(value);
+  }
+  Redaction redaction;
+  const auto redacted = [&redaction](const std::string& value) {
+    ClientRequest request{RequestId(1), kv::Method::put, testing::put("k", value)};
+    redaction.apply(request);
+    kv::PutRequest put;
+    REQUIRE(kv::read(request.message.view(), put));
+    return std::string(put.value);
+  };
+  for (const std::string& value : values) REQUIRE(redacted(value) == value);
+  redaction.decide();
+  std::string last;
+  for (const std::string& value : values) {
+    REQUIRE((value.empty() || std::exchange(last, redacted(value)) < redacted(value)));
+    REQUIRE(last.size() == value.size());
+  }
+}
+
+}  // namespace
+
+}  // namespace metastore::recorder

@@ -1,0 +1,55 @@
+// Replaces the values in a trace by others of the same length. A first pass over the trace collects them. The
+// replacements keep their order and equality and nothing else, so that comparisons and sorted lists come out as they
+// did.
+#ifndef METASTORE_RECORDER_REDACTION_H_
+#define METASTORE_RECORDER_REDACTION_H_
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/replica/replica.h"
+
+namespace metastore::recorder {
+
+class Redaction {
+ public:
+  /// In the first pass: this member's state had this hash. A redacted replica has 0 in its place.
+  void learn_own_hash(std::uint64_t hash) { hashes_[hash] = 0; }
+  /// Ends the first pass.
+  void decide();
+  bool is_decided() const { return is_decided_; }
+  std::size_t values() const { return values_.size(); }
+
+  /// These collect in the first pass, and replace in the second.
+  void apply(Config& config) const { config.is_redacted = config.is_redacted || is_decided_; }
+  void apply(raft::Entry& entry) { in_command(entry.type, entry.data); }
+  void apply(Proposal& proposal) { in_command(proposal.type, proposal.command); }
+  void apply(ProposalForward& forward) { in_command(forward.type, forward.data); }
+  void apply(ClientRequest& request) { in_request(request.method, request.message); }
+  void apply(kv::Request& request);
+  void apply(SnapshotPart& part);
+  void apply(BackupRead& slice) const;
+  void apply(StateHash& state) { in_hash(state.hash); }
+  void apply(StateHashes::Point& point);
+  void apply(mvcc::HashOfKeys& keys) const { keys.hash = is_decided_ ? 0 : keys.hash; }
+  /// For the value of a row of Table::records.
+  Bytes in_record(BytesView row);
+
+ private:
+  enum class Message : std::uint8_t { value, command, put, txn, compare, operation, key_value };
+
+  void in_command(raft::EntryType type, Bytes& data);
+  void in_request(kv::Method method, Bytes& message);
+  void in_hash(std::uint64_t& hash);
+  Bytes replaced(Message kind, BytesView bytes, std::size_t skipped = 0);
+  void replace(Message kind, char* bytes, std::size_t size, int depth);
+
+  bool is_decided_ = false;
+  std::map<std::string, std::string, std::less<>> values_;
+  std::map<std::uint64_t, std::uint64_t> hashes_;
+};
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_REDACTION_H_

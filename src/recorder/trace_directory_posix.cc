@@ -1,0 +1,267 @@
+#include "recorder/trace_directory_posix.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include "storage/engine_check_lmdb.h"
+#include "storage/engine_lmdb.h"
+#include "storage/wal_record.h"
+#include "storage/wal_segment.h"
+
+namespace metastore::recorder {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+using storage::PosixFiles;
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view sources_name = "sources";
+constexpr std::size_t rows_block_bytes = 1 << 20;
+/// A copy leaves this much of its disk free, because a member stops on a full one.
+constexpr std::uintmax_t free_bytes_min = 256 << 20;
+
+StorageStatus status_of(const std::error_code& error, const std::string& operation) {
+  if (!error) return Done{};
+  return StorageError{"cannot " + operation + ": " + error.message()};
+}
+
+StorageStatus check_room(const std::string& source, const PosixFiles& to) {
+  std::error_code error;
+  const std::uintmax_t size = fs::file_size(source, error);
+  if (!error && fs::space(to.full_path(""), error).available < size + free_bytes_min) {
+    error = std::make_error_code(std::errc::no_space_on_device);
+  }
+  return status_of(error, "copy " + source);
+}
+
+StorageStatus copy_file(const PosixFiles& from, const std::string& name, const PosixFiles& to) {
+  if (const auto room = check_room(from.full_path(name), to); !room) return room;
+  std::error_code error;
+  fs::copy_file(from.full_path(name), to.full_path(name), error);
+  return status_of(error, "copy " + from.full_path(name));
+}
+
+StorageStatus read_rows_file(port::Files& files, const std::string& name, port::RowVisitor& visitor) {
+  auto file = FileReader::open(files, name);
+  if (!file) return file.error();
+  while (visitor.wants_more()) {
+    const auto block = file.value().next();
+    if (!block) return block.error();
+    if (!block.value()) return file.value().damage("the file is truncated");
+    if (block.value()->kind == BlockKind::note) break;
+    for (Decoder in(block.value()->fields); !in.at_end();) {
+      const BytesView key = in.bytes();
+      if (const auto status = visitor.row(key, in.bytes()); !status) return status;
+    }
+  }
+  return Done{};
+}
+
+struct Segment {
+  std::string name;
+  std::uint32_t first_crc = 0;
+  std::uint32_t last_crc = 0;
+  std::size_t end = 0;
+};
+
+StorageResult<Segment> read_segment(port::Files& files, const std::string& name, LogEntries& entries) {
+  const auto file = files.open(name, port::OpenMode::read);
+  const StorageResult<std::uint64_t> size = file ? file.value()->size() : file.error();
+  if (!size) return size.error();
+  std::string bytes(size.value(), '\0');
+  if (const auto got = file.value()->read_at(0, bytes); !got) return got.error();
+  Segment segment{name};
+  for (BytesView rest = bytes; rest.find_first_not_of('\0') != BytesView::npos;) {
+    const auto frame = storage::decode_frame(rest);
+    if (!frame || (segment.end > 0 && !storage::follows(frame.value(), segment.last_crc))) {
+      return StorageError{name + " is damaged at offset " + std::to_string(segment.end)};
+    }
+    if (segment.end == 0) segment.first_crc = frame.value().crc;
+    segment.last_crc = frame.value().crc;
+    segment.end += frame.value().size;
+    rest.remove_prefix(frame.value().size);
+    if (frame.value().type != storage::RecordType::entry) continue;
+    if (auto entry = storage::decode_entry(frame.value().data)) entries[{entry->index, entry->term}] = entry->data;
+  }
+  return segment;
+}
+
+}  // namespace
+
+StorageStatus write_sources(PosixFiles& ring, const PosixFiles& data) {
+  // Relative, so that the directories can be moved together.
+  std::string lines;
+  for (const std::string_view directory : {storage::wal_directory, engine_directory}) {
+    std::error_code error;
+    lines += fs::relative(data.full_path(directory), ring.full_path(""), error).string() + "\n";
+    if (error) return status_of(error, "find " + data.full_path(directory));
+  }
+  if (const auto status = ring.exists(sources_name) ? ring.remove(sources_name) : Done{}; !status) return status;
+  const auto file = ring.open(sources_name, port::OpenMode::create);
+  const BytesView parts[] = {lines};
+  return file ? file.value()->write_at(0, parts) : file.error();
+}
+
+StorageStatus RowsFile::row(BytesView key, BytesView value) {
+  Encoder out(block_.fields);
+  out.bytes(key);
+  out.bytes(value);
+  return block_.size() < rows_block_bytes ? Done{} : file_.append(std::exchange(block_, {BlockKind::rows}));
+}
+
+StorageStatus RowsFile::finish() {
+  const StorageStatus status = file_.append(block_);
+  return status ? file_.append({BlockKind::note}) : status;
+}
+
+StorageResult<std::unique_ptr<NewDirectory>> NewDirectory::create(const std::string& path) {
+  auto directory = std::make_unique<NewDirectory>();
+  directory->path_ = path.substr(0, path.find_last_not_of('/') + 1);
+  std::string partial = directory->path_ + ".partial-XXXXXX";
+  if (::mkdtemp(partial.data()) == nullptr)
+    return status_of({errno, std::generic_category()}, "create " + path).error();
+  directory->partial_ = partial;
+  auto files = PosixFiles::open_existing(partial);
+  if (!files) return files.error();
+  directory->files_ = std::move(files).value();
+  return directory;
+}
+
+NewDirectory::~NewDirectory() {
+  // The error that left it incomplete was reported.
+  std::error_code error;
+  if (!partial_.empty()) fs::remove_all(partial_, error);
+}
+
+StorageStatus NewDirectory::complete() {
+  std::error_code error;
+  fs::rename(partial_, path_, error);
+  return status_of(error, "create " + path_);
+}
+
+StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) {
+  const std::string within = storage::path_in(path, default_trace_directory);
+  if (user == User::tool && ::access(within.c_str(), F_OK) == 0) path = within;
+  if (user == User::tool && PosixFiles::is_locked(path + "/lock")) {
+    return StorageError{"a member is writing " + path + "; stop it, or send it SIGUSR1 to get a copy"};
+  }
+  TraceDirectory trace;
+  trace.user_ = user;
+  std::ifstream sources(storage::path_in(path, sources_name));
+  std::string directory = path;
+  for (auto* place : {&trace.files_, &trace.log_, &trace.engine_}) {
+    auto files = PosixFiles::open_existing(directory);
+    if (!files) return files.error();
+    *place = std::move(files).value();
+    if (std::string line; std::getline(sources, line)) directory = fs::path(path) / line;
+  }
+  const auto numbers = trace.numbers();
+  if (!numbers) return numbers.error();
+  if (user == User::tool && numbers.value().empty()) return StorageError{path + " holds no trace"};
+  return trace;
+}
+
+StorageResult<std::vector<std::uint64_t>> TraceDirectory::numbers() const {
+  const auto names = files_->list("");
+  if (!names) return names.error();
+  std::vector<std::uint64_t> found;
+  for (const std::string& name : names.value()) {
+    if (const auto number = number_in(name, turns_suffix)) found.push_back(*number);
+  }
+  return found;
+}
+
+StorageResult<std::vector<std::string>> TraceDirectory::segment_files() const {
+  auto names = log_->list("");
+  if (!names) return names;
+  const auto with = [&names](const std::string& suffix) {
+    std::vector<std::string> found = names.value();
+    std::erase_if(found, [&suffix](const std::string& name) { return !name.ends_with(suffix); });
+    return found;
+  };
+  // Segments after the last link count too: the member may have died first, or its file system has no links.
+  std::vector<std::string> found = with(".wal" + std::string(log_link_suffix));
+  for (const std::string& name : with(".wal")) {
+    if (found.empty() || name > found.back()) found.push_back(name);
+  }
+  return found;
+}
+
+std::vector<std::string> TraceDirectory::read_log(LogEntries& entries) const {
+  const auto names = segment_files();
+  if (!names) return {names.error().message};
+  std::vector<std::string> damage;
+  std::optional<Segment> previous;
+  for (const std::string& name : names.value()) {
+    const auto segment = read_segment(*log_, name, entries);
+    if (!segment) damage.push_back(segment.error().message);
+    // A cut between two records shows only in the chain of checksums.
+    if (segment && previous && previous->last_crc != segment.value().first_crc) {
+      damage.push_back("records are missing in " + previous->name + " at offset " + std::to_string(previous->end));
+    }
+    previous = segment ? std::optional(segment.value()) : std::nullopt;
+  }
+  return damage;
+}
+
+StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files() const {
+  const auto names = engine_->list("");
+  if (!names) return names.error();
+  std::map<std::uint64_t, std::string> found;
+  for (const std::string& name : names.value()) {
+    if (name == engine_file) found[UINT64_MAX] = name;
+    for (const std::string_view suffix : {engine_link_suffix, rows_suffix}) {
+      if (const auto number = number_in(name, suffix)) found[*number] = name;
+    }
+  }
+  return found;
+}
+
+StorageStatus TraceDirectory::read_records(std::uint64_t number, port::RowVisitor& visitor) const {
+  const auto names = record_files();
+  if (!names) return names.error();
+  const auto found = names.value().lower_bound(number);
+  if (found == names.value().end()) return StorageError{"the records are missing in " + engine_->full_path("")};
+  if (found->second.ends_with(rows_suffix)) return read_rows_file(*engine_, found->second, visitor);
+  const std::string path = engine_->full_path(found->second);
+  if (const auto checked = user_ == User::member ? Done{} : storage::check_in_child(path); !checked) return checked;
+  return storage::read_table(path, Table::records, visitor);
+}
+
+StorageStatus TraceDirectory::copy_turns(PosixFiles& to) const {
+  const auto turns = numbers();
+  if (!turns) return turns.error();
+  for (const std::uint64_t number : turns.value()) {
+    if (const auto status = copy_file(*files_, numbered_name(number, turns_suffix), to); !status) return status;
+  }
+  const auto segments = segment_files();
+  if (!segments) return segments.error();
+  for (const std::string& name : segments.value()) {
+    if (const auto status = copy_file(*log_, name, to); !status) return status;
+  }
+  return Done{};
+}
+
+StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {
+  const auto names = record_files();
+  if (!names) return names.error();
+  for (const auto& [number, name] : names.value()) {
+    if (const auto room = check_room(engine_->full_path(name), to); !room) return room;
+    auto file = FileWriter::create(to, numbered_name(number, rows_suffix));
+    if (!file) return file.error();
+    RowsFile rows(std::move(file).value());
+    if (const auto status = read_records(number, rows); !status) return status;
+    if (const auto status = rows.finish(); !status) return status;
+  }
+  return Done{};
+}
+
+}  // namespace metastore::recorder

@@ -1,0 +1,84 @@
+// Finds the files of a trace. A member's ring refers to its log and its engine, whose directories the file `sources`
+// names. A copy has all that it needs in one directory, with the records in files of rows.
+#ifndef METASTORE_RECORDER_TRACE_DIRECTORY_POSIX_H_
+#define METASTORE_RECORDER_TRACE_DIRECTORY_POSIX_H_
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/host/port/engine.h"
+#include "recorder/block_reader.h"
+#include "storage/files_posix.h"
+
+namespace metastore::recorder {
+
+/// Within a data directory.
+inline constexpr std::string_view default_trace_directory = "member/trace";
+
+/// Tells readers of the ring in `ring` where its member's log and engine are.
+port::StorageStatus write_sources(storage::PosixFiles& ring, const storage::PosixFiles& data);
+
+/// Writes the rows that it is given into a file of rows.
+class RowsFile final : public port::RowVisitor {
+ public:
+  explicit RowsFile(FileWriter file) : file_(std::move(file)) {}
+  port::StorageStatus row(BytesView key, BytesView value) override;
+  port::StorageStatus finish();
+
+ private:
+  FileWriter file_;
+  Block block_{BlockKind::rows};
+};
+
+/// A directory that gets its name only when it is complete. Otherwise it is removed.
+class NewDirectory {
+ public:
+  static port::StorageResult<std::unique_ptr<NewDirectory>> create(const std::string& path);
+  ~NewDirectory();
+  storage::PosixFiles& files() { return *files_; }
+  port::StorageStatus complete();
+
+ private:
+  std::string path_;
+  std::string partial_;
+  std::unique_ptr<storage::PosixFiles> files_;
+};
+
+class TraceDirectory {
+ public:
+  enum class User : std::uint8_t {
+    tool,            ///< The member must be stopped.
+    member,          ///< It has checked its engine's file at its start.
+    failing_member,  ///< That file may be damaged.
+  };
+  /// `path` may also be a data directory.
+  static port::StorageResult<TraceDirectory> open(std::string path, User user = User::tool);
+
+  port::Files& files() const { return *files_; }
+  /// Of the files of turns, rising.
+  port::StorageResult<std::vector<std::uint64_t>> numbers() const;
+  /// Reads each segment up to its first damage. Returns the damage that it found.
+  std::vector<std::string> read_log(LogEntries& entries) const;
+  /// The records for the anchor of the file `number`.
+  port::StorageStatus read_records(std::uint64_t number, port::RowVisitor& visitor) const;
+
+  /// Both together make a copy. They may run on two threads. The engine must not be written twice meanwhile.
+  port::StorageStatus copy_turns(storage::PosixFiles& to) const;
+  port::StorageStatus copy_records(storage::PosixFiles& to) const;
+
+ private:
+  /// File names by the last number that each serves.
+  port::StorageResult<std::map<std::uint64_t, std::string>> record_files() const;
+  port::StorageResult<std::vector<std::string>> segment_files() const;
+
+  User user_ = User::tool;
+  std::unique_ptr<storage::PosixFiles> files_;
+  std::unique_ptr<storage::PosixFiles> log_;
+  std::unique_ptr<storage::PosixFiles> engine_;
+};
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_TRACE_DIRECTORY_POSIX_H_

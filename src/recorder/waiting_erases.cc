@@ -1,0 +1,31 @@
+#include "recorder/waiting_erases.h"
+
+#include <algorithm>
+
+namespace metastore::recorder {
+
+void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded) {
+  const Bytes others = checkpoint.rows.slice(0, checkpoint.rows.size() - checkpoint.erases_bytes);
+  if (checkpoint.erases_bytes > 0) {
+    const std::uint64_t freed = store.freed_bytes() - std::exchange(freed_bytes_, store.freed_bytes());
+    batches_.push_back({store.compact_revision(), std::string(checkpoint.rows.view().substr(others.size())),
+                        std::max(freed, 16 * checkpoint.erases_bytes)});
+    weight_ += batches_.back().weight;
+  }
+  // More leave than come, but not all at once, so that no checkpoint takes long.
+  const std::uint64_t bytes_max = checkpoint.erases_bytes + (1 << 18);
+  std::string erases;
+  for (; !batches_.empty() && checkpoint.erases != Erases::must_wait; batches_.pop_front()) {
+    const Batch& first = batches_.front();
+    if (checkpoint.erases == Erases::may_wait && (first.compacted > unneeded || erases.size() > bytes_max)) break;
+    erases += first.rows;
+    weight_ -= first.weight;
+    released_ = first.compacted;
+  }
+  checkpoint.erases_bytes = erases.size();
+  checkpoint.rows = erases.empty() ? others : Bytes::build(others.size() + erases.size(), [&](char* out) {
+    erases.copy(out + others.view().copy(out, others.size()), erases.size());
+  });
+}
+
+}  // namespace metastore::recorder

@@ -1,0 +1,42 @@
+// Erases of compacted records that anchors still need. An anchor has no records; it takes them from the engine. So
+// erases leave their checkpoint, and return to a later one in the same order. A restart finds the records and frees
+// them again.
+#ifndef METASTORE_RECORDER_WAITING_ERASES_H_
+#define METASTORE_RECORDER_WAITING_ERASES_H_
+
+#include <deque>
+
+#include "core/mvcc/store.h"
+#include "core/replica/snapshots/checkpoint.h"
+
+namespace metastore::recorder {
+
+class WaitingErases {
+ public:
+  /// Takes the erases out of `checkpoint`, which was just taken of `store`. Puts in some of those that compactions up
+  /// to `unneeded` have caused, or all that are due.
+  void exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded);
+  /// A snapshot replaces the store and the engine's file.
+  void clear() { *this = {}; }
+
+  /// What the waiting costs: the size of the records, or 16 times the memory of their erases if that is more.
+  std::uint64_t weight() const { return weight_; }
+  /// Anchors from before this compaction may have lost records.
+  Revision released() const { return released_; }
+
+ private:
+  struct Batch {
+    Revision compacted;
+    std::string rows;
+    std::uint64_t weight = 0;
+  };
+
+  std::deque<Batch> batches_;
+  std::uint64_t weight_ = 0;
+  std::uint64_t freed_bytes_ = 0;  ///< Of the store, at the last batch.
+  Revision released_ = mvcc::never_compacted;
+};
+
+}  // namespace metastore::recorder
+
+#endif  // METASTORE_RECORDER_WAITING_ERASES_H_

@@ -1,0 +1,174 @@
+#include "server/flight_recorder_asio.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <boost/asio/post.hpp>
+#include <csignal>
+#include <filesystem>
+
+namespace metastore::server {
+namespace {
+
+/// A failed process ends after this time, even if its trace is not kept yet.
+constexpr unsigned keeping_seconds_max = 60;
+
+FlightRecorder* running_recorder = nullptr;
+
+void handle_fatal_signals(void (*handler)(int)) {
+  for (const int number : {SIGABRT, SIGSEGV, SIGBUS}) std::signal(number, handler);
+}
+
+/// Tells peers and clients at once that this member is gone, since the copy takes a while.
+void break_connections() {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", error)) {
+    const int descriptor = std::stoi(entry.path().filename());
+    int type = 0;
+    socklen_t size = sizeof type;
+    const bool is_socket =
+        descriptor > STDERR_FILENO && ::getsockopt(descriptor, SOL_SOCKET, SO_TYPE, &type, &size) == 0;
+    if (is_socket && type == SOCK_STREAM) ::shutdown(descriptor, SHUT_RDWR);
+  }
+}
+
+}  // namespace
+
+port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles& data, std::string path,
+                                          std::uint64_t bytes_max) {
+  if (path.empty()) path = data.full_path(recorder::default_trace_directory);
+  std::error_code error;
+  // Links may be left even if the ring is gone.
+  if (bytes_max == 0 && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open(0);
+  auto files = storage::PosixFiles::open_exclusively(std::filesystem::absolute(path, error));
+  if (!files) return files.error();
+  files_ = std::move(files).value();
+  if (bytes_max == 0) return recorder::Ring(*files_, data, 0).open(0);
+  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
+    const std::string name = entry.path().filename();
+    const bool is_interrupted_copy = name.starts_with("kept-") && name.find(".partial-") != std::string::npos;
+    if (is_interrupted_copy) std::filesystem::remove_all(entry, error);
+    if (error) return port::StorageError{"cannot remove " + entry.path().string() + ": " + error.message()};
+  }
+  if (const auto status = recorder::write_sources(*files_, data); !status) return status;
+  worker_ = std::make_unique<net::WorkerAsio>(loop_);
+  recorder_ = std::make_unique<recorder::Recorder>(
+      member.replica(), bytes_max,
+      recorder::RecorderPorts{loop_, *files_, data, *worker_, member.engine_worker(), log_});
+  if (const auto status = recorder_->start(); !status) return status;
+  member_ = &member;
+  member.record_with(*this);
+  is_corrupt_ = member.replica().applier().alarms().is_raised(kv::AlarmType::corrupt);
+  running_recorder = this;
+  handle_fatal_signals(on_fatal_signal);
+  signals_.add(SIGUSR1);
+  await_signal();
+  log_.trace({{TraceLevel::info, "the flight recorder is on", {{"trace-dir", path}, {"trace-size", bytes_max}}}});
+  return Done{};
+}
+
+void FlightRecorder::end_turn(Effects& effects) {
+  recorder_->end_turn(effects);
+  // Every change of the alarms is logged.
+  if (effects.trace.empty()) return;
+  const bool was_corrupt =
+      std::exchange(is_corrupt_, member_->replica().applier().alarms().is_raised(kv::AlarmType::corrupt));
+  if (!is_corrupt_ || was_corrupt) return;
+  causes_.insert("corrupt");
+  keep_next();
+}
+
+void FlightRecorder::await_signal() {
+  signals_.async_wait([this](const boost::system::error_code& error, int) {
+    if (error) return;
+    causes_.insert("signal");
+    keep_next();
+    await_signal();
+  });
+}
+
+void FlightRecorder::on_fatal_signal(int number) {
+  // None of this is safe in a signal handler. An assertion raises the signal between two statements, so it works there.
+  // After a crash it is an attempt, which the alarm or a second signal ends.
+  handle_fatal_signals(SIG_DFL);
+  ::alarm(keeping_seconds_max);
+  const auto keep_and_end = [number] {
+    running_recorder->finish(number == SIGABRT ? "assertion" : "crash", true);
+    std::raise(number);
+  };
+  if (std::this_thread::get_id() == running_recorder->loop_thread_) return keep_and_end();
+  boost::asio::post(running_recorder->loop_.context(), keep_and_end);
+  for (;;) ::pause();
+}
+
+void FlightRecorder::stop(bool has_failed) {
+  if (member_ == nullptr) return;
+  handle_fatal_signals(SIG_DFL);
+  finish(has_failed ? "error" : "stop", has_failed);
+}
+
+void FlightRecorder::finish(const std::string& cause, bool is_kept) {
+  if (is_kept) break_connections();
+  worker_.reset();
+  recorder_->finish(cause, cause == "assertion");
+  std::optional<Copy> copy = is_kept ? begin_copy(cause) : std::nullopt;
+  if (!copy) return;
+  const port::StorageStatus status = copy->from.copy_turns(copy->to->files());
+  end_copy(*copy, status ? copy->from.copy_records(copy->to->files()) : status);
+}
+
+void FlightRecorder::keep_next() {
+  while (!copy_ && !causes_.empty()) {
+    copy_ = begin_copy(causes_.extract(causes_.begin()).value());
+    if (!copy_) continue;
+    recorder_->flush(copy_->cause);
+    // On these workers, the ring and the engine stand still.
+    worker_->submit(turns_);
+    member_->engine_worker().submit(records_);
+  }
+}
+
+void FlightRecorder::Copying::run() {
+  const Copy& copy = *owner.copy_;
+  // The copy of an earlier signal makes room. If it stays, complete() reports that.
+  std::error_code error;
+  if (!has_records) std::filesystem::remove_all(owner.kept_path(copy.cause), error);
+  status = has_records ? copy.from.copy_records(copy.to->files()) : copy.from.copy_turns(copy.to->files());
+}
+
+void FlightRecorder::Copying::done() {
+  if (--owner.copy_->halves_left > 0) return;
+  owner.end_copy(*owner.copy_, owner.turns_.status ? owner.records_.status : owner.turns_.status);
+  owner.copy_.reset();
+  owner.keep_next();
+}
+
+std::optional<FlightRecorder::Copy> FlightRecorder::begin_copy(const std::string& cause) {
+  if (cause != "signal" && files_->exists(kept_path(cause))) {
+    report("the trace of an earlier failure is kept", cause, Done{});
+    return std::nullopt;
+  }
+  using User = recorder::TraceDirectory::User;
+  auto from = recorder::TraceDirectory::open(
+      files_->full_path(""), cause == "error" || cause == "crash" ? User::failing_member : User::member);
+  auto to = recorder::NewDirectory::create(kept_path(cause));
+  if (from && to) return Copy{cause, std::move(from).value(), std::move(to).value()};
+  report("failed to keep the trace", cause, from ? to.error() : from.error());
+  return std::nullopt;
+}
+
+void FlightRecorder::end_copy(Copy& copy, port::StorageStatus status) {
+  if (status) status = copy.to->complete();
+  report(status ? "kept the trace" : "failed to keep the trace", copy.cause, status);
+}
+
+void FlightRecorder::report(std::string_view message, const std::string& cause, const port::StorageStatus& status) {
+  const std::string path = status ? kept_path(cause) : files_->full_path("");
+  TraceLine line{status && cause == "signal" ? TraceLevel::info : TraceLevel::error,
+                 message,
+                 {{"cause", cause}, {"path", path}, {"replay", "metastore-sim replay " + path}}};
+  if (!status) line.fields.push_back({"error", status.error().message});
+  log_.trace({line});
+}
+
+}  // namespace metastore::server

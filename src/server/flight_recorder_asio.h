@@ -1,0 +1,78 @@
+// The flight recorder of a real member: its directory, its thread, and the moments at which the trace is kept. A kept
+// trace is a complete copy in a directory named for its cause. A failure never replaces the copy of an earlier one.
+#ifndef METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_
+#define METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_
+
+#include <boost/asio/signal_set.hpp>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "net/loop_asio.h"
+#include "net/worker_asio.h"
+#include "recorder/recorder.h"
+#include "recorder/trace_directory_posix.h"
+#include "server/member.h"
+
+namespace metastore::server {
+
+/// Must outlive the member's workers. At most one exists.
+class FlightRecorder final : private port::Recorder {
+ public:
+  FlightRecorder(net::LoopAsio& loop, port::TraceSink& log) : loop_(loop), log_(log), signals_(loop.context()) {}
+  ~FlightRecorder() override { worker_.reset(); }
+
+  /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `path` may be empty.
+  port::StorageStatus start(LocalMember& member, storage::PosixFiles& data, std::string path, std::uint64_t bytes_max);
+  /// Call it after the loop has stopped.
+  void stop(bool has_failed);
+
+ private:
+  /// One half of a copy that is made while the member runs.
+  struct Copying final : port::Job {
+    Copying(FlightRecorder& owner_, bool has_records_) : owner(owner_), has_records(has_records_) {}
+    void run() override;
+    void done() override;
+    FlightRecorder& owner;
+    const bool has_records;
+    port::StorageStatus status = Done{};
+  };
+  struct Copy {
+    std::string cause;
+    recorder::TraceDirectory from;
+    std::unique_ptr<recorder::NewDirectory> to;
+    int halves_left = 2;
+  };
+
+  void begin_turn(std::span<const Input> inputs) override { recorder_->begin_turn(inputs); }
+  void end_turn(Effects& effects) override;
+  const port::RecorderCounts& counts() const override { return recorder_->counts(); }
+  void await_signal();
+  static void on_fatal_signal(int number);
+  void finish(const std::string& cause, bool is_kept);
+  /// Begins the next copy in `causes_`, unless one is under way.
+  void keep_next();
+  std::string kept_path(const std::string& cause) const { return files_->full_path("kept-" + cause); }
+  /// None if there is nothing to do; the log says why.
+  std::optional<Copy> begin_copy(const std::string& cause);
+  void end_copy(Copy& copy, port::StorageStatus status);
+  void report(std::string_view message, const std::string& cause, const port::StorageStatus& status);
+
+  net::LoopAsio& loop_;
+  port::TraceSink& log_;
+  const std::thread::id loop_thread_ = std::this_thread::get_id();
+  boost::asio::signal_set signals_;
+  LocalMember* member_ = nullptr;  ///< Null unless it is recorded.
+  std::unique_ptr<storage::PosixFiles> files_;
+  std::unique_ptr<recorder::Recorder> recorder_;
+  std::unique_ptr<net::WorkerAsio> worker_;
+  std::set<std::string> causes_;
+  std::optional<Copy> copy_;
+  Copying turns_{*this, false};
+  Copying records_{*this, true};
+  bool is_corrupt_ = false;
+};
+
+}  // namespace metastore::server
+
+#endif  // METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_

@@ -1,0 +1,95 @@
+// `fork`: replays a trace up to a moment, and lets the simulator go on from there.
+#include <chrono>
+
+#include "sim/recordings/origin.h"
+#include "sim/tools/commands_posix.h"
+#include "sim/tools/named_run_posix.h"
+#include "sim/tools/replayer_posix.h"
+#include "sim/tools/run_bounds_posix.h"
+#include "sim/verdict.h"
+
+namespace metastore::sim {
+namespace {
+
+int refuse_fork(const std::string& why) {
+  std::fprintf(stderr, "%s\n", why.c_str());
+  return 2;
+}
+
+std::optional<Origin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
+  recorder::Playback& playback = replayer.playback();
+  for (Replayer::Found found = replayer.next(); found != Replayer::Found::end; found = replayer.next()) {
+    if (found != Replayer::Found::turn) continue;
+    // Only a fixed build completes the turn in which the member failed.
+    const bool is_named =
+        stop.event >= playback.first_event() && stop.event - playback.first_event() < playback.turn().inputs.size();
+    if (!playback.turn().is_finished && !is_named) continue;
+    replayer.step();
+    Replica& replica = *playback.replica();
+    const bool is_reached = replayer.event() >= stop.event || replayer.is_past_time(stop);
+    if (!is_reached || replica.members().find(replica.config().member) == nullptr) continue;
+    if (auto owed = replica.change_host()) {
+      return Origin{std::move(playback.replica()), *std::move(owed), playback.now(), members_of(replica),
+                    replica.config().is_redacted};
+    }
+  }
+  return std::nullopt;
+}
+
+/// Reads the file as editors save it: with a byte-order mark, Windows line ends, tabs or indentation.
+std::optional<std::vector<Action>> read_faults(const std::string& path) {
+  std::optional<std::string> text = path.empty() ? "" : read_text_file(path);
+  if (!text) return std::nullopt;
+  std::string lines = "\n";
+  for (const char letter : text->substr(text->starts_with("\xef\xbb\xbf") ? 3 : 0)) {
+    const char plain = letter == '\r' ? '\n' : letter == '\t' ? ' ' : letter;
+    if (plain != ' ' || !lines.ends_with('\n')) lines += plain;
+  }
+  std::string wrong;
+  auto actions = read_actions(lines, wrong);
+  if (!actions) refuse_fork(path + ": " + wrong);
+  return actions;
+}
+
+int run_fork(const Options& options) {
+  const auto began = std::chrono::steady_clock::now();
+  const auto stop = StopAt::parse(options.stop_at);
+  const auto faults = read_faults(options.faults_path);
+  auto replayer = stop && faults ? Replayer::open(options.traces[0], {}, stdout) : nullptr;
+  if (replayer == nullptr) return 2;
+  std::optional<Origin> origin = replay_to_origin(*replayer, *stop);
+  if (!origin) return refuse_fork("the trace has no complete turn at or after --at " + options.stop_at);
+  replayer->say("forked at " + replayer->place() +
+                " revision=" + std::to_string(origin->replica->status().revision.value()));
+  replayer.reset();
+  const WrittenRun run{origin->plan(*options.seed, !options.is_calm && options.faults_path.empty()), *faults};
+  Simulation simulation(run.plan, options.is_trace_wanted);
+  for (const Action& action : run.actions) {
+    const bool is_repair = std::holds_alternative<Boot>(action.kind) || std::holds_alternative<Mend>(action.kind);
+    if ((is_repair || is_fault(action)) && !std::holds_alternative<SwapDisk>(action.kind) &&
+        simulation.can_perform(action.kind))
+      continue;
+    return refuse_fork(options.faults_path + ": '" + action_text(action.kind) +
+                       "' is no fault that these members can have");
+  }
+  if (!options.output_path.empty()) return write_report(options, run);
+  begin(simulation, run);
+  while (simulation.step()) std::fputs(simulation.take_trace().c_str(), stdout);
+  std::fputs(simulation.take_trace().c_str(), stdout);
+  const Report report = simulation.report();
+  const auto wall = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
+  std::fputs(
+      (report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall.count())).c_str(),
+      stdout);
+  return report.violation ? 1 : 0;
+}
+
+}  // namespace
+
+int fork_trace(const Options& options) {
+  if (options.traces.size() != 1 || !options.seed || options.stop_at.empty())
+    return refuse_fork("fork needs one trace, --at and --seed");
+  return run_bounded(options, run_fork);
+}
+
+}  // namespace metastore::sim

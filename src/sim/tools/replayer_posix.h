@@ -1,0 +1,70 @@
+// Replays one trace for a command: it steps the turns, compares their digests, and prints what it finds on the way.
+#ifndef METASTORE_SIM_TOOLS_REPLAYER_POSIX_H_
+#define METASTORE_SIM_TOOLS_REPLAYER_POSIX_H_
+
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "recorder/playback_posix.h"
+#include "sim/tools/options.h"
+
+namespace metastore::sim {
+
+/// The value of --until or --at. Times are limits for whole turns.
+struct StopAt {
+  /// Prints an error and returns none if the text is invalid.
+  static std::optional<StopAt> parse(const std::string& text);
+
+  std::uint64_t event = UINT64_MAX;
+  Duration elapsed = Duration::max();
+  WallTime wall_time{INT64_MAX};
+};
+
+class Replayer {
+ public:
+  using Found = recorder::Playback::Found;
+
+  /// Prints an error and returns null if there is no trace. Findings go to `out`, unless that is null.
+  static std::unique_ptr<Replayer> open(const std::string& path, const Options& options, std::FILE* out);
+
+  /// After a difference, the trace ends.
+  Found next();
+  /// Steps the turn that next() has found, up to `last_event`.
+  Effects step(std::uint64_t last_event = UINT64_MAX);
+
+  recorder::Playback& playback() { return *playback_; }
+  /// The input that is being stepped, or was stepped last.
+  std::uint64_t event() const { return event_; }
+  bool is_past_time(const StopAt& stop) const {
+    return elapsed() > stop.elapsed || playback_->wall_now() > stop.wall_time;
+  }
+  bool has_begun() const { return began_.has_value(); }
+  bool is_exact() const { return !differs_ && damages_ == 0 && has_begun(); }
+  /// "BIT-EXACT", or what is wrong.
+  std::string verdict() const;
+  /// "member=m1 turns=5 event=12 at=0.5s".
+  std::string place() const;
+  void say(const std::string& line) const;
+
+ private:
+  Duration elapsed() const;
+  void say_anchor();
+  void print(std::string_view lines) const;
+
+  std::unique_ptr<recorder::Playback> playback_;
+  Options options_;
+  std::FILE* out_ = nullptr;
+  std::optional<WallTime> began_;
+  std::uint64_t event_ = 0;
+  std::uint64_t turns_ = 0;
+  std::uint64_t damages_ = 0;
+  bool differs_ = false;
+};
+
+/// An input without its time. A request has its key.
+std::string input_text(const Input& input);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_TOOLS_REPLAYER_POSIX_H_

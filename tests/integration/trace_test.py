@@ -1,0 +1,328 @@
+"""The flight recorder of real members, and the commands that read their traces.
+
+Usage: trace_test.py METASTORE SIMULATOR LOAD_CLIENT; METASTORE_TRACE_SECONDS is the time of the cluster's load."""
+
+import base64
+import contextlib
+import ctypes
+import http.client
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+
+from http_client import HttpClient, b64, wait_until
+from servers import Cluster, Server, etcdctl
+from switchboard import Switchboard
+
+METASTORE, SIMULATOR, LOAD_CLIENT = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
+SECONDS = float(os.environ.get("METASTORE_TRACE_SECONDS", "3"))
+SECRET = "top secret value"
+
+
+def run(*words, status=0):
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert done.returncode == status, f"{words}: {done.returncode}\n{done.stdout[-3000:]}{done.stderr[-3000:]}"
+    return done.stdout or done.stderr
+
+
+def replay(path, *options, status=0):
+    return run(SIMULATOR, "replay", path, *options, status=status)
+
+
+def last_event(output):
+    return int(re.findall(r" event=(\d+)", output)[-1])
+
+
+def keys_in(path, *options):
+    return {one["key"]: one["value"] for one in json.loads(replay(path, "--dump", *options))["keys"]}
+
+
+def ring_of(server):
+    return Path(server.data_directory, "member/trace")
+
+
+def contents(folder):
+    return b"".join(path.read_bytes() for path in folder.iterdir())
+
+
+def ctl(server, *words):
+    code, out, err = etcdctl(server.endpoint, *words)
+    assert code == 0, err
+    return out
+
+
+def metric(test, server, name):
+    page = HttpClient(test, server.endpoint).request("GET", "/metrics")[1].decode()
+    return float(re.findall(rf"^metastore_trace_{name}_total (\S+)", page, re.M)[0])
+
+
+def abort_between_turns(pid):
+    """Unlike an assertion, a signal can come within a statement. So the loop gets it while it is in a system call."""
+    while True:
+        os.kill(pid, signal.SIGSTOP)
+        os.waitpid(pid, os.WUNTRACED)
+        is_waiting = Path(f"/proc/{pid}/syscall").read_text()[0].isdigit()
+        if is_waiting:
+            ctypes.CDLL(None).tgkill(pid, pid, signal.SIGABRT)
+        os.kill(pid, signal.SIGCONT)
+        if is_waiting:
+            return
+
+
+class OneMember(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-trace-")))
+
+    def start(self, *flags, **more):
+        self.server = self.enterContext(Server(METASTORE, ["--limits=wal_segment_bytes=262144", *flags], **more))
+        self.http = HttpClient(self, self.server.endpoint)
+        return self.server
+
+    def load(self, requests):
+        run(LOAD_CLIENT, self.server.endpoint, "put", f"requests={requests}", "keys=50", "in_flight=8")
+
+    def compact(self):
+        self.http.call("kv/compaction", revision=self.http.put_all(["last"]), physical=True)
+
+    def save(self):
+        self.server.terminate()
+        run(METASTORE, "trace", "save", self.folder / "saved", "--data-dir", self.server.data_directory)
+        return self.folder / "saved"
+
+    def test_a_replay_stops_at_an_event_or_a_time(self):
+        server = self.start()
+        self.http.put_all(["k"], "one")
+        ctl(server, "put", "k", "two")
+        self.assertIn("SIGUSR1", replay(server.data_directory, status=2))
+        saved = self.save()
+        shutil.rmtree(server.data_directory)
+        printed = replay(saved, "--print")
+        moment, event = re.findall(r"^(\S+) m1 > event (\d+): request #\d+: put, 8 bytes, key k$", printed, re.M)[0]
+        self.assertEqual(keys_in(saved), {"k": "two"})
+        for until, keys in (event, {"k": "one"}), (moment, {"k": "one"}), ("0s", {}):
+            self.assertEqual(keys_in(saved, "--until", until), keys)
+        self.assertIn("ends before", replay(saved, "--until", "assert", status=1))
+        self.assertIn("is not an event", replay(saved, "--until", "noon", status=2))
+        replay(saved, "--break", event, status=2)
+        self.assertEqual({path.stat().st_mode & 0o777 for path in saved.iterdir()}, {0o600})
+        self.assertIn("is not empty", run(METASTORE, "trace", "save", saved, status=1))
+
+    def test_the_ring_is_bounded_and_keeps_what_its_anchors_need(self):
+        size = 4 << 20
+        server = self.start(f"--trace-size={size}", "--snapshot-count=100", "--snapshot-catchup-entries=50",
+                            f"--trace-dir={self.folder}/ring", f"--wal-dir={self.folder}/wal",
+                            "--backend-batch-limit=200")
+        for number in range(30):
+            if number == 27:
+                server.terminate()
+                server.start()
+            self.load(1_000)
+            self.compact()
+        server.terminate()
+        files, links = (sorted(self.folder.glob(name + "/*.trace")) for name in ("ring", "wal"))
+        self.assertGreater(int(files[0].stem, 16), 1)
+        self.assertLessEqual(sum(path.stat().st_size for path in files + links), size)
+        self.assertFalse(links[0].with_suffix("").exists())
+        self.assertEqual({path.stat().st_mode & 0o777 for path in files}, {0o600})
+        output = replay(self.folder / "ring")
+        self.assertNotIn("skipped", output)
+        self.assertEqual(output.count("anchor of m1"), 2)
+        server.arguments.append("--trace-size=0")
+        server.start().terminate()
+        self.assertEqual(list(self.folder.rglob("*.trace")), [])
+
+    def test_payloads_stay_in_the_log(self):
+        server = self.start()
+        self.load(5_000)
+        events = metric(self, server, "events")
+        server.terminate()
+        self.assertLess(len(contents(ring_of(server))), 64 * events)
+
+    def test_backups_and_defragment_do_not_keep_compacted_records(self):
+        for words in ("snapshot", "save", str(self.folder / "backup")), ("defrag",):
+            server = self.start()
+            self.load(5_000)
+            server.terminate()
+            server.start()
+            self.compact()
+            ctl(server, *words)
+            copy = self.folder / "backup" if len(words) > 1 else Path(server.data_directory, "member/db/data.mdb")
+            self.assertLess(copy.stat().st_size, 200_000)
+            self.http.put_all(["after"])
+            server.terminate()
+            self.assertIn("after", keys_in(server.data_directory))
+
+    def test_a_signal_and_an_alarm_keep_the_trace_of_a_running_member(self):
+        server = self.start()
+        for count, value in enumerate(("one", "two"), 1):
+            self.http.put_all(["k"], value)
+            server.signal(signal.SIGUSR1)
+            wait_until(lambda count=count: server.log().count("kept the trace") == count)
+            self.assertEqual(keys_in(ring_of(server) / "kept-signal"), {"k": value})
+        self.http.call("maintenance/alarm", action="ACTIVATE", memberID=1, alarm="CORRUPT")
+        wait_until((ring_of(server) / "kept-corrupt").exists)
+        self.assertIn("noted 'corrupt'", replay(ring_of(server) / "kept-corrupt"))
+
+    def test_a_member_that_dies_again_keeps_the_first_trace(self):
+        server = self.start()
+        for value in "first", "second":
+            self.http.put_all(["k"], value)
+            abort_between_turns(server.process.pid)
+            self.assertEqual(server.process.wait(), -signal.SIGABRT)
+            line = json.loads(server.log().splitlines()[-1])
+            self.assertEqual(line["replay"], "metastore-sim replay " + line["path"])
+            server.start()
+            self.assertEqual(keys_in(line["path"]), {"k": "first"})
+
+    def test_a_fatal_error_keeps_the_trace(self):
+        server = self.start("--limits=engine_file_bytes_max=1048576")
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            self.http.attempt("kv/put", {"key": b64("k"), "value": b64("v" * 1_200_000)})
+        self.assertEqual(server.process.wait(), 1)
+        self.assertEqual(len(keys_in(json.loads(server.log().splitlines()[-1])["path"])["k"]), 1_200_000)
+
+    def test_damage_is_named_and_what_stands_before_it_replays(self):
+        self.start()
+        self.load(10_000)
+        saved = self.save()
+        events = last_event(replay(saved))
+        for path in saved / f"{1:016x}.trace", sorted(saved.glob("*.wal*"))[1]:
+            whole = path.read_bytes()
+            # Within a record: neither padding nor a boundary.
+            at = re.compile(rb"[^\0]{12}").search(whole, len(whole) * 3 // 4).end() - 4
+            without_records = [whole[:16]] if ".wal" in path.name else []
+            for damaged in (whole[:at], whole[:at] + bytes(len(whole) - at), *without_records,
+                            whole[:at] + bytes([whole[at] ^ 4]) + whole[at + 1:]):
+                path.write_bytes(damaged)
+                output = replay(saved, status=1)
+                self.assertRegex(output, rf"damage after event \d+: .*{path.name}.* at offset \d+")
+                self.assertIn("DAMAGED", output)
+                self.assertTrue(0 < last_event(output) < events, output)
+            path.write_bytes(whole)
+
+    def test_no_password_or_token_is_recorded(self):
+        server = self.start("--bcrypt-cost=4")
+        ctl(server, "user", "add", "root:" + SECRET)
+        ctl(server, "auth", "enable")
+        token = self.http.call("auth/authenticate", name="root", password=SECRET)["token"]
+        HttpClient(self, server.endpoint, {"Authorization": token}).put_all(["k"], "v")
+        saved = self.save()
+        for secret in SECRET.encode(), base64.b64encode(SECRET.encode()), token.split(".")[0].encode():
+            self.assertNotIn(secret, contents(saved))
+        self.assertEqual(keys_in(saved), {"k": "v"})
+        event = re.findall(r"event (\d+): request #\d+: txn", replay(saved, "--print"))[0]
+        run(SIMULATOR, "fork", saved, "--at", event, "--seed", "1")
+
+    def test_the_memory_engine_records_nothing(self):
+        server = self.start("--engine=memory")
+        server.signal(signal.SIGUSR1)
+        self.assertEqual(server.terminate(), 0)
+        self.assertIn("--engine=memory records nothing", server.log())
+        self.assertFalse(ring_of(server).exists())
+
+
+def mixed_load(member, is_over):
+    """Errors do not matter: members die and are cut off."""
+    draw, revision = random.Random(member.name), 1
+    while not is_over.is_set():
+        key, value, lease = b64(f"k{draw.randrange(20)}"), b64(f"{SECRET} {draw.randrange(999)}"), draw.randint(1, 3)
+        everything = {"key": b64("k"), "range_end": b64("l")}
+        route, body = draw.choice([
+            *[("kv/put", {"key": key, "value": value})] * 5, ("kv/put", {"key": key, "value": value, "lease": lease}),
+            ("kv/range", everything | {"sort_target": "VALUE", "limit": 3}), ("kv/deleterange", {"key": key}),
+            ("kv/txn", {"compare": [{"key": key, "target": "VALUE", "result": "LESS", "value": value}],
+                        "success": [{"request_put": {"key": key, "value": value}}]}),
+            ("lease/grant", {"ID": lease, "TTL": 2}), ("lease/keepalive", {"ID": lease}), ("maintenance/hashkv", {}),
+            ("watch", {"create_request": everything | {"start_revision": revision}}),
+            ("kv/compaction", {"revision": revision - 20})])
+        with contextlib.closing(http.client.HTTPConnection(member.endpoint, timeout=0.5)) as connection:
+            with contextlib.suppress(OSError, http.client.HTTPException, ValueError, KeyError):
+                connection.request("POST", "/v3/" + route, json.dumps(body))
+                revision = int(json.loads(connection.getresponse().readline())["header"]["revision"])
+        is_over.wait(0.002)
+
+
+class ThreeMembers(unittest.TestCase):
+    """One run under load. The leader is killed and returns by a snapshot; the next leader is cut off."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metastore-trace-")))
+        cluster = Cluster(METASTORE, directory=cls.folder, arguments=[
+            "--snapshot-catchup-entries=20", "--limits=wal_segment_bytes=1048576,state_hash_entries=50"])
+        cls.traces = [member.data_directory for member in cluster.members]
+        is_over = threading.Event()
+        with Switchboard(cluster.members) as network, cluster, contextlib.ExitStack() as stack:
+            for member in cluster.members:
+                thread = threading.Thread(target=mixed_load, args=(member, is_over))
+                thread.start()
+                stack.callback(thread.join)
+            stack.callback(is_over.set)
+            time.sleep(SECONDS / 3)
+            first = cluster.leader()
+            first.kill()
+            second = cluster.leader([member for member in cluster.members if member is not first])
+            run(LOAD_CLIENT, second.endpoint, "put", "requests=500", "keys=10")
+            time.sleep(SECONDS / 3)
+            first.start()
+            wait_until(lambda: "installed a snapshot" in first.log())
+            second = cluster.leader()
+            network.isolate(second)
+            third = cluster.leader([member for member in cluster.members if member is not second])
+            cls.election = f"member {third.name[1]}", f"leads in term {cluster.status(third)['raftTerm']}"
+            network.heal()
+            time.sleep(SECONDS / 3)
+            for member in cluster.members:
+                member.terminate()
+        cls.killed = first.data_directory
+
+    def test_each_member_replays_bit_exactly(self):
+        for trace in self.traces:
+            output = replay(trace)
+            print(output)
+            self.assertIn("BIT-EXACT", output)
+            self.assertNotIn("skipped", output)
+            self.assertEqual(output.count("by a kill"), trace == self.killed)
+
+    def test_the_merged_page_shows_the_election(self):
+        page = self.folder / "page.html"
+        run(SIMULATOR, "merge", *self.traces, "-o", page)
+        data = json.loads(re.findall(r"const data = (.*?);\n</script>", page.read_text(), re.S)[0])
+        landmarks = [data["happenings"][number] for number in data["landmarks"]]
+        self.assertIn(self.election, [(data["lanes"][one[1]], one[3]) for one in landmarks])
+        self.assertTrue(any("is killed" in one[3] for one in landmarks))
+        self.assertTrue(any(text.startswith("vote granted") and to > at for at, to, _, _, text in data["arrows"]))
+
+    def test_a_redacted_trace_has_no_value_and_replays(self):
+        for number, trace in enumerate(self.traces):
+            redacted = self.folder / f"redacted{number}"
+            self.assertIn("Keys are not replaced", run(METASTORE, "trace", "redact", trace, redacted))
+            self.assertNotIn(SECRET.encode(), contents(redacted))
+            self.assertEqual(last_event(replay(redacted)), last_event(replay(trace)))
+            self.assertEqual(*({key: len(value) for key, value in keys_in(one).items()} for one in (trace, redacted)))
+
+    def test_a_fork_goes_on_with_drawn_or_given_faults(self):
+        faults = self.folder / "faults"
+        faults.write_bytes(b"\xef\xbb\xbf# the recorded member\r\n \r\n0.5s\tkill member=1\r\n2s boot member=1\r\n")
+        for trace in self.traces:
+            fork = SIMULATOR, "fork", trace, "--at", str(last_event(replay(trace)) // 2), "--seed", "1"
+            self.assertEqual(*(run(*fork).split("hash=")[1] for _ in range(2)))
+            # Before the members have applied each other's data ids.
+            run(SIMULATOR, "fork", trace, "--at", "28", "--seed", "2")
+        self.assertIn("[0.500000s] nemesis > kills the member", run(*fork, "--faults", faults, "--print"))
+        faults.write_text("1s kill member=4\n")
+        run(*fork, "--faults", faults, status=2)
+
+
+if __name__ == "__main__":
+    unittest.main()
