@@ -74,11 +74,15 @@ void reject(State& state, MemberId from, const AppendRequest& request, Output& o
 /// The previous index of an append without entries. A heartbeat may overtake entries that are in flight. So it names
 /// only an index that the peer is known to have, or else the peer would reject it. If entries in flight get no answer
 /// for an election timeout, they may be lost. The heartbeat then names the last one, and a rejection shows the loss.
+/// A few bytes are cheap to send again, so they wait only for a heartbeat interval.
 LogIndex claimed(const State& state, const Peer& peer) {
   const Progress& progress = peer.progress;
   const LogIndex match = progress.match_index();
   const bool is_known = match != LogIndex() && match >= state.log.compacted();
-  const bool is_overdue = state.now >= peer.moved_at + state.config.election_timeout;
+  constexpr std::uint64_t few_bytes = 16'384;
+  const bool has_few_in_flight = progress.can_send_entries(few_bytes);
+  const Duration patience = has_few_in_flight ? state.config.heartbeat_interval : state.config.election_timeout;
+  const bool is_overdue = state.now >= peer.moved_at + patience;
   const bool claims_all = progress.mode() != Progress::Mode::replicate || !is_known || is_overdue;
   return claims_all ? progress.next_index().previous() : match;
 }

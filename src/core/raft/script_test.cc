@@ -249,11 +249,12 @@ class Story {
     cluster_->replace_disk(id, std::move(disk));
   }
 
-  /// propose MEMBER [times=N]: the member appends entries. Delivers no messages.
+  /// propose MEMBER [times=N] [padding=BYTES]: the member appends entries. Delivers no messages.
   void on_propose(const script::Command& command) {
     const MemberId id = member(command.word(0));
+    const std::string padding(static_cast<std::size_t>(command.number("padding", 0)), ' ');
     for (std::int64_t i = 0; i < command.number("times", 1); ++i) {
-      if (!cluster_->propose(id, "entry " + std::to_string(++proposals_))) return say(id, "refuses");
+      if (!cluster_->propose(id, "entry " + std::to_string(++proposals_) + padding)) return say(id, "refuses");
     }
     say(id, "appends up to " + std::to_string(cluster_->node(id).raft->last_index().value()));
   }
