@@ -115,7 +115,8 @@ class BrokenMachine(unittest.TestCase):
         """Checks that the process ended with a failure while it served."""
         self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
         errors = [line for line in self.member.said() if json.loads(line)["level"] == "error"]
-        self.assertEqual(self.member.said()[-2:], errors)
+        # Between the two errors, the flight recorder may warn that the same disk has failed for it.
+        self.assertEqual(self.member.said()[-1:], errors[1:])
         self.assertIn("metastore-sim replay", errors[1])
         for word in words:
             self.assertIn(word, json.loads(errors[0])["error"])
