@@ -182,11 +182,9 @@ TEST_CASE("damage in an earlier segment, or a missing segment, is refused") {
   REQUIRE(whole.size() > 100);
   for (std::size_t cut = 0; cut < whole.size(); ++cut) {
     second = whole.substr(0, cut);
-    const std::string message = refusal_in(files);
-    CHECK(
-        (message.find("0000000000000001-0000000000000002.wal at offset ") != std::string::npos ||
-         message.find("0000000000000002-0000000000000003.wal at offset 0: it does not continue the previous segment") !=
-             std::string::npos));
+    CHECK(refusal_in(files).find("0000000000000001-0000000000000002.wal") != std::string::npos);
+    second.resize(whole.size());
+    if (second != whole) CHECK(refusal_in(files).find("0000000000000001-0000000000000002.wal") != std::string::npos);
   }
   REQUIRE(files.remove("member/wal/0000000000000001-0000000000000002.wal").ok());
   CHECK(refusal_in(files).find("gap") != std::string::npos);

@@ -121,7 +121,10 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
   const Frame& frame = decoded.value();
   const bool starts_chain = current_ == 0 && ordinal_ == 0 && segment().sequence > 0;
   if (!starts_chain && !follows(frame, crc_)) {
-    return judge(ordinal_ > 0 ? "a record's checksum does not match" : "it does not continue the previous segment");
+    if (ordinal_ > 0 || current_ == 0) return judge("a record's checksum does not match");
+    // A segment that has lost whole batches at its end looks intact, so either file may be the damaged one.
+    return judge("it does not continue " + path_in(directory_, file_name(segments_[current_ - 1])) +
+                 ", which may be the damaged file");
   }
   if ((frame.type == RecordType::crc) != (ordinal_ == 0) || (frame.type == RecordType::metadata) != (ordinal_ == 1)) {
     return judge("a record of this type cannot be here");

@@ -199,9 +199,7 @@ void Nemesis::start(const Boot& boot) {
   if (!damage) return machine_.boot("", boot.configuration);
   DamageCounts& counts = boot.flip ? counts_.flips : counts_.misplaced;
   ++counts.done;
-  // If a segment has the header of the next one, it is impossible to tell which of the two is wrong.
-  const bool has_other_head = boot.misplaced && damage->offset == 0 && is_segment(damage->path);
-  machine_.boot(has_other_head ? "member/wal/" : damage->path, boot.configuration);
+  machine_.boot(damage->path, boot.configuration);
   undo(*damage);
   if (!machine_.is_down()) {
     ++counts.accepted;
