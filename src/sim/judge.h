@@ -131,6 +131,7 @@ class Judge {
   }
   /// The reference stays valid.
   WatchSession& begin_watch(WatchSession session) { return watch_sessions_.emplace_back(std::move(session)); }
+  WatchedRecords& watched_records() { return watched_records_; }
   const std::deque<WatchSession>& watch_sessions() const { return watch_sessions_; }
   const LeaseTerms& terms_of_leases() const { return lease_terms_; }
 
@@ -152,6 +153,7 @@ class Judge {
   std::map<LogIndex, Fingerprint> backed_up_;
   SerializabilityCounts serializability_;
   std::deque<WatchSession> watch_sessions_;
+  WatchedRecords watched_records_;
   WatchCounts watches_;
   const LeaseTerms lease_terms_;
   ServiceChecker service_;

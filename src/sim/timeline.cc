@@ -246,8 +246,8 @@ void Timeline::look_at_watches(const Simulation& simulation) {
     for (; watch_events_seen_[i] < session.events.size(); ++watch_events_seen_[i]) {
       const WatchEvent& event = session.events[watch_events_seen_[i]];
       add("watcher " + std::to_string(session.watcher), MarkKind::watch,
-          "told " + std::string(event.is_delete ? "delete " : "put ") + event.kv.key + " at " +
-              std::to_string(event.kv.mod_revision));
+          "told " + std::string(event.is_delete ? "delete " : "put ") + event.kv->key + " at " +
+              std::to_string(event.kv->mod_revision));
     }
   }
 }

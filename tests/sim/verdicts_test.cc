@@ -1,6 +1,8 @@
 // The checkers that judge a whole run must reject these: O8 a run without any answer, O11 a member whose disk was
-// damaged from outside.
+// damaged from outside. And a run must not be undecided because its own history fills the memory.
 #include <doctest/doctest.h>
+
+#include <set>
 
 #include "sim/machine.h"
 #include "sim/simulation.h"
@@ -12,8 +14,9 @@ TEST_CASE("O8 rejects a run in which no answer arrives after the faults have end
   Plan plan = draw_plan(1, 1);
   plan.operations = 3;
   plan.is_over_http2 = true;
-  // Watchers would wake the loop every few milliseconds, for the simulated days that this takes.
+  // These would wake the loop every few milliseconds, for the simulated days that this takes.
   plan.watchers = 0;
+  plan.retention_period = Duration();
   // Longer than any client waits.
   plan.network.delay_min = Duration::seconds(20'000);
   plan.network.delay_max = Duration::seconds(20'000);
@@ -35,6 +38,28 @@ TEST_CASE("O8 rejects a run whose writes commit too late for their client, altho
   REQUIRE(report.violation);
   CHECK(report.violation->message.starts_with("the faults have ended, but no write commits"));
   CHECK(report.simulated < Duration::seconds(1'000));
+}
+
+TEST_CASE("the memory of a run grows with the records that watchers receive, not with how often they receive them") {
+  Plan plan = without_faults(draw_plan(1, 1));
+  plan.operations = 300;
+  plan.clients = 1;
+  plan.think_max = Duration::milliseconds(100);
+  plan.watchers = 3;
+  Simulation simulation(plan);
+  REQUIRE_FALSE(simulation.run().violation);
+  std::size_t events = 0;
+  std::set<std::pair<std::int64_t, std::string>> records;
+  std::set<const KeyValue*> copies;
+  for (const WatchSession& session : simulation.watch_sessions()) {
+    events += session.events.size();
+    for (const WatchEvent& event : session.events) {
+      records.emplace(event.kv->mod_revision, event.kv->key);
+      copies.insert(event.kv);
+    }
+  }
+  REQUIRE(events > records.size());
+  CHECK(copies.size() == records.size());
 }
 
 /// A machine with a member that has been running for a while.

@@ -60,7 +60,8 @@ void StreamCall::on_chunk(const Chunk& chunk) {
     fault_ = "the member sent more than its credit allows";
   }
   if (bytes_.size() >= message_bytes_) {
-    const auto message = method_ == kv::Method::watch ? decode_watch_message(bytes_) : std::nullopt;
+    WatchedRecords records;
+    const auto message = method_ == kv::Method::watch ? decode_watch_message(bytes_, records) : std::nullopt;
     fragments_bytes_ = message && message->is_fragment ? fragments_bytes_ + message_bytes_ : 0;
     messages_.push_back(std::exchange(bytes_, {}));
     ++words_answered_;

@@ -5,7 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/base/time.h"
@@ -13,11 +16,27 @@
 
 namespace metastore::sim {
 
+/// Owns the records of events. A long run delivers one record thousands of times, so equal records are kept once.
+class WatchedRecords {
+ public:
+  const KeyValue* keep(KeyValue record) { return &*records_.insert(std::move(record)).first; }
+
+ private:
+  struct Order {
+    static auto fields(const KeyValue& record) {
+      const auto& [key, value, create_revision, mod_revision, version, lease] = record;
+      return std::tie(mod_revision, key, create_revision, version, lease, value);
+    }
+    bool operator()(const KeyValue& a, const KeyValue& b) const { return fields(a) < fields(b); }
+  };
+  std::set<KeyValue, Order> records_;
+};
+
 struct WatchEvent {
   bool is_delete = false;
-  KeyValue kv;  ///< A delete has only key and mod_revision.
-  std::optional<KeyValue> previous;
-  std::uint64_t response = 0;  ///< The response's number on its stream. Its fragments share it.
+  const KeyValue* kv = nullptr;        ///< A delete has only key and mod_revision.
+  const KeyValue* previous = nullptr;  ///< May be null.
+  std::uint64_t response = 0;          ///< The response's number on its stream. Its fragments share it.
 };
 
 /// The member claimed, after `events_before` events, that it had sent everything up to `revision`.
@@ -63,7 +82,7 @@ struct WatchSession {
   /// The first revision that it must receive. Requires: it is created.
   std::int64_t start() const { return asked_start != 0 ? asked_start : created_revision + 1; }
   /// The revision at which a new watch would continue. Requires: it is created.
-  std::int64_t next() const { return events.empty() ? start() : events.back().kv.mod_revision + 1; }
+  std::int64_t next() const { return events.empty() ? start() : events.back().kv->mod_revision + 1; }
 };
 
 }  // namespace metastore::sim

@@ -235,7 +235,7 @@ void Watcher::take_news() {
   if (!call_->fault().empty()) stage_.judge.fail({"O10", stage_.world.now(), name_ + ": " + call_->fault()});
   bool has_events = false;
   for (const std::string& bytes : call_->take_messages()) {
-    auto message = decode_watch_message(bytes);
+    auto message = decode_watch_message(bytes, stage_.judge.watched_records());
     if (!message.has_value()) {
       return stage_.judge.fail({"protocol", stage_.world.now(), name_ + ": a response that does not decode"});
     }
@@ -302,7 +302,7 @@ void Watcher::on_message(WatchMessage message) {
     if (!session.wants_progress) return wrong("an empty response");
     return on_progress(message);
   }
-  if (message.revision < message.events.back().kv.mod_revision)
+  if (message.revision < message.events.back().kv->mod_revision)
     return wrong("a header with a lower revision than its events");
   if (message.is_fragment && !session.wants_fragments)
     return wrong("a fragment for a watch that did not ask for fragments");
@@ -313,7 +313,7 @@ void Watcher::on_message(WatchMessage message) {
   if (message.is_fragment) ++session.fragments;
   for (WatchEvent& event : message.events) {
     event.response = whole.response;
-    session.events.push_back(std::move(event));
+    session.events.push_back(event);
   }
 }
 

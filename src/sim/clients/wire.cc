@@ -409,7 +409,7 @@ std::string encode_progress_request() {
   return message.SerializeAsString();
 }
 
-std::optional<WatchMessage> decode_watch_message(BytesView bytes) {
+std::optional<WatchMessage> decode_watch_message(BytesView bytes, WatchedRecords& records) {
   pb::WatchResponse message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
   WatchMessage out{.revision = message.header().revision(),
@@ -423,8 +423,8 @@ std::optional<WatchMessage> decode_watch_message(BytesView bytes) {
   for (const mvccpb::Event& event : message.events()) {
     WatchEvent& read_event = out.events.emplace_back();
     read_event.is_delete = event.type() == mvccpb::Event::DELETE;
-    read_event.kv = read(event.kv());
-    if (event.has_prev_kv()) read_event.previous = read(event.prev_kv());
+    read_event.kv = records.keep(read(event.kv()));
+    if (event.has_prev_kv()) read_event.previous = records.keep(read(event.prev_kv()));
   }
   return out;
 }

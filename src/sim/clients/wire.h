@@ -34,7 +34,7 @@ std::string decode_token(BytesView message);
 std::string encode_watch(const WatchSession& session);
 std::string encode_watch_cancel(std::int64_t watch_id);
 std::string encode_progress_request();
-std::optional<WatchMessage> decode_watch_message(BytesView message);
+std::optional<WatchMessage> decode_watch_message(BytesView message, WatchedRecords& records);
 
 /// Calls of the Lock and Election services. `own` is the caller's key, with the value that it wants to write.
 kv::Method method_of(CallLockService::Kind kind);

@@ -54,7 +54,7 @@ class WatchCheck {
         return "progress at revision " + std::to_string(progress.revision) + " was told before the events up to it";
       }
       if (progress.events_before < session_.events.size() &&
-          session_.events[progress.events_before].kv.mod_revision <= progress.revision) {
+          session_.events[progress.events_before].kv->mod_revision <= progress.revision) {
         return "an event came behind the progress that covers it";
       }
     }
@@ -63,7 +63,7 @@ class WatchCheck {
     }
     // A revision may be incomplete only if the stream ended between fragments.
     if (!session_.events.empty() && !session_.is_cut_off &&
-        session_.events.size() < expected_up_to(session_.events.back().kv.mod_revision)) {
+        session_.events.size() < expected_up_to(session_.events.back().kv->mod_revision)) {
       return "it ended within a revision";
     }
     if (session_.is_open && session_.events.size() != expected_.size()) {
@@ -98,7 +98,7 @@ class WatchCheck {
   /// The last revision that it was told of, by an event or a progress notification.
   std::int64_t last_told() const {
     std::int64_t last = 0;
-    for (const WatchEvent& event : session_.events) last = std::max(last, event.kv.mod_revision);
+    for (const WatchEvent& event : session_.events) last = std::max(last, event.kv->mod_revision);
     for (const WatchProgress& progress : session_.progress) last = std::max(last, progress.revision);
     return last;
   }
@@ -113,14 +113,14 @@ class WatchCheck {
   std::string judge(std::size_t i) {
     ++counts_.events;
     const WatchEvent& event = session_.events[i];
-    const std::int64_t revision = event.kv.mod_revision;
-    const std::string what = "event " + std::to_string(i) + ", " + event.kv.key + " at " + std::to_string(revision);
+    const std::int64_t revision = event.kv->mod_revision;
+    const std::string what = "event " + std::to_string(i) + ", " + event.kv->key + " at " + std::to_string(revision);
     if (i >= expected_.size()) return what + ": no such change was made";
     // Changes of one revision may come in any order.
     if (expected_[i]->kv.mod_revision != revision) {
       return what + ": the change at " + std::to_string(expected_[i]->kv.mod_revision) + " should have come";
     }
-    if (i > 0 && session_.events[i - 1].kv.mod_revision == revision &&
+    if (i > 0 && session_.events[i - 1].kv->mod_revision == revision &&
         session_.events[i - 1].response != event.response) {
       return what + ": its revision was split";
     }
@@ -128,25 +128,25 @@ class WatchCheck {
     const std::size_t last = expected_up_to(revision);
     const auto change = std::find_if(expected_.begin() + static_cast<std::ptrdiff_t>(first),
                                      expected_.begin() + static_cast<std::ptrdiff_t>(last),
-                                     [&](const Change* candidate) { return candidate->kv.key == event.kv.key; });
+                                     [&](const Change* candidate) { return candidate->kv.key == event.kv->key; });
     if (change == expected_.begin() + static_cast<std::ptrdiff_t>(last))
       return what + ": that key was not changed then";
     for (std::size_t other = first; other < i; ++other) {
-      if (session_.events[other].kv.key == event.kv.key) return what + ": it came twice";
+      if (session_.events[other].kv->key == event.kv->key) return what + ": it came twice";
     }
     if ((*change)->is_delete != event.is_delete) return what + ": put and delete are confused";
-    if (!((*change)->kv == event.kv)) return what + ": it shows another record";
+    if (!((*change)->kv == *event.kv)) return what + ": it shows another record";
     return judge_previous(event, what);
   }
 
   std::string judge_previous(const WatchEvent& event, const std::string& what) const {
-    const KeyValue* before = truth_.find(event.kv.key, event.kv.mod_revision - 1);
+    const KeyValue* before = truth_.find(event.kv->key, event.kv->mod_revision - 1);
     if (!session_.wants_previous || before == nullptr) {
-      return event.previous.has_value() ? what + ": a previous value that should not be there" : "";
+      return event.previous != nullptr ? what + ": a previous value that should not be there" : "";
     }
-    if (event.previous.has_value()) return *event.previous == *before ? "" : what + ": the previous value is wrong";
+    if (event.previous != nullptr) return *event.previous == *before ? "" : what + ": the previous value is wrong";
     // The previous value may have been compacted.
-    return newest_compaction_ >= event.kv.mod_revision ? "" : what + ": the previous value is missing";
+    return newest_compaction_ >= event.kv->mod_revision ? "" : what + ": the previous value is missing";
   }
 
   const WatchSession& session_;

@@ -8,6 +8,11 @@
 namespace metastore::sim::watches_test {
 namespace {
 
+const KeyValue* shared_record(const KeyValue& record) {
+  static WatchedRecords records;
+  return records.keep(record);
+}
+
 /// a=1 at revision 2, b=1 at 3, a=2 at 4, a deleted at 5, and c and d put in one transaction at 6.
 Model truth() {
   Model model;
@@ -27,7 +32,7 @@ WatchSession whole() {
   for (const Model::Change& change : truth().changes()) {
     if (change.kv.mod_revision != revision) ++response;
     revision = change.kv.mod_revision;
-    session.events.push_back({change.is_delete, change.kv, std::nullopt, response});
+    session.events.push_back({change.is_delete, shared_record(change.kv), nullptr, response});
   }
   session.progress.push_back({session.events.size(), 6});
   return session;
@@ -82,9 +87,10 @@ TEST_CASE("every wrong event is reported") {
   CHECK(verdict_of([](WatchSession& session) { session.events[5].response += 1; }) == "its revision was split");
   CHECK(verdict_of([](WatchSession& session) { session.events[3].is_delete = false; }) ==
         "put and delete are confused");
-  CHECK(verdict_of([](WatchSession& session) { session.events[2].kv.create_revision = 4; }) ==
+  CHECK(verdict_of([](WatchSession& session) { session.events[2].kv = shared_record({"a", "2", 4, 4, 2}); }) ==
         "it shows another record");
-  CHECK(verdict_of([](WatchSession& session) { session.events[1].kv.key = "x"; }) == "that key was not changed then");
+  CHECK(verdict_of([](WatchSession& session) { session.events[1].kv = shared_record({"x", "1", 3, 3, 1}); }) ==
+        "that key was not changed then");
   CHECK(verdict_of([](WatchSession& session) { session.created_revision = 0; }) ==
         "events came before the watch was created");
 }
@@ -106,11 +112,11 @@ TEST_CASE("every wrong progress, previous value and compaction is reported") {
   };
   CHECK(told_of_progress_at(8) == "");
   CHECK(told_of_progress_at(7) == "progress was told before the watch had begun");
-  const KeyValue former{"a", "1", 2, 2, 1};
+  const KeyValue* former = shared_record({"a", "1", 2, 2, 1});
   const auto with_previous = [&](WatchSession& session) {
     session.wants_previous = true;
     session.events[2].previous = former;
-    session.events[3].previous = KeyValue{"a", "2", 2, 4, 2};
+    session.events[3].previous = shared_record({"a", "2", 2, 4, 2});
   };
   CHECK(verdict_of(with_previous) == "");
   CHECK(verdict_of([&](WatchSession& session) { session.events[2].previous = former; }) ==
@@ -121,7 +127,7 @@ TEST_CASE("every wrong progress, previous value and compaction is reported") {
         }) == "the previous value is wrong");
   const auto without_one = [&](WatchSession& session) {
     with_previous(session);
-    session.events[2].previous.reset();
+    session.events[2].previous = nullptr;
   };
   CHECK(verdict_of(without_one) == "the previous value is missing");
   CHECK(verdict_of(without_one, 5) == "");
