@@ -40,7 +40,7 @@ if have_grpc and etcd.found()
   test('durability', python, args: [integration[2], metastore, etcd.full_path(), grpc_client], suite: 'integration',
     timeout: 120)
   test('tls', python, args: [files('tls_test.py'), metastore, grpc_client, load_client], suite: 'integration',
-    timeout: 180)
+    timeout: 180, priority: 1)
   backup_test = [files('backup_test.py'), metastore, load_client]
   test('backups', python, args: backup_test + [etcd.full_path(), '2000'], suite: 'integration', timeout: 300)
   foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
@@ -66,9 +66,9 @@ test('gateway clients', python, args: [files('gateway_clients_test.py'), metasto
 test('peer names', python, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)
 test('leader kills', python, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)
-# Alone: its members have fixed ports, which the system may give to the connections of other tests.
+# First and alone: its members have fixed ports, which the system may give to the connections of other tests.
 test('released data', python, args: [files('released_test.py'), metastore, files('released/655dd7b.tar.xz')],
-  suite: 'integration', timeout: 180, is_parallel: false)
+  suite: 'integration', timeout: 180, is_parallel: false, priority: 2)
 foreach engine : ['lmdb', 'memory']
   test('start, ' + engine, python, args: [files('start_test.py'), metastore],
     env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 180)

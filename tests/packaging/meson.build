@@ -1,2 +1,2 @@
 test('packaging', python, args: [files('packaging_test.py'), meson.project_source_root(), meson.project_build_root()],
-  suite: 'integration', timeout: 180)
+  suite: 'integration', timeout: 180, priority: 1)

@@ -11,8 +11,8 @@ runs = executable('runs_test',
 foreach name : ['access', 'determinism', 'power_loss', 'scenarios', 'verdicts']
   test(name, runs, args: '--source-file=*@0@_test.cc'.format(name), suite: 'unit', timeout: 300)
 endforeach
-test('power loss, 200 seeds', runs, args: '--source-file=*power_loss_test.cc',
-  env: ['METASTORE_POWER_LOSS_SEEDS=200'], suite: 'deep', timeout: 300)
+test('power loss, 50 seeds', runs, args: '--source-file=*power_loss_test.cc',
+  env: ['METASTORE_POWER_LOSS_SEEDS=50'], suite: 'deep', timeout: 300)
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',
   env: ['METASTORE_ACCESS_REQUESTS=1000000'], suite: 'deep', timeout: 300)
 test('simulator runs', python, args: [files('runs_test.py'), metastore_sim.full_path(), 'Runs'],

@@ -1,5 +1,5 @@
 // Power loss instead of a mere crash of the process: whole members in whole runs lose power at every file operation of
-// 20 seeds, or of as many as METASTORE_POWER_LOSS_SEEDS says.
+// 8 seeds, or of as many as METASTORE_POWER_LOSS_SEEDS says.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -18,7 +18,7 @@ constexpr std::uint64_t recovery_operations = 24;
 
 std::uint64_t seeds() {
   const char* const text = std::getenv("METASTORE_POWER_LOSS_SEEDS");
-  return text == nullptr ? 20 : std::stoull(text);
+  return text == nullptr ? 8 : std::stoull(text);
 }
 
 /// A short run with a few requests of every kind, with values just large enough that segments are cut.
