@@ -190,6 +190,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void judge_changes(const Effects& effects);
   void judge_streams(const ReplicaStatus& status, const Effects& effects);
   void judge_leases(const ReplicaStatus& status, const Effects& effects);
+  bool counts_leases(const ReplicaStatus& status) const;
   /// Reports what may delay the election of the next leader.
   void judge_service(const ReplicaStatus& status, const Effects& effects);
   /// It leads, accepts proposals, and has committed an entry of its term.
@@ -249,6 +250,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   LogIndex committed_;                ///< The commit index at the end of the last turn.
   std::vector<Term> risen_;           ///< Scratch: the terms of the entries committed since then.
   Term led_term_;                     ///< The latest term that this run of the member led.
+  Term lease_term_;                   ///< The last term in which it began to count leases down.
   RecipeSteps recipe_steps_{around_.history, around_.judge, number_};
   MatchChecker matches_;
   ChangeChecker changes_;

@@ -95,6 +95,10 @@ void Machine::judge_raft(const ReplicaStatus& status, const Effects& effects) {
     has_begun_to_lead_ = true;
     around_.history.renewed_leases(now);
   }
+  if (status.term != lease_term_ && counts_leases(status)) {
+    lease_term_ = status.term;
+    around_.history.renewed_leases(now);
+  }
   for (const Envelope& envelope : effects.messages) {
     if (const auto led = term_led_by(envelope.message)) around_.judge.take(elections.on_order(now, self, *led));
     // A candidate votes for itself.
@@ -340,12 +344,16 @@ void Machine::tell_of_leases(LogIndex applied) {
   }
 }
 
+bool Machine::counts_leases(const ReplicaStatus& status) const {
+  return status.is_leader && member_->replica().raft().mark_at(status.applied_index).term == status.term;
+}
+
 void Machine::judge_leases(const ReplicaStatus& status, const Effects& effects) {
   if (!is_on_own_disk() || !around_.history.is_complete()) return;
   tell_of_leases(status.applied_index);
   if (around_.judge.lease_log().facts.empty()) return;
   const Instant now = loop_->now();
-  const bool counts = status.is_leader && member_->replica().raft().mark_at(status.applied_index).term == status.term;
+  const bool counts = counts_leases(status);
   const bool has_begun =
       lease_clock_.on_turn(now, counts ? std::optional(status.term) : std::nullopt, status.applied_index);
   if (!counts) return;

@@ -91,7 +91,8 @@ class History {
   void booted(std::uint64_t member, Instant now) { boots_[member].push_back(now); }
   /// The member with this number is a learner by its own member table, or is not.
   void learns(std::uint64_t member, bool is_learner, Instant now);
-  /// A leader was elected, which gives every lease its full time again.
+  /// A leader was elected, or has applied the first entry of its term. Only then does it count leases down, each from
+  /// at most its full time. A long uncommitted log can lie between the two.
   void renewed_leases(Instant now) { renewals_.push_back(now); }
 
   const std::deque<Operation>& operations() const { return operations_; }
