@@ -60,9 +60,16 @@ void OutgoingBody::add(Bytes part) {
   pieces_.push_back(std::move(piece));
 }
 
-void OutgoingBody::clear() {
+void OutgoingBody::drop_pieces() {
+  // Only this much of an idle stream's memory is counted.
+  constexpr std::size_t pieces_kept = 32;
   pieces_.clear();
+  if (pieces_.capacity() > pieces_kept) pieces_.shrink_to_fit();
   first_ = 0;
+}
+
+void OutgoingBody::clear() {
+  drop_pieces();
   sent_bytes_ = 0;
   unsent_bytes_ = 0;
   expected_bytes_ = 0;
@@ -93,8 +100,7 @@ std::uint64_t OutgoingBody::send(std::uint64_t bytes, std::string& out) {
     ++first_;
   }
   if (first_ == pieces_.size()) {
-    pieces_.clear();
-    first_ = 0;
+    drop_pieces();
   } else if (first_ > pieces_.size() / 2 && first_ > 64) {
     pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_));
     first_ = 0;
@@ -105,7 +111,8 @@ std::uint64_t OutgoingBody::send(std::uint64_t bytes, std::string& out) {
 void MessageReader::clear() {
   prefix_filled_ = 0;
   message_bytes_ = 0;
-  partial_.clear();
+  message_ = Bytes();
+  filled_ = 0;
 }
 
 std::optional<GrpcStatus> MessageReader::check_prefix() {
@@ -124,6 +131,19 @@ std::optional<GrpcStatus> MessageReader::check_prefix() {
   return message_too_large(message_bytes_, message_bytes_max_);
 }
 
+void MessageReader::append(BytesView piece) {
+  const std::size_t needed = filled_ + piece.size();
+  // The buffer grows with the bytes received, and not with the length that the prefix claims.
+  if (needed > message_.size()) {
+    message_ = Bytes::build(std::min(2 * needed, message_bytes_), [this](char* larger) {
+      std::copy_n(buffer_, filled_, larger);
+      buffer_ = larger;
+    });
+  }
+  std::ranges::copy(piece, buffer_ + filled_);
+  filled_ = needed;
+}
+
 std::optional<GrpcStatus> MessageReader::read(BytesView bytes, std::vector<Bytes>& messages) {
   while (!bytes.empty()) {
     if (prefix_filled_ < message_prefix_bytes) {
@@ -134,18 +154,14 @@ std::optional<GrpcStatus> MessageReader::read(BytesView bytes, std::vector<Bytes
       if (prefix_filled_ < message_prefix_bytes) return std::nullopt;
       if (auto failure = check_prefix()) return failure;
     }
-    // A message that arrives in one piece is copied once. Only a split one waits in `partial_`, which grows with the
-    // bytes received and not with the length in the prefix.
-    const BytesView piece = bytes.substr(0, message_bytes_ - partial_.size());
+    const BytesView piece = bytes.substr(0, message_bytes_ - filled_);
     bytes.remove_prefix(piece.size());
-    const bool is_whole = partial_.empty() && piece.size() == message_bytes_;
-    if (!is_whole) partial_.append(piece);
-    if (!is_whole && partial_.size() < message_bytes_) return std::nullopt;
-    const BytesView message = is_whole ? piece : BytesView(partial_);
+    append(piece);
+    if (filled_ < message_bytes_) return std::nullopt;
     if (prefix_[0] == 0) {
-      messages.push_back(Bytes::copy_of(message));
+      messages.push_back(std::move(message_));
     } else {
-      const auto plain = gunzip(message, message_bytes_max_);
+      const auto plain = gunzip(message_.view(), message_bytes_max_);
       if (!plain) return plain.error();
       messages.push_back(Bytes::copy_of(plain.value()));
     }

@@ -58,6 +58,8 @@ class OutgoingBody {
     Bytes bytes;
   };
 
+  void drop_pieces();
+
   std::vector<Piece> pieces_;
   std::size_t first_ = 0;         ///< The piece that is being sent.
   std::uint64_t sent_bytes_ = 0;  ///< Of that piece.
@@ -78,19 +80,22 @@ class MessageReader {
   /// Appends the messages that `bytes` complete. After an error nothing more may be read.
   [[nodiscard]] std::optional<GrpcStatus> read(BytesView bytes, std::vector<Bytes>& messages);
   /// Of an incomplete message.
-  std::uint64_t held_bytes() const { return partial_.size(); }
+  std::uint64_t held_bytes() const { return filled_; }
   /// Whether the bytes so far end with a complete message.
   bool at_boundary() const { return prefix_filled_ == 0; }
 
  private:
   std::optional<GrpcStatus> check_prefix();
+  void append(BytesView piece);
 
   std::uint64_t message_bytes_max_;
   bool is_gzip_ = false;
   MessagePrefix prefix_{};
   std::size_t prefix_filled_ = 0;
   std::size_t message_bytes_ = 0;
-  std::string partial_;
+  Bytes message_;  ///< Not shared until it is complete. Then it is handed out, so an idle stream keeps no buffer.
+  char* buffer_ = nullptr;  ///< Of `message_`.
+  std::size_t filled_ = 0;
 };
 
 /// Parses a grpc-timeout header: up to eight digits and a unit. The error is grpc-go's message.

@@ -25,7 +25,7 @@ void RequestHead::clear() {
   header_bytes_ = 0;
   for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_, &token_}) {
     text->clear();
-    if (text->capacity() > text_bytes_kept) *text = std::string();
+    if (text->capacity() > text_bytes_kept) text->shrink_to_fit();
   }
   context_ = {};
   is_version_text_ = true;

@@ -117,6 +117,17 @@ class Attack(attacks.Attack):
             if not self.send(one, sent):
                 return
 
+    def large_messages_in_turn(self):
+        """Each stream of a connection gets one large message, and stays open. Its buffer must not stay."""
+        one = self.connect()
+        one.settimeout(20)
+        self.send(one, greeting())
+        # A request for progress, with a field that the server does not know.
+        message = field(3, b"") + field(15, bytes(900_000))
+        for stream in range(1, 800, 2):
+            opening = frame(1, 4, stream, head(b"/etcdserverpb.Watch/Watch"))
+            assert self.send(one, opening + data(stream, message, ends=False))
+
     def never_reading(self):
         """Calls whose answers are never read."""
         if len(self.open) > 8:
@@ -260,6 +271,9 @@ class Hostile(unittest.TestCase):
 
     def test_streams_without_end(self):
         self.under("streams_without_end", 3)
+
+    def test_large_messages_in_turn(self):
+        self.under("large_messages_in_turn", 1)
 
     def test_never_reading(self):
         self.under("never_reading", 3)
