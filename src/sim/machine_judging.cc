@@ -477,7 +477,7 @@ void Machine::count(Counts& counts) const {
   if (around_.plan.machines() == 1) return;
   if (around_.plan.members > 1) counts.add("judged: O10 queues to peers", backlogs.queues);
   counts.add("judged: O1 matches that rose", matches_.judged());
-  counts.add("mark: snapshots of other members installed", logged("installed a snapshot"));
+  counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
   counts.add("fault: messages between members lost", messages().lost);
   counts.add("fault: messages between members repeated", messages().repeated);
   counts.add("fault: messages between members late", messages().late);

@@ -121,7 +121,7 @@ def capture_snapshot(metastore, name, part_bytes):
                 assert etcdctl(leader.endpoint, "put", "leased", "1", f"--lease={int(lease):x}")[0] == 0
         before = len(tap.kept)
         away.start()
-        while "installed a snapshot" not in away.log():
+        while "applied snapshot" not in away.log():
             time.sleep(0.05)
         write("peer", name, max((b"".join(pieces) for pieces in tap.kept[before:]), key=len))
 

@@ -18,7 +18,7 @@ METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
 # Few entries are kept, so a few puts are enough to need a snapshot, and it has many parts.
 ARGUMENTS = ["--snapshot-catchup-entries=20",
              "--limits=snapshot_part_bytes=1000,snapshot_window_bytes=4000,mark_entries=30"]
-INSTALLED = "installed a snapshot"
+INSTALLED = "applied snapshot"
 
 
 def put(member, count):

@@ -275,7 +275,7 @@ class ThreeMembers(unittest.TestCase):
             run(LOAD_CLIENT, second.endpoint, "put", "requests=500", "keys=10")
             time.sleep(SECONDS / 3)
             first.start()
-            wait_until(lambda: "installed a snapshot" in first.log())
+            wait_until(lambda: "applied snapshot" in first.log())
             second = cluster.leader()
             network.isolate(second)
             third = cluster.leader([member for member in cluster.members if member is not second])

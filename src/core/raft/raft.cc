@@ -64,6 +64,7 @@ void write(State& state, Output& out) {
     state.marked = state.log.compacted();
     batch.mark = Mark{state.marked, state.log.term_at(state.marked), state.membership.at(state.marked)};
     batch.release_to = state.marked;
+    out.trace.push_back({TraceLevel::info, "saved snapshot", {{"snapshot-index", state.marked.value()}}});
   }
   out.log_writes.push_back(std::move(batch));
 }

@@ -263,7 +263,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   parts_.compactions.on_replaced();
   calls_.watches.on_replaced(state_.store());
   effects.trace.push_back({TraceLevel::info,
-                           "installed a snapshot",
+                           "applied snapshot",
                            {{"index", state_.applied_index.value()},
                             {"revision", state_.store().current_revision().value()},
                             {"bytes", kv::size_in_use(*state_.applier)}}});
