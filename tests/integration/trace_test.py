@@ -20,8 +20,9 @@ import time
 import unittest
 from pathlib import Path
 
+from authority import Authority
 from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server, etcdctl
+from servers import HOST, Cluster, Server, etcdctl, free_ports
 from switchboard import Switchboard
 
 METASTORE, SIMULATOR, LOAD_CLIENT = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
@@ -222,6 +223,24 @@ class OneMember(unittest.TestCase):
         self.assertEqual(keys_in(saved), {"k": "v"})
         event = re.findall(r"event (\d+): request #\d+: txn", replay(saved, "--print"))[0]
         run(SIMULATOR, "fork", saved, "--at", event, "--seed", "1")
+
+    def test_no_private_key_or_jwt_is_recorded(self):
+        ca = Authority(self.folder)
+        ca.issue("server")
+        key = ca.path("server.key")
+        *ports, port = free_ports(3)
+        url = f"https://{HOST}:{port}"
+        server = self.start(f"--listen-client-urls=http://{HOST}:{ports[0]},{url}", *ca.flags("server"),
+                            "--bcrypt-cost=4", f"--auth-token=jwt,sign-method=ES256,priv-key={key}", ports=ports)
+        token = self.http.enable_auth("app/")["Authorization"]
+        HttpClient(self, server.endpoint, {"Authorization": token}).put_all(["app/a"], "v")
+        self.assertEqual(0, etcdctl(url, *ca.client_flags(None), "--user=ann:pass:word", "put", "app/b", "v")[0])
+        saved = self.save()
+        self.assertEqual(set(keys_in(saved)), {"app/a", "app/b"})
+        lines = Path(key).read_bytes().splitlines()[1:-1]
+        scalar = re.findall(r"priv:(.*)pub:", run("openssl", "pkey", "-in", key, "-text", "-noout"), re.S)[0]
+        for secret in lines[1], bytes.fromhex(scalar.replace(":", "")), token.split(".")[2].encode(), b"pass:word":
+            self.assertNotIn(secret, contents(saved))
 
     def test_the_memory_engine_records_nothing(self):
         server = self.start("--engine=memory")
