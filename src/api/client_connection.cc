@@ -14,9 +14,8 @@ namespace {
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n";
 
 constexpr std::string_view too_many_connections = "too many connections";
-constexpr std::string_view only_pages = "only pages of metrics and health are served here, over HTTP/1.1";
-constexpr std::string_view only_http = "only HTTP/1.1 is served here; gRPC is served at --listen-client-urls";
-constexpr std::string_view only_grpc = "only gRPC is served here; HTTP/1.1 is served at --listen-client-http-urls";
+constexpr std::string_view only_pages = "only pages of metrics and health are served here";
+constexpr std::string_view only_http = "only HTTP is served here; gRPC is served at --listen-client-urls";
 
 /// One HTTP/2 frame. A connection with no more to write delays no other.
 constexpr std::uint64_t bulky_bytes = 16'384;
@@ -77,29 +76,28 @@ void ClientConnection::receive(BytesView bytes) {
     const bool may_be_http2 = http2_preface.starts_with(std::string_view(opening->bytes).substr(0, compared));
     if (may_be_http2 && compared < http2_preface.size()) return;
     begin_protocol(std::exchange(opening->bytes, {}));
-  } else if (auto* grpc = std::get_if<GrpcCalls>(&protocol_)) {
-    grpc->receive(bytes, heard_at_);
+  } else if (auto* http2 = std::get_if<Http2Calls>(&protocol_)) {
+    http2->receive(bytes, heard_at_);
   } else {
-    std::get<HttpPages>(protocol_).receive(bytes, loop_.now());
+    std::get<Http1Exchanges>(protocol_).receive(bytes, loop_.now());
   }
 }
 
 void ClientConnection::begin_protocol(std::string bytes) {
   const bool is_refused = admission_ == Admission::refused;
   if (!is_refused) set_timer();
+  const ConnectionContext context{options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(), *this};
   if (bytes.starts_with(http2_preface)) {
-    auto& grpc = protocol_.emplace<GrpcCalls>(options_, gateway_.calls(), *this);
-    if (is_refused) grpc.refuse_all(too_many_connections);
-    if (admission_ == Admission::pages) grpc.refuse_all(only_pages);
-    if (admission_ == Admission::http) grpc.refuse_all(only_http);
-    grpc.receive(bytes, heard_at_);
+    auto& http2 = protocol_.emplace<Http2Calls>(context);
+    if (is_refused) http2.refuse_all(too_many_connections);
+    if (admission_ == Admission::pages) http2.refuse_grpc(only_pages);
+    if (admission_ == Admission::http) http2.refuse_grpc(only_http);
+    http2.receive(bytes, heard_at_);
     return;
   }
-  auto& pages =
-      protocol_.emplace<HttpPages>(options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(), *this);
-  if (is_refused) pages.reject(503, too_many_connections);
-  if (admission_ == Admission::grpc) pages.reject(421, only_grpc);
-  pages.receive(bytes, loop_.now());
+  auto& http1 = protocol_.emplace<Http1Exchanges>(context);
+  if (is_refused) http1.reject(503, too_many_connections);
+  http1.receive(bytes, loop_.now());
 }
 
 std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
@@ -197,10 +195,10 @@ void ClientConnection::on_drained() {
 }
 
 void ClientConnection::begin_shutdown() {
-  if (auto* grpc = std::get_if<GrpcCalls>(&protocol_)) {
-    grpc->begin_shutdown();
-  } else if (auto* pages = std::get_if<HttpPages>(&protocol_)) {
-    pages->begin_shutdown();
+  if (auto* http2 = std::get_if<Http2Calls>(&protocol_)) {
+    http2->begin_shutdown();
+  } else if (auto* http1 = std::get_if<Http1Exchanges>(&protocol_)) {
+    http1->begin_shutdown();
   } else {
     return drop();
   }
@@ -248,7 +246,8 @@ void ClientConnection::run() {
     return drop();
   }
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.
-  if (const auto* pages = std::get_if<HttpPages>(&protocol_); pages != nullptr && !pages->is_idle()) heard_at_ = now;
+  if (const auto* http1 = std::get_if<Http1Exchanges>(&protocol_); http1 != nullptr && !http1->is_idle())
+    heard_at_ = now;
   // Source: grpc-go's server keepalive.
   if (pinged_at_ && heard_at_ >= *pinged_at_) pinged_at_.reset();
   if (now >= silent_at()) {

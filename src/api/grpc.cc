@@ -60,6 +60,11 @@ void OutgoingBody::add(Bytes part) {
   pieces_.push_back(std::move(piece));
 }
 
+void OutgoingBody::add_unframed(Bytes part) {
+  expected_bytes_ = part.size();
+  add(std::move(part));
+}
+
 void OutgoingBody::drop_pieces() {
   // Only this much of an idle stream's memory is counted.
   constexpr std::size_t pieces_kept = 32;

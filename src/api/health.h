@@ -1,5 +1,5 @@
 // The pages /health, /livez, /readyz, /version and /metrics (etcd: HTTP paths). A health check reads a key as a client
-// would. Values and pure functions: http_pages sends the reads.
+// would. Values and pure functions: HttpExchange sends the reads.
 #ifndef METASTORE_API_HEALTH_H_
 #define METASTORE_API_HEALTH_H_
 

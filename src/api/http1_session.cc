@@ -124,19 +124,14 @@ void Http1Session::respond(const HttpResponse& response) {
 void Http1Session::append_head(const HttpResponse& response) {
   out_.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
   out_.append(http_reason(response.status)).append("\r\n");
-  if (!response.content_type.empty()) out_ += header_line("Content-Type", response.content_type);
-  // Source: RFC 9110, 8.6.
-  if (framing_ == Framing::length && response.status != 204 && response.status != 304) {
-    out_ += header_line("Content-Length", std::to_string(response.body.size()));
-  }
+  out_ += header_lines(response, framing_ == Framing::length);
   if (framing_ == Framing::chunks) out_ += "Transfer-Encoding: chunked\r\n";
-  out_.append(response.headers).append(std::exchange(headers_, {}));
   if (!keep_alive_ && !is_web_socket()) out_ += "Connection: close\r\n";
   out_ += "\r\n";
 }
 
 void Http1Session::append_response(const HttpResponse& response) {
-  ASSERT(!has_begun_response());
+  ASSERT(framing_ == Framing::length);
   append_head(response);
   if (!head_only_) out_.append(response.body);
   end_response(true);

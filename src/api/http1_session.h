@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "api/http_message.h"
 #include "api/session_options.h"
@@ -30,12 +29,9 @@ class Http1Session {
   std::optional<HttpRequest> next();
   /// Requires: next() has returned a request that is not answered.
   void respond(const HttpResponse& response);
-  /// Adds header lines to the open request's response, whatever it will be.
-  void add_headers(std::string lines) { headers_ = std::move(lines); }
 
   /// Begins a response of unknown length, without its body. With status 101 the connection becomes a WebSocket.
   void begin_response(const HttpResponse& head);
-  bool has_begun_response() const { return framing_ != Framing::length; }
   /// Sends `part` as one chunk, or as one message without its line end.
   void send(std::string_view part);
   /// An incomplete response ends the connection without a last chunk, so that the client sees the failure.
@@ -73,7 +69,6 @@ class Http1Session {
   std::unique_ptr<Parser> parser_;  ///< Of the request that is arriving.
   std::string in_;
   std::string out_;
-  std::string headers_;
   Framing framing_ = Framing::length;
   WebSocket web_socket_{options_.body_bytes_max()};
   bool knows_chunks_ = true;  ///< The open request is not of HTTP/1.0.

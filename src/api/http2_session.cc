@@ -19,29 +19,6 @@ constexpr std::array<std::uint8_t, 8> shutdown_ping = {'s', 'h', 'u', 't', 'd', 
 /// The memory of an open stream without its messages: ours, nghttp2's, and the strings of its headers.
 constexpr std::uint64_t stream_bytes = 2'048;
 
-/// A status as a header. An error text can quote what the client sent. Long headers would not be sent at all (nghttp2
-/// sends 64 KiB), and clients refuse them earlier.
-std::string status_text(const GrpcStatus& status) {
-  constexpr std::size_t text_bytes_max = 2'048;
-  return percent_encode(std::string_view(status.message).substr(0, text_bytes_max));
-}
-
-void submit_trailers(nghttp2_session* handle, std::int32_t id, const GrpcStatus& status) {
-  const std::string code = std::to_string(static_cast<int>(status.code));
-  const std::string message = status_text(status);
-  const nghttp2_nv trailers[] = {header("grpc-status", code, NGHTTP2_NV_FLAG_NONE),
-                                 header("grpc-message", message, NGHTTP2_NV_FLAG_NONE)};
-  nghttp2_must(nghttp2_submit_trailer(handle, id, trailers, message.empty() ? 1 : 2));
-}
-
-/// Events of a stream go before the rest of large replies: sixteen frames of the stream are sent for each one of
-/// theirs.
-void raise_priority(nghttp2_session* handle, std::int32_t id) {
-  nghttp2_priority_spec priority;
-  nghttp2_priority_spec_init(&priority, 0, NGHTTP2_MAX_WEIGHT, 0);
-  nghttp2_must(nghttp2_session_change_stream_priority(handle, id, &priority));
-}
-
 }  // namespace
 
 void Http2Session::Deleter::operator()(nghttp2_session* session) const { nghttp2_session_del(session); }
@@ -92,9 +69,11 @@ struct Http2Session::Callbacks {
         if (stream == nullptr) return 0;
         stream->has_request_ended = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
         if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-          session.on_headers(*stream);
+          stream->headers.is_http() ? session.on_http_headers(*stream) : session.on_grpc_headers(*stream);
         }
-        if (stream->has_request_ended && !stream->is_request_ignored) session.on_request_end(*stream);
+        if (!stream->has_request_ended || stream->is_request_ignored) return 0;
+        session.unfinished_.remove(stream->unfinished);
+        stream->is_http ? session.on_http_request_end(*stream) : session.on_grpc_request_end(*stream);
         return 0;
       }
       default:
@@ -106,7 +85,9 @@ struct Http2Session::Callbacks {
                      void* user) {
     Http2Session& session = self(user);
     Stream* stream = session.is_terminated_ ? nullptr : session.find_stream(id);
-    if (stream != nullptr && !stream->is_request_ignored) session.on_body(*stream, text_of(data, size));
+    if (stream == nullptr || stream->is_request_ignored) return 0;
+    const BytesView bytes = text_of(data, size);
+    stream->is_http ? session.on_http_body(*stream, bytes) : session.on_grpc_body(*stream, bytes);
     return 0;
   }
 
@@ -121,27 +102,31 @@ struct Http2Session::Callbacks {
     if (frame->hd.type == NGHTTP2_GOAWAY && session.is_announcing_shutdown()) {
       nghttp2_must(nghttp2_submit_ping(handle, NGHTTP2_FLAG_NONE, shutdown_ping.data()));
     }
-    if (frame->hd.type != NGHTTP2_HEADERS) return 0;
+    if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
     session.flood_guard_.on_sent();
+    if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
     const Stream* stream = session.find_stream(frame->hd.stream_id);
     // The answer is complete before the request: the client need not send the rest (RFC 9113, 8.1).
-    if (stream != nullptr && !stream->has_request_ended && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
+    if (stream != nullptr && !stream->has_request_ended) {
       nghttp2_must(nghttp2_submit_rst_stream(handle, NGHTTP2_FLAG_NONE, stream->number, NGHTTP2_NO_ERROR));
     }
     return 0;
   }
 
   /// Returns how much of the answer goes into the next frame. send_data() writes it.
-  static ssize_t read_body(nghttp2_session* handle, std::int32_t id, std::uint8_t*, std::size_t size,
-                           std::uint32_t* flags, nghttp2_data_source* source, void*) {
+  static ssize_t read_body(nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t size, std::uint32_t* flags,
+                           nghttp2_data_source* source, void* user) {
     const Stream& stream = *static_cast<const Stream*>(source->ptr);
     const std::uint64_t unsent = stream.body.unsent_bytes();
     if (unsent == 0 && !stream.is_answer_complete) return NGHTTP2_ERR_DEFERRED;
-    *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    if (unsent > size || !stream.is_answer_complete) return static_cast<ssize_t>(std::min<std::uint64_t>(unsent, size));
-    *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    submit_trailers(handle, id, stream.status);
-    return static_cast<ssize_t>(unsent);
+    if (unsent == 0 && stream.is_answer_broken) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // Resets the stream.
+    const bool is_last = unsent <= size && stream.is_answer_complete && !stream.is_answer_broken;
+    *flags |= NGHTTP2_DATA_FLAG_NO_COPY | (is_last ? NGHTTP2_DATA_FLAG_EOF : 0);
+    if (is_last && !stream.is_http) {
+      *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+      self(user).submit_trailers(stream);
+    }
+    return static_cast<ssize_t>(std::min<std::uint64_t>(unsent, size));
   }
 
   static int send_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* frame_head, std::size_t size,
@@ -152,7 +137,6 @@ struct Http2Session::Callbacks {
     Stream& stream = *static_cast<Stream*>(source->ptr);
     const std::uint64_t payload = stream.body.send(size, *session.out_);
     session.waiting_bytes_ -= size;
-    session.flood_guard_.on_sent();
     if (!stream.has_ended && payload > 0) {
       if (stream.drained_bytes == 0) session.draining_.push_back(&stream);
       stream.drained_bytes += payload;
@@ -228,7 +212,7 @@ Http2Session::Stream* Http2Session::find_stream(std::int32_t number) const {
 Http2Session::Stream& Http2Session::find_call(StreamId id) {
   Stream* stream = find_stream(id.value());
   ASSERT(stream != nullptr);
-  ASSERT(stream->id != RequestId());
+  ASSERT(stream->has_begun);
   ASSERT(!stream->has_ended);
   return *stream;
 }
@@ -248,67 +232,6 @@ void Http2Session::receive(BytesView bytes, Instant now, std::vector<CallEvent>&
   events_ = nullptr;
 }
 
-void Http2Session::on_headers(Stream& stream) {
-  auto head = stream.headers.parse(now_);
-  stream.headers.clear();
-  if (!head) return refuse(stream, head.error());
-  stream.head = std::move(head).value();
-  stream.reader.accept_gzip(stream.head.is_gzip);
-  // A unary call still lacks its message. The client of a stream may be silent from here on.
-  if (!stream.is_stream()) return count_received(stream);
-  unfinished_.remove(stream.unfinished);
-  raise_priority(session_.get(), stream.number);
-  stream.id = ids_.take();
-  ++calls_open_;
-  events_->push_back(
-      CallOpened{stream.id, StreamId(stream.number), stream.head.method, std::move(stream.head.context)});
-}
-
-void Http2Session::on_body(Stream& stream, BytesView bytes) {
-  messages_.clear();
-  const auto error = stream.reader.read(bytes, messages_);
-  for (Bytes& message : messages_) {
-    if (stream.is_stream()) {
-      // The client may not know yet that the stream has ended.
-      if (!stream.has_ended) events_->push_back(StreamRequest{stream.id, std::move(message)});
-      continue;
-    }
-    if (stream.message) {
-      return refuse(stream, {StatusCode::internal,
-                             "cardinality violation: received multiple request messages for non-client-streaming RPC"});
-    }
-    stream.message = std::move(message);
-  }
-  if (stream.is_stream() && stream.reader.at_boundary()) {
-    unfinished_.remove(stream.unfinished);
-  } else {
-    unfinished_.on_part(stream.unfinished, now_);
-  }
-  count_received(stream);
-  if (error) refuse(stream, *error);
-}
-
-void Http2Session::on_request_end(Stream& stream) {
-  unfinished_.remove(stream.unfinished);
-  if (!stream.reader.at_boundary()) {
-    refuse(stream, {StatusCode::internal, "unexpected EOF"});
-  } else if (stream.is_stream()) {
-    if (!stream.has_ended) events_->push_back(StreamRequestsEnded{stream.id});
-  } else if (!stream.message) {
-    refuse(stream,
-           {StatusCode::internal, "cardinality violation: received no request message from non-client-streaming RPC"});
-  } else if (stream.head.context.deadline <= now_) {
-    refuse(stream, {StatusCode::deadline_exceeded, std::string(text(ErrorCode::deadline_exceeded))});
-  } else {
-    stream.id = ids_.take();
-    ++calls_open_;
-    events_->push_back(CallReceived{stream.id, StreamId(stream.number), stream.head.method, std::move(*stream.message),
-                                    std::move(stream.head.context)});
-    stream.message.reset();
-    count_received(stream);
-  }
-}
-
 void Http2Session::on_stream_close(Stream& stream) {
   unfinished_.remove(stream.unfinished);
   waiting_bytes_ -= stream.body.unsent_bytes();
@@ -325,8 +248,15 @@ void Http2Session::on_stream_close(Stream& stream) {
 
 void Http2Session::count_received(Stream& stream) {
   const std::uint64_t bytes = stream.reader.held_bytes() + (stream.message ? stream.message->size() : 0) +
-                              stream.head.context.credentials.token.size();
+                              stream.head.context.credentials.token.size() +
+                              (stream.request ? stream.request_head_bytes + stream.request->body.size() : 0);
   received_bytes_ += bytes - std::exchange(stream.received_bytes, bytes);
+}
+
+void Http2Session::begin_call(Stream& stream) {
+  if (!stream.is_http) stream.id = ids_.take();
+  stream.has_begun = true;
+  ++calls_open_;
 }
 
 void Http2Session::end_call(Stream& stream) {
@@ -335,9 +265,9 @@ void Http2Session::end_call(Stream& stream) {
 }
 
 void Http2Session::cancel_call(Stream& stream, std::vector<CallEvent>& events) {
-  if (stream.id == RequestId() || stream.has_ended) return;
+  if (!stream.has_begun || stream.has_ended) return;
   end_call(stream);
-  events.push_back(CallCanceled{stream.id});
+  events.push_back(stream.is_http ? CallEvent(HttpCanceled{StreamId(stream.number)}) : CallCanceled{stream.id});
 }
 
 void Http2Session::cancel_all(std::vector<CallEvent>& events) {
@@ -348,52 +278,20 @@ void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   unfinished_.remove(stream.unfinished);
   stream.is_request_ignored = true;
   cancel_call(stream, *events_);
+  if (stream.is_http) {
+    return send_response(stream, {.head = HttpResponse{status.http_status, plain_text, status.message + '\n'},
+                                  .end = ResponseParts::End::whole});
+  }
   // A complete answer stays as it is.
   if (!stream.is_answer_complete) end_answer(stream, status);
 }
 
-void Http2Session::send(StreamId id, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
-  Stream& stream = find_call(id);
-  waiting_bytes_ -= stream.body.unsent_bytes();
-  if (message_bytes.has_value()) stream.body.begin_message(*message_bytes);
-  for (Bytes& part : parts) stream.body.add(std::move(part));
-  waiting_bytes_ += stream.body.unsent_bytes();
-  stream.has_answer_headers ? resume(stream) : begin_answer(stream);
-}
-
-void Http2Session::finish(StreamId id, const GrpcStatus& status) {
-  Stream& stream = find_call(id);
-  const bool is_ok = status.code == StatusCode::ok;
-  ASSERT(!is_ok || stream.body.is_complete());
-  end_call(stream);
-  stream.is_request_ignored = !is_ok;
-  end_answer(stream, status);
-}
-
-void Http2Session::begin_answer(Stream& stream) {
+void Http2Session::begin_answer(Stream& stream, const HeaderList& headers) {
   stream.has_answer_headers = true;
-  const nghttp2_nv headers[] = {header(":status", "200", uncopied),
-                                header("content-type", "application/grpc", uncopied)};
   nghttp2_data_provider provider{};
   provider.source.ptr = &stream;
   provider.read_callback = Callbacks::read_body;
-  nghttp2_must(nghttp2_submit_response(session_.get(), stream.number, headers, std::size(headers), &provider));
-}
-
-void Http2Session::end_answer(Stream& stream, const GrpcStatus& status) {
-  stream.is_answer_complete = true;
-  stream.status = status;
-  if (stream.has_answer_headers) return resume(stream);
-  stream.has_answer_headers = true;
-  const std::string http_status = std::to_string(status.http_status);
-  const std::string code = std::to_string(static_cast<int>(status.code));
-  const std::string message = status_text(status);
-  const nghttp2_nv headers[] = {
-      header(":status", http_status, NGHTTP2_NV_FLAG_NONE),      header("content-type", "application/grpc", uncopied),
-      header("grpc-status", code, NGHTTP2_NV_FLAG_NONE),         header("grpc-message", message, NGHTTP2_NV_FLAG_NONE),
-      header("grpc-accept-encoding", "identity,gzip", uncopied),
-  };
-  nghttp2_must(nghttp2_submit_response(session_.get(), stream.number, headers, std::size(headers), nullptr));
+  nghttp2_must(nghttp2_submit_response(session_.get(), stream.number, headers.data(), headers.size(), &provider));
 }
 
 void Http2Session::resume(Stream& stream) {
@@ -425,7 +323,12 @@ void Http2Session::write_to(std::string& out, std::size_t bytes, std::vector<Cal
   }
   for (Stream* stream : std::exchange(draining_, {})) {
     const std::uint64_t drained = std::exchange(stream->drained_bytes, 0);
-    if (!stream->has_ended) events.push_back(StreamDrained{stream->id, drained});
+    if (stream->has_ended) continue;
+    if (!stream->is_http) {
+      events.push_back(StreamDrained{stream->id, drained});
+    } else if (stream->body.unsent_bytes() == 0) {
+      events.push_back(HttpDrained{StreamId(stream->number)});
+    }
   }
   out_ = nullptr;
   events_ = nullptr;

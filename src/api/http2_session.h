@@ -1,6 +1,6 @@
-// The server's side of one HTTP/2 connection that carries gRPC calls: bytes in, bytes out. It has no socket and no
-// clock, so the simulator runs the same code as production. nghttp2 does frames, HPACK and flow control; gRPC's rules
-// and the limits for abusive clients are here.
+// The server's side of one HTTP/2 connection, with gRPC calls and other HTTP requests: bytes in, bytes out. It has no
+// socket and no clock, so the simulator runs the same code as production. nghttp2 does frames, HPACK and flow control;
+// gRPC's rules and the limits for abusive clients are here.
 // Source: RFC 9113; grpc-go's server transport.
 #ifndef METASTORE_API_HTTP2_SESSION_H_
 #define METASTORE_API_HTTP2_SESSION_H_
@@ -17,6 +17,7 @@
 #include "api/call_context.h"
 #include "api/flood_guard.h"
 #include "api/grpc.h"
+#include "api/http_message.h"
 #include "api/session_options.h"
 #include "api/unfinished_requests.h"
 #include "core/base/bytes.h"
@@ -54,13 +55,32 @@ struct CallCanceled {
   bool operator==(const CallCanceled&) const = default;
 };
 
-/// Only write_to() makes a StreamDrained.
-using CallEvent =
-    std::variant<CallReceived, CallOpened, StreamRequest, StreamRequestsEnded, StreamDrained, CallCanceled>;
+/// A complete request that is not gRPC.
+struct HttpReceived {
+  StreamId stream;
+  HttpRequest request;
+  bool operator==(const HttpReceived&) const = default;
+};
+
+/// All chunks of its response so far are sent.
+struct HttpDrained {
+  StreamId stream;
+  bool operator==(const HttpDrained&) const = default;
+};
+
+/// As CallCanceled.
+struct HttpCanceled {
+  StreamId stream;
+  bool operator==(const HttpCanceled&) const = default;
+};
+
+/// Only write_to() makes a StreamDrained or an HttpDrained.
+using CallEvent = std::variant<CallReceived, CallOpened, StreamRequest, StreamRequestsEnded, StreamDrained,
+                               CallCanceled, HttpReceived, HttpDrained, HttpCanceled>;
 
 /// Invariants:
 /// 1. Each CallReceived and CallOpened is followed by finish() or by one CallCanceled, never by both. No event of the
-///    call follows that.
+///    call follows that. The same holds for HttpReceived, the end of its response, and HttpCanceled.
 /// 2. The same bytes give the same events, however they are split.
 class Http2Session {
  public:
@@ -76,6 +96,8 @@ class Http2Session {
   void send(StreamId stream, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts);
   /// Ends the answer. Requires: the call has not ended; if `status` is ok, all messages are complete.
   void finish(StreamId stream, const GrpcStatus& status);
+  /// Begins, continues or ends the response to an HttpReceived. Requires: it has not ended.
+  void respond(StreamId stream, const ResponseParts& parts);
   /// The connection has ended: cancels all calls that have not.
   void close(std::vector<CallEvent>& events);
 
@@ -102,6 +124,8 @@ class Http2Session {
   bool is_announcing_shutdown() const { return shutdown_ == Shutdown::announced && !is_terminated_; }
   /// Refuses all streams, and sends the client the reason.
   void refuse_all(std::string_view reason);
+  /// The first gRPC call ends the connection with this reason, which is a literal.
+  void refuse_grpc(std::string_view reason) { grpc_refusal_ = reason; }
   void send_ping();
   /// Nothing more will be read, and everything is written.
   bool is_finished() const;
@@ -109,6 +133,7 @@ class Http2Session {
  private:
   struct Stream;
   struct Callbacks;
+  struct HeaderList;
   struct Deleter {
     void operator()(nghttp2_session* session) const;
   };
@@ -117,18 +142,29 @@ class Http2Session {
   Stream* find_stream(std::int32_t number) const;
   /// Requires: its call has not ended.
   Stream& find_call(StreamId stream);
-  void on_headers(Stream& stream);
-  void on_body(Stream& stream, BytesView bytes);
-  void on_request_end(Stream& stream);
+
+  // In http2_session_grpc.cc.
+  void on_grpc_headers(Stream& stream);
+  void on_grpc_body(Stream& stream, BytesView bytes);
+  void on_grpc_request_end(Stream& stream);
+  void end_answer(Stream& stream, const GrpcStatus& status);
+  void submit_trailers(const Stream& stream);
+
+  // In http2_session_http.cc.
+  void on_http_headers(Stream& stream);
+  void on_http_body(Stream& stream, BytesView bytes);
+  void on_http_request_end(Stream& stream);
+  void send_response(Stream& stream, const ResponseParts& parts);
+
   void on_stream_close(Stream& stream);
   void count_received(Stream& stream);
+  void begin_call(Stream& stream);
   void end_call(Stream& stream);
   void cancel_call(Stream& stream, std::vector<CallEvent>& events);
   void cancel_all(std::vector<CallEvent>& events);
   /// The client has broken a rule: the call fails with `status`, whatever has become of it.
   void refuse(Stream& stream, const GrpcStatus& status);
-  void begin_answer(Stream& stream);
-  void end_answer(Stream& stream, const GrpcStatus& status);
+  void begin_answer(Stream& stream, const HeaderList& headers);
   /// Lets nghttp2 read the answer's body again.
   void resume(Stream& stream);
   /// Ends the connection with GOAWAY and cancels all calls.
@@ -146,6 +182,7 @@ class Http2Session {
   UnfinishedRequests unfinished_;
   std::vector<Stream*> draining_;  ///< Streams of which this write_to() has sent something.
   FloodGuard flood_guard_;
+  std::string_view grpc_refusal_;
 
   // Valid during receive() and write_to().
   Instant now_;

@@ -3,7 +3,6 @@
 #include <string_view>
 #include <utility>
 
-#include "api/client_connection.h"
 #include "api/http_access.h"
 #include "api/rpc.h"
 #include "api/web_socket.h"
@@ -11,24 +10,24 @@
 
 namespace metastore::api {
 
-HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Http1Session& http1, ClientConnection& connection,
+HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, ResponseParts& out, port::Task& on_ready,
                    Format format)
     : options_(options),
       calls_(calls),
-      http1_(http1),
-      connection_(connection),
+      out_(out),
+      on_ready_(on_ready),
       format_(std::move(format)),
       method_(std::visit([](const auto& one) { return one.method(); }, format_)),
       rpc_(rpc_type(method_)) {}
 
-void HttpCall::begin(const HttpRequest& request, Instant now) {
+void HttpCall::begin(const HttpRequest& request, std::string_view common_name, Instant now) {
   if (const auto header = request.header("grpc-timeout")) {
     const auto timeout = parse_timeout(*header);
     if (!timeout) return fail({StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*header)});
     if (timeout.value() < Duration::max()) context_.deadline = now + timeout.value();
   }
   context_.require_leader = request.header("grpc-metadata-hasleader") == "true";
-  if (can_use_certificate(request, options_)) context_.credentials.common_name = connection_.common_name();
+  if (can_use_certificate(request, options_)) context_.credentials.common_name = common_name;
   const std::string_view authorization =
       request.header("authorization").value_or(web_socket_token(request).value_or(""));
   constexpr std::string_view basic = "basic ";
@@ -49,7 +48,7 @@ void HttpCall::call_unary(StoreRequest request) {
   id_ = calls_.ids().take();
   calls_.begin({*id_, request.method, context_, *this, {}}, request.message.size());
   // A refused call is answered when the connection is flushed.
-  if (!calls_.submit(*id_, std::move(request.message), context_.credentials)) connection_.flush_soon();
+  if (!calls_.submit(*id_, std::move(request.message), context_.credentials)) on_ready_.run();
 }
 
 std::optional<Bytes> HttpCall::take_request() {
@@ -62,11 +61,11 @@ std::optional<Bytes> HttpCall::take_request() {
   return std::nullopt;
 }
 
-void HttpCall::send_requests() {
+void HttpCall::send_requests(Http1Session* web_socket) {
   if (status_) return;
   JsonCall* const json = std::get_if<JsonCall>(&format_);
-  if (http1_.is_web_socket() && !json->has_requests()) {
-    std::optional<std::string> messages = http1_.take_messages();
+  if (web_socket != nullptr && !json->has_requests()) {
+    std::optional<std::string> messages = web_socket->take_messages();
     if (!messages) return fail({StatusCode::canceled, "the WebSocket is closed"});
     if (phase_ == Phase::asking) json->set_requests(std::move(*messages));
     if (!json->has_requests()) return;
@@ -74,11 +73,11 @@ void HttpCall::send_requests() {
   for (std::uint64_t share = options_.limits.turn_requests; phase_ == Phase::asking && !status_; --share) {
     // The next write runs this function again.
     if (unsent_bytes_ > options_.limits.connection_reply_bytes_max) return;
-    if (share == 0 || (http1_.is_web_socket() && !json->has_requests())) return connection_.flush_soon();
+    if (share == 0 || (web_socket != nullptr && !json->has_requests())) return on_ready_.run();
     std::optional<Bytes> request = take_request();
     if (!request) return;
     const bool may_have_more =
-        json != nullptr && rpc_.streams_requests && (json->has_requests() || http1_.is_web_socket());
+        json != nullptr && rpc_.streams_requests && (json->has_requests() || web_socket != nullptr);
     if (!may_have_more) phase_ = Phase::asked;
     if (kv::kind(method_) == kv::Kind::unary) return call_unary({method_, std::move(*request)});
     send_on_stream(std::move(*request));
@@ -107,12 +106,12 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
     unsent_bytes_ += part.size();
     parts_.push_back({std::move(part), expected_bytes_ == 0});
   }
-  connection_.flush_soon();
+  on_ready_.run();
 }
 
 void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error) {
   id_.reset();
-  connection_.flush_soon();
+  on_ready_.run();
   // A password does no harm while authentication is off, as with etcdctl.
   if (phase_ == Phase::authenticating && (!error || error == ErrorCode::auth_not_enabled)) {
     phase_ = Phase::asking;
@@ -129,7 +128,7 @@ void HttpCall::cancel() {
 void HttpCall::fail(GrpcStatus status) {
   cancel();
   status_ = std::move(status);
-  connection_.flush_soon();
+  on_ready_.run();
 }
 
 void HttpCall::drop_parts() {
@@ -149,7 +148,7 @@ void HttpCall::write(std::uint64_t bytes_max) {
   if (id_ && drained_bytes > 0) calls_.on_drained({*id_, drained_bytes});
   if (parts_.empty() && status_) return end_response();
   // Without a write, nothing else would bring the next turn.
-  if (response_.body.empty() && !parts_.empty()) connection_.flush_soon();
+  if (response_.body.empty() && !parts_.empty()) on_ready_.run();
   send_body();
 }
 
@@ -171,19 +170,19 @@ bool HttpCall::convert_part(std::uint64_t bytes_max) {
 
 void HttpCall::send_body() {
   if (response_.body.empty()) return;
-  if (!http1_.has_begun_response()) http1_.begin_response(response_);
-  http1_.send(std::exchange(response_.body, {}));
+  out_.chunks.push_back(std::exchange(response_.body, {}));
+  if (!out_.has_begun) out_.begin(response_);
 }
 
 void HttpCall::end_response() {
   const bool is_ok = status_->code == StatusCode::ok;
-  if (!http1_.has_begun_response()) {
+  if (!out_.has_begun) {
     if (!is_ok) response_ = std::visit([this](const auto& format) { return format.error_response(*status_); }, format_);
-    return http1_.respond(response_);
+    return out_.set_whole(std::move(response_));
   }
   if (!is_ok) response_.body += std::visit([this](const auto& format) { return format.error_part(*status_); }, format_);
   send_body();
-  http1_.end_response(is_ok || rpc_.streams_responses);
+  out_.end = is_ok || rpc_.streams_responses ? ResponseParts::End::complete : ResponseParts::End::broken;
 }
 
 std::uint64_t HttpCall::held_bytes() const {

@@ -1,4 +1,4 @@
-// One HTTP/1.1 request that calls the store, by the JSON gateway or the key API. The answer waits here as protobuf. It
+// One HTTP request that calls the store, by the JSON gateway or the key API. The answer waits here as protobuf. It
 // is converted only as fast as the socket takes it, and only then does the replica get credit for more. So a client
 // that stops reading holds no more than it would by gRPC.
 #ifndef METASTORE_API_HTTP_CALL_H_
@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "api/call_context.h"
@@ -23,26 +24,24 @@
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/host/port/call_sink.h"
+#include "core/host/port/loop.h"
 
 namespace metastore::api {
-
-class ClientConnection;
 
 class HttpCall final : public port::CallSink {
  public:
   using Format = std::variant<JsonCall, KeyCall>;
 
-  /// All references outlive this. Requires: `http1` has an open request, which this call will answer.
-  HttpCall(const SessionOptions& options, CallTable& calls, Http1Session& http1, ClientConnection& connection,
-           Format format);
+  /// All references outlive this. `on_ready` runs when send_requests() or write() has more to do.
+  HttpCall(const SessionOptions& options, CallTable& calls, ResponseParts& out, port::Task& on_ready, Format format);
   HttpCall(const HttpCall&) = delete;
   HttpCall& operator=(const HttpCall&) = delete;
 
   /// Takes deadline and credentials from the headers. A password is first exchanged for a token.
-  void begin(const HttpRequest& request, Instant now);
-  /// Sends a turn's share of the requests that wait.
-  void send_requests();
-  /// Converts about `bytes_max` of the answer. This may end the session's request.
+  void begin(const HttpRequest& request, std::string_view common_name, Instant now);
+  /// Sends a turn's share of the requests that wait. If the connection has become a WebSocket, its messages are those.
+  void send_requests(Http1Session* web_socket);
+  /// Converts about `bytes_max` of the answer, into `out`.
   void write(std::uint64_t bytes_max);
   /// The store need not answer any more.
   void cancel();
@@ -72,8 +71,8 @@ class HttpCall final : public port::CallSink {
 
   const SessionOptions& options_;
   CallTable& calls_;
-  Http1Session& http1_;
-  ClientConnection& connection_;
+  ResponseParts& out_;
+  port::Task& on_ready_;
   Format format_;
   const kv::Method method_;
   const RpcType& rpc_;

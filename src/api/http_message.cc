@@ -44,10 +44,36 @@ std::optional<std::string_view> HttpRequest::header(std::string_view name) const
   return std::nullopt;
 }
 
+std::uint64_t HttpRequest::held_bytes() const {
+  std::uint64_t bytes = method.size() + target.size() + body.size();
+  for (const auto& field : headers) bytes += sizeof field + field.first.size() + field.second.size();
+  return bytes;
+}
+
+void ResponseParts::set_whole(HttpResponse response) {
+  head = std::move(response);
+  end = End::whole;
+}
+
+void ResponseParts::begin(HttpResponse response) {
+  head = std::move(response);
+  has_begun = true;
+}
+
 std::string header_line(std::string_view name, std::string_view value) {
   std::string line(name);
   line.append(": ").append(value).append("\r\n");
   return line;
+}
+
+std::string header_lines(const HttpResponse& response, bool is_whole) {
+  std::string lines;
+  if (!response.content_type.empty()) lines = header_line("Content-Type", response.content_type);
+  // Source: RFC 9110, 8.6.
+  if (is_whole && response.status != 204 && response.status != 304) {
+    lines += header_line("Content-Length", std::to_string(response.body.size()));
+  }
+  return lines + response.headers;
 }
 
 std::string lower_case(std::string_view text) {

@@ -2,6 +2,7 @@
 #ifndef METASTORE_API_HTTP_MESSAGE_H_
 #define METASTORE_API_HTTP_MESSAGE_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,7 @@ struct HttpRequest {
 
   /// The value of the first header with this name.
   std::optional<std::string_view> header(std::string_view name) const;
+  std::uint64_t held_bytes() const;
   bool operator==(const HttpRequest&) const = default;
 };
 
@@ -34,7 +36,27 @@ struct HttpResponse {
   bool operator==(const HttpResponse&) const = default;
 };
 
+/// What is ready of a response and was not taken yet: all of it at once, or its head and then chunks of its body.
+struct ResponseParts {
+  enum class End : std::uint8_t {
+    none,
+    whole,     ///< `head` is the response, with its body.
+    complete,  ///< The last chunk is here, or was taken before.
+    broken,    ///< Chunks are missing, and the client must see that.
+  };
+
+  std::optional<HttpResponse> head;
+  std::vector<std::string> chunks;
+  End end = End::none;
+  bool has_begun = false;  ///< Chunks may follow. The head is here, or was taken before.
+
+  void set_whole(HttpResponse response);
+  void begin(HttpResponse response);
+};
+
 std::string header_line(std::string_view name, std::string_view value);
+/// All headers of `response` that do not depend on the version of HTTP. Only a whole response states its length.
+std::string header_lines(const HttpResponse& response, bool is_whole);
 /// Of ASCII letters.
 std::string lower_case(std::string_view text);
 

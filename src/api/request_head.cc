@@ -1,5 +1,8 @@
 #include "api/request_head.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "api/rpc.h"
 #include "core/base/utf8.h"
 
@@ -19,21 +22,33 @@ bool is_grpc(std::string_view content_type) {
   return content_type.empty() || content_type.front() == '+' || content_type.front() == ';';
 }
 
+bool has_line_end(std::string_view text) {
+  return std::ranges::any_of(text, [](char c) { return c == '\0' || c == '\r' || c == '\n'; });
+}
+
+std::string_view take_line(std::string_view& lines) {
+  const std::string_view line = lines.substr(0, lines.find('\n'));
+  lines.remove_prefix(line.size() + 1);
+  return line;
+}
+
 }  // namespace
 
 void RequestHead::clear() {
   header_bytes_ = 0;
-  for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_, &token_}) {
+  for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_, &token_, &lines_}) {
     text->clear();
     if (text->capacity() > text_bytes_kept) text->shrink_to_fit();
   }
   context_ = {};
   is_version_text_ = true;
+  has_invalid_line_ = false;
 }
 
 void RequestHead::add(std::string_view name, std::string_view value) {
   header_bytes_ += name.size() + value.size() + header_overhead_bytes;
   if (header_bytes_ > header_bytes_max_) return;
+  if (!is_grpc(content_type_)) keep_for_http(name, value);
   if (name == ":path") {
     path_.assign(value);
   } else if (name == ":method") {
@@ -52,6 +67,32 @@ void RequestHead::add(std::string_view name, std::string_view value) {
     is_version_text_ = is_utf8(value);
     if (is_version_text_) context_.client_version = ClientVersion(value);
   }
+}
+
+void RequestHead::keep_for_http(std::string_view name, std::string_view value) {
+  if (name == ":authority") name = "host";
+  if (name.starts_with(':')) return;
+  // Source: RFC 9113, 8.2.1 and 8.2.2.
+  has_invalid_line_ |= has_line_end(name) || has_line_end(value) || name == "connection" || name == "upgrade";
+  lines_.append(name).append(1, '\n').append(value).append(1, '\n');
+}
+
+bool RequestHead::is_http() const { return !is_grpc(content_type_) && !find_method(path_); }
+
+Result<HttpRequest, GrpcStatus> RequestHead::http_request() const {
+  if (header_bytes_ > header_bytes_max_) {
+    return GrpcStatus{StatusCode::resource_exhausted,
+                      "the headers exceed " + std::to_string(header_bytes_max_) + " bytes", 431};
+  }
+  if (has_invalid_line_ || method_.empty() || path_.empty()) {
+    return GrpcStatus{StatusCode::invalid_argument, "invalid HTTP request: a header is missing or not allowed", 400};
+  }
+  HttpRequest request{method_, path_, ""};
+  for (std::string_view rest = lines_; !rest.empty();) {
+    std::string name = lower_case(take_line(rest));
+    request.headers.emplace_back(std::move(name), take_line(rest));
+  }
+  return request;
 }
 
 Result<CallHead, GrpcStatus> RequestHead::parse(Instant now) const {

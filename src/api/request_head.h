@@ -1,5 +1,5 @@
-// Collects the headers of one gRPC request and checks them. One object serves stream after stream, so that its strings
-// keep their memory.
+// Collects the headers of one HTTP/2 request and checks them. One object serves stream after stream, so that its
+// strings keep their memory.
 #ifndef METASTORE_API_REQUEST_HEAD_H_
 #define METASTORE_API_REQUEST_HEAD_H_
 
@@ -9,6 +9,7 @@
 
 #include "api/call_context.h"
 #include "api/grpc.h"
+#include "api/http_message.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/method.h"
@@ -31,7 +32,14 @@ class RequestHead {
   /// The call that the headers ask for, or why it cannot be served. Its timeout begins `now`.
   Result<CallHead, GrpcStatus> parse(Instant now) const;
 
+  /// The request is not meant as gRPC: neither its content type nor its path says so.
+  bool is_http() const;
+  /// That request without its body, or why it cannot be served.
+  Result<HttpRequest, GrpcStatus> http_request() const;
+
  private:
+  void keep_for_http(std::string_view name, std::string_view value);
+
   std::uint64_t header_bytes_max_;
   std::uint64_t header_bytes_ = 0;
   std::string method_;
@@ -40,8 +48,10 @@ class RequestHead {
   std::string encoding_;
   std::string timeout_;
   std::string token_;
+  std::string lines_;    ///< Names and values in turn, a line each. They end at a content type of gRPC.
   CallContext context_;  ///< Without the deadline and the credentials.
   bool is_version_text_ = true;
+  bool has_invalid_line_ = false;
 };
 
 }  // namespace metastore::api

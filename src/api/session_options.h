@@ -43,7 +43,7 @@ struct SessionOptions {
     return Duration::milliseconds(static_cast<std::int64_t>(limits.client_deadline_ms));
   }
   std::uint64_t message_bytes_max() const { return limits.request_bytes_max + limits.receive_slack_bytes; }
-  /// Of an HTTP/1.1 request. It has room for the largest message as JSON, with base64 and names.
+  /// Of a request that is not gRPC. It has room for the largest message as JSON, with base64 and names.
   std::uint64_t body_bytes_max() const { return 2 * message_bytes_max(); }
 };
 

@@ -21,9 +21,8 @@ namespace {
 using RevocationList = Owned<X509_CRL, X509_CRL_free>;
 using Names = Owned<GENERAL_NAMES, GENERAL_NAMES_free>;
 
-/// ALPN's identifiers, each behind its length. A client that knows HTTP/1.1 may ask for pages, which have only that.
-/// Clients of gRPC offer nothing but HTTP/2.
-constexpr std::string_view protocols = "\x08http/1.1\x02h2";
+/// ALPN's identifiers, each behind its length. HTTP/2 comes first, because some gRPC clients offer both.
+constexpr std::string_view protocols = "\x02h2\x08http/1.1";
 
 /// OpenSSL's words for the newest error, which it forgets.
 std::string last_error() {

@@ -1,5 +1,5 @@
-// Fuzzes what a client sends by HTTP/1.1: the JSON gateway, WebSocket frames and the key API. JSON is also read
-// directly, where protobuf's own parser judges the result.
+// Fuzzes what a client sends by HTTP/1.1 or HTTP/2: the JSON gateway, WebSocket frames and the key API. JSON is also
+// read directly, where protobuf's own parser judges the result.
 #include <cstdint>
 #include <string>
 #include <utility>

@@ -128,6 +128,13 @@ class Attack(attacks.Attack):
             opening = frame(1, 4, stream, head(b"/etcdserverpb.Watch/Watch"))
             assert self.send(one, opening + data(stream, message, ends=False))
 
+    def requests_by_http2(self):
+        """Lists as JSON lines, and pages of metrics, that are never read."""
+        one = self.connect(4096)
+        self.send(one, greeting(0x7FFFFFFF) + b"".join(
+            frame(1, 5, 2 * i + 1, b"\x82\x86" + literal(b":path", b"/metrics" if i % 50 else b"/keys/list/?prefix"))
+            for i in range(20_000)))
+
     def never_reading(self):
         """Calls whose answers are never read."""
         if len(self.open) > 8:
@@ -274,6 +281,9 @@ class Hostile(unittest.TestCase):
 
     def test_large_messages_in_turn(self):
         self.under("large_messages_in_turn", 1)
+
+    def test_requests_by_http2(self):
+        self.under("requests_by_http2", 3)
 
     def test_never_reading(self):
         self.under("never_reading", 3)

@@ -6,10 +6,13 @@ import http.client
 import json
 import os
 import socket
+import subprocess
 import sys
+import tempfile
 import unittest
 
-from http_client import HttpClient, b64
+from authority import Authority
+from http_client import HttpClient, b64, wait_until
 from servers import HOST, Cluster, Server, etcdctl, free_ports
 
 METASTORE = os.path.abspath(sys.argv.pop(1))
@@ -218,6 +221,58 @@ class Memory(WithMember):
         self.http.put_all("z")
         self.http.call("kv/compaction", revision=last + 1, physical=True)
         self.assertRaises((http.client.IncompleteRead, ConnectionError), overtaken.read)
+
+
+class Http2(WithMember):
+    def curl(self, url, *options, body=b""):
+        """Returns the body and the status. The response must have come by HTTP/2."""
+        done = subprocess.run(["curl", "-sS", "-w", "%{stderr}%{http_version} %{http_code}", *options, url], input=body,
+                              capture_output=True, timeout=60, check=True)
+        version, status = done.stderr.split()
+        self.assertEqual(version, b"2")
+        return done.stdout, int(status)
+
+    def plain(self, path, *options, **body):
+        return self.curl(self.server.endpoint + path, "--http2-prior-knowledge", *options, **body)
+
+    def test_answers_are_those_of_http1(self):
+        value = os.urandom(1_000_000)
+        self.assertEqual(self.plain("/keys/a", "-XPUT", "--data-binary", "@-", body=value), (b"", 204))
+        for batch in range(10):
+            self.http.put_all([f"k{batch}/{i}" for i in range(100)], "v" * 5_000)
+        for path in "/keys/a", "/keys/none", "/keys/k?prefix", "/health", "/version", "/v3/kv/put", "/nothing":
+            status, body, _ = self.http.request("GET", path)
+            self.assertTrue(self.plain(path) == (body, status), path)
+        everything = {"key": b64("k"), "range_end": b64("l")}
+        self.assertTrue(json.loads(self.plain("/v3/kv/range", "-d", json.dumps(everything))[0]) ==
+                        self.http.call("kv/range", **everything))
+        self.assertIn(b"content-length: 1000000\r\n", self.plain("/keys/a", "-I")[0])
+
+    def test_a_watch_is_a_stream(self):
+        self.http.put_all("a", "first")
+        with subprocess.Popen(["curl", "-sN", "--http2-prior-knowledge", self.server.endpoint + "/v3/watch", "-d",
+                               json.dumps({"create_request": {"key": b64("a")}})], stdout=subprocess.PIPE) as curl:
+            try:
+                self.assertTrue(json.loads(curl.stdout.readline())["result"]["created"])
+                self.http.put_all("a", "second")
+                event, = json.loads(curl.stdout.readline())["result"]["events"]
+                self.assertEqual(event["kv"]["value"], b64("second"))
+            finally:
+                curl.kill()
+        wait_until(lambda: b"watch_stream_total 0" in self.plain("/metrics")[0])
+
+    def test_a_client_with_tls_gets_http2_and_the_rights_of_its_certificate(self):
+        ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-http-")))
+        for name in "server", "ann":
+            ca.issue(name)
+        *ports, port = free_ports(3)
+        url = f"https://{HOST}:{port}"
+        server = self.enterContext(Server(METASTORE, [
+            f"--listen-client-urls=http://{HOST}:{ports[0]},{url}", "--client-cert-auth", "--bcrypt-cost=4",
+            f"--trusted-ca-file={ca.path('ca.pem')}", *ca.flags("server")], ports=ports))
+        HttpClient(self, server.endpoint).enable_auth("app/")
+        as_ann = "--cacert", ca.path("ca.pem"), "--cert", ca.path("ann.pem"), "--key", ca.path("ann.key"), "-XPUT"
+        self.assertEqual([self.curl(f"{url}/keys/{key}", *as_ann)[1] for key in ("app/a", "other")], [204, 403])
 
 
 class Flags(unittest.TestCase):

@@ -1,7 +1,8 @@
 // The gRPC calls of one HTTP/2 connection, between its protocol and the table of calls. Requests beyond the
-// connection's share of a turn wait here, and so do those of a client that does not take its replies.
-#ifndef METASTORE_API_GRPC_CALLS_H_
-#define METASTORE_API_GRPC_CALLS_H_
+// connection's share of a turn wait here, and so do those of a client that does not take its replies. Requests that are
+// not gRPC are passed on to Http2Exchanges.
+#ifndef METASTORE_API_HTTP2_CALLS_H_
+#define METASTORE_API_HTTP2_CALLS_H_
 
 #include <cstdint>
 #include <deque>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "api/call_table.h"
+#include "api/http2_exchanges.h"
 #include "api/http2_session.h"
 #include "api/session_options.h"
 #include "core/base/bytes.h"
@@ -20,20 +22,22 @@
 
 namespace metastore::api {
 
-class ClientConnection;
-
-class GrpcCalls final : public port::CallSink {
+class Http2Calls final : public port::CallSink {
  public:
-  /// All arguments outlive this; `connection` is notified when there is something to write.
-  GrpcCalls(const SessionOptions& options, CallTable& calls, ClientConnection& connection)
-      : limits_(options.limits), calls_(calls), connection_(connection), http2_(options, calls.ids()) {}
-  GrpcCalls(const GrpcCalls&) = delete;
-  GrpcCalls& operator=(const GrpcCalls&) = delete;
+  explicit Http2Calls(const ConnectionContext& context)
+      : limits_(context.options.limits),
+        calls_(context.calls),
+        connection_(context.connection),
+        http2_(context.options, calls_.ids()),
+        exchanges_(context, http2_) {}
+  Http2Calls(const Http2Calls&) = delete;
+  Http2Calls& operator=(const Http2Calls&) = delete;
 
   void refuse_all(std::string_view reason) { http2_.refuse_all(reason); }
+  void refuse_grpc(std::string_view reason) { http2_.refuse_grpc(reason); }
   void receive(BytesView bytes, Instant now);
   /// The connection may take a turn's worth of requests again.
-  void begin_turn(Instant) { requests_taken_ = 0; }
+  void begin_turn(Instant now);
   /// Submits requests that have waited for this turn.
   void submit_waiting();
   std::uint64_t requests_taken() const { return requests_taken_; }
@@ -43,7 +47,7 @@ class GrpcCalls final : public port::CallSink {
   /// Appends up to `bytes_max`, and returns whether replies are among them.
   bool write_to(std::string& out, std::uint64_t bytes_max);
   std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes(); }
-  std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes(); }
+  std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
   /// Whether reading must pause because the socket does not take what was written. Replies that wait for the client's
   /// flow control do not count: its WINDOW_UPDATE must be read.
   bool is_backed_up(bool is_writing) const;
@@ -65,7 +69,7 @@ class GrpcCalls final : public port::CallSink {
   void handle_events();
   /// Adds a new call to the table, or passes on an event that must not wait. Returns whether the event must be
   /// submitted.
-  bool announce(const CallEvent& event);
+  bool announce(CallEvent& event);
   void submit(CallEvent& event);
   void submit_call(CallReceived call);
   bool holds_requests() const;
@@ -75,6 +79,8 @@ class GrpcCalls final : public port::CallSink {
   CallTable& calls_;
   ClientConnection& connection_;
   Http2Session http2_;
+  Http2Exchanges exchanges_;
+  Instant turn_began_;
   std::vector<CallEvent> events_;         ///< Scratch.
   std::deque<CallEvent> waiting_;         ///< Requests beyond this turn's share, as they arrived.
   std::deque<CallReceived> held_;         ///< Requests behind replies that the client does not take, as they arrived.
@@ -86,4 +92,4 @@ class GrpcCalls final : public port::CallSink {
 
 }  // namespace metastore::api
 
-#endif  // METASTORE_API_GRPC_CALLS_H_
+#endif  // METASTORE_API_HTTP2_CALLS_H_

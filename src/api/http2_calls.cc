@@ -1,4 +1,4 @@
-#include "api/grpc_calls.h"
+#include "api/http2_calls.h"
 
 #include <algorithm>
 #include <utility>
@@ -30,12 +30,17 @@ StreamId stream_of(port::CallTag tag) { return StreamId(tag.value()); }
 
 }  // namespace
 
-void GrpcCalls::receive(BytesView bytes, Instant now) {
+void Http2Calls::receive(BytesView bytes, Instant now) {
   http2_.receive(bytes, now, events_);
   handle_events();
 }
 
-void GrpcCalls::handle_events() {
+void Http2Calls::begin_turn(Instant now) {
+  turn_began_ = now;
+  requests_taken_ = 0;
+}
+
+void Http2Calls::handle_events() {
   for (CallEvent& event : events_) {
     if (!announce(event)) continue;
     if (waiting_.empty() && requests_taken_ < limits_.turn_requests) {
@@ -49,7 +54,7 @@ void GrpcCalls::handle_events() {
   events_.clear();
 }
 
-bool GrpcCalls::announce(const CallEvent& event) {
+bool Http2Calls::announce(CallEvent& event) {
   const Overloaded visitor{
       [this](const CallCanceled& call) {
         calls_.cancel(call.id);
@@ -67,12 +72,25 @@ bool GrpcCalls::announce(const CallEvent& event) {
         calls_.begin_stream({call.id, call.method, call.context, *this, tag_of(call.stream)});
         return true;
       },
+      [this](HttpReceived& received) {
+        has_asked_ = true;
+        exchanges_.on_received(std::move(received));
+        return false;
+      },
+      [this](const HttpDrained& drained) {
+        exchanges_.on_drained(drained.stream);
+        return false;
+      },
+      [this](const HttpCanceled& canceled) {
+        exchanges_.on_canceled(canceled.stream);
+        return false;
+      },
       [](const auto&) { return true; },
   };
   return std::visit(visitor, event);
 }
 
-void GrpcCalls::submit(CallEvent& event) {
+void Http2Calls::submit(CallEvent& event) {
   has_asked_ = true;
   const Overloaded visitor{
       [this](CallReceived& call) {
@@ -94,13 +112,13 @@ void GrpcCalls::submit(CallEvent& event) {
   std::visit(visitor, event);
 }
 
-void GrpcCalls::submit_call(CallReceived call) {
+void Http2Calls::submit_call(CallReceived call) {
   call.context.credentials.common_name = connection_.common_name();
   // A refused call is answered when the connection is flushed.
   if (!calls_.submit(call.id, std::move(call.message), call.context.credentials)) connection_.flush_soon();
 }
 
-void GrpcCalls::submit_waiting() {
+void Http2Calls::submit_waiting() {
   while (!waiting_.empty() && (is_closed_ || requests_taken_ < limits_.turn_requests)) {
     ++requests_taken_;
     held_request_bytes_ -= request_bytes(waiting_.front());
@@ -109,12 +127,12 @@ void GrpcCalls::submit_waiting() {
   }
 }
 
-bool GrpcCalls::holds_requests() const {
+bool Http2Calls::holds_requests() const {
   if (is_closed_) return false;
   return !held_.empty() || http2_.waiting_bytes() > limits_.connection_reply_bytes_max;
 }
 
-void GrpcCalls::release_held() {
+void Http2Calls::release_held() {
   while (!held_.empty() && (is_closed_ || http2_.waiting_bytes() <= limits_.connection_reply_bytes_max)) {
     held_request_bytes_ -= request_bytes(held_.front());
     submit_call(std::move(held_.front()));
@@ -122,19 +140,20 @@ void GrpcCalls::release_held() {
   }
 }
 
-void GrpcCalls::send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
+void Http2Calls::send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
   http2_.send(stream_of(call), message_bytes, parts);
   connection_.flush_soon();
 }
 
-void GrpcCalls::finish(port::CallTag call, std::optional<ErrorCode> error) {
+void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error) {
   http2_.finish(stream_of(call), error.has_value() ? status_of(*error) : GrpcStatus{});
   connection_.flush_soon();
 }
 
-bool GrpcCalls::write_to(std::string& out, std::uint64_t bytes_max) {
-  const std::uint64_t waited_bytes = http2_.waiting_bytes();
+bool Http2Calls::write_to(std::string& out, std::uint64_t bytes_max) {
   const std::uint64_t bytes = std::min({bytes_max, limits_.connection_write_bytes, limits_.connection_send_bytes_max});
+  exchanges_.advance(turn_began_, bytes);
+  const std::uint64_t waited_bytes = http2_.waiting_bytes();
   // With room for what surrounds each reply, which is more than a small reply itself, and for a last frame beyond the
   // limit. So the string does not grow again.
   const std::uint64_t around_replies = std::min<std::uint64_t>(2 * waited_bytes, 16'384) + waited_bytes / 64 + 256;
@@ -146,17 +165,17 @@ bool GrpcCalls::write_to(std::string& out, std::uint64_t bytes_max) {
   return writes_replies;
 }
 
-bool GrpcCalls::is_backed_up(bool is_writing) const {
+bool Http2Calls::is_backed_up(bool is_writing) const {
   return is_writing && (http2_.waiting_bytes() > limits_.connection_send_bytes_max ||
                         http2_.waiting_frames() > limits_.connection_frames_max);
 }
 
-bool GrpcCalls::send_ping() {
+bool Http2Calls::send_ping() {
   http2_.send_ping();
   return true;
 }
 
-void GrpcCalls::close() {
+void Http2Calls::close() {
   is_closed_ = true;
   http2_.close(events_);
   handle_events();
