@@ -56,11 +56,12 @@ void HttpExchange::answer_page(const HttpRequest& request) {
   const std::string_view path = path_of(request.target);
   const bool is_client_port = context_.connection.admission() != Admission::pages;
   const bool is_known =
-      check_ || path == "/metrics" || (is_client_port && path == "/version");
+      check_ || path == "/metrics" || (is_client_port && (path == "/version" || path == "/debug/vars"));
   if (!is_known) return respond(not_found());
   if (request.method != "GET" && request.method != "HEAD") return respond(method_not_allowed());
   if (check_) return continue_check();
   if (path == "/version") return respond(version_response(facts.versions()));
+  if (path == "/debug/vars") return respond({200, json_text, facts.debug_variables()});
   respond(metrics_response(facts.metrics()));
   ++context_.counts.metrics;
 }

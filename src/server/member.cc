@@ -8,6 +8,7 @@
 #include "core/base/urls.h"
 #include "core/base/version.h"
 #include "core/replica/members/forced_cluster.h"
+#include "server/debug_variables.h"
 #include "server/log_lines.h"
 
 namespace metastore::server {
@@ -309,6 +310,8 @@ port::Versions LocalMember::versions() const {
   const std::string cluster = replica().status().cluster_version;
   return {.server = std::string(etcd_version), .cluster = cluster, .storage = cluster};
 }
+
+std::string LocalMember::debug_variables() const { return debug_variables_text(id_, replica(), ports_.process); }
 
 std::string LocalMember::metrics() const {
   std::optional<WallTime> compacted_at;

@@ -137,6 +137,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   std::vector<std::string> alarms() const override;
   port::Versions versions() const override;
   std::string metrics() const override;
+  std::string debug_variables() const override;
   /// Checks whether everything is drained.
   void run() override;
 

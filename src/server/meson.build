@@ -1,6 +1,7 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, host_dep, login_dep, peer_dep, backup_dep]
-member_lib = static_library('member', 'log_lines.cc', 'member.cc', 'metrics.cc', 'metrics_page.cc',
+member_lib = static_library('member',
+  'debug_variables.cc', 'log_lines.cc', 'member.cc', 'metrics.cc', 'metrics_page.cc',
   include_directories: root_inc, dependencies: member_deps)
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
 

@@ -299,6 +299,19 @@ class Flags(unittest.TestCase):
 
 
 class Members(unittest.TestCase):
+    def test_debug_variables_show_the_state_of_raft(self):
+        with Cluster(METASTORE, arguments=["--engine=memory"]) as cluster:
+            leader = cluster.leader()
+            pages = {member: json.loads(HttpClient(self, member.endpoint).request("GET", "/debug/vars")[1])
+                     for member in cluster.members}
+            ids = {page["raft.status"]["id"] for page in pages.values()}
+            for member, page in pages.items():
+                raft = page["raft.status"]
+                self.assertEqual(raft["lead"], f"{cluster.status(leader)['leader']:x}")
+                self.assertEqual((raft["raftState"], set(raft["progress"])),
+                                 ("StateLeader", ids) if member is leader else ("StateFollower", set()))
+                self.assertGreater(page["file_descriptor_limit"], 0)
+
     def test_every_member_answers_with_its_own_header(self):
         with Cluster(METASTORE, arguments=["--engine=memory"]) as cluster:
             clients = [HttpClient(self, member.endpoint) for member in cluster.members]

@@ -136,6 +136,7 @@ class FakeFacts final : public port::MemberFacts {
   std::vector<std::string> alarms() const override { return raised; }
   port::Versions versions() const override { return known; }
   std::string metrics() const override { return "counted 1\n"; }
+  std::string debug_variables() const override { return "{}"; }
   bool leader = true;
   bool learner = false;
   std::vector<std::string> raised;

@@ -313,6 +313,7 @@ std::vector<PeerStatus> Raft::peers() const {
                      .next_index = progress.next_index(),
                      .heard = peer.heard,
                      .is_snapshotted = progress.mode() == Progress::Mode::snapshot,
+                     .is_probed = progress.mode() == Progress::Mode::probe,
                      .is_caught_up = progress.mode() == Progress::Mode::replicate &&
                                      progress.match_index() != LogIndex() &&
                                      lag <= state_->config.limits.promotion_lag_entries_max});

@@ -52,6 +52,7 @@ struct PeerStatus {
   LogIndex next_index;          ///< The next entry to send.
   Instant heard;                ///< When it last answered in this term; if never, when the leader began to track it.
   bool is_snapshotted = false;  ///< It gets a snapshot, because it needs entries that have left memory.
+  bool is_probed = false;       ///< The leader searches for the end of their common log.
   bool is_caught_up = false;    ///< A learner may be promoted (limits.promotion_lag_entries_max).
   bool operator==(const PeerStatus&) const = default;
 };

@@ -109,7 +109,7 @@ TEST_CASE("only a leader reports the progress of the other members") {
   CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(1), LogIndex(4), later, false, false}});
   reply.match_index = LogIndex(2);
   raft.on_message(later, MemberId(2), reply, out);
-  CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(2), LogIndex(4), later, false, true}});
+  CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(2), LogIndex(4), later, false, false, true}});
 }
 
 }  // namespace

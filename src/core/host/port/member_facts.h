@@ -25,6 +25,8 @@ class MemberFacts {
   virtual Versions versions() const = 0;
   /// All metrics in Prometheus's text format.
   virtual std::string metrics() const = 0;
+  /// The page /debug/vars, as JSON.
+  virtual std::string debug_variables() const = 0;
 };
 
 }  // namespace metastore::port
