@@ -59,6 +59,34 @@ TEST_CASE("an overloaded leader accepts revocations, also forwarded ones, if it 
   }
 }
 
+TEST_CASE("a new leader counts the uncommitted entries of former leaders against its limit") {
+  Config config = testing::test_config();
+  config.limits.proposals_pending_max = 8;
+  Cluster cluster(3, config);
+  cluster.begin();
+  cluster.run(Duration::seconds(1));
+  const LogIndex committed = cluster.at(1).replica.status().commit_index;
+  cluster.loses = [](const Envelope& sent) { return std::holds_alternative<raft::AppendReply>(sent.message); };
+  constexpr std::uint64_t terms = 5;
+  std::uint64_t id = 0;
+  for (std::uint64_t term = 0; term < terms; ++term) {
+    REQUIRE(cluster.run_until([&] { return cluster.leader() != 0; }));
+    const std::uint64_t leader = cluster.leader();
+    for (int i = 0; i < 8; ++i) cluster.ask(leader, ++id, kv::Method::put, put("k", "v"));
+    cluster.run(Duration::milliseconds(10));
+    // Each term also has the empty entry of its leader.
+    CHECK(cluster.at(leader).replica.raft().last_index().value() == committed.value() + 8 + term);
+    cluster.crash(leader);
+    cluster.restart(leader);
+    // These wait for the next leader.
+    for (const std::uint64_t n : cluster.up()) cluster.ask(n, ++id, kv::Method::put, put("k", "v"));
+  }
+  cluster.loses = [](const Envelope&) { return false; };
+  cluster.begin();
+  cluster.run(Duration::seconds(1));
+  CHECK(put_at(cluster, cluster.leader(), ++id, "k", "v"));
+}
+
 TEST_CASE("three members elect one leader, publish themselves, and agree on the member list") {
   Cluster cluster(3);
   cluster.begin();

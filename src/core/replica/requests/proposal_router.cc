@@ -9,6 +9,18 @@
 #include "core/kv/origin.h"
 
 namespace metastore {
+namespace {
+
+/// The entries that count against proposals_pending_max. `appended` are this leader's for clients. While entries of
+/// former leaders are uncommitted, they count too. Otherwise each election would let the log grow by the limit again.
+std::uint64_t backlog(const raft::Raft& raft, std::uint64_t appended) {
+  const std::uint64_t all = raft.last_index().value() - raft.commit_index().value();
+  const bool has_inherited =
+      raft.role() == raft::Role::leader && all > 0 && raft.entry(raft.commit_index().next()).term != raft.term();
+  return has_inherited ? all : appended;
+}
+
+}  // namespace
 
 void ProposalRouter::append(Instant now, Proposal proposal, Effects& effects) {
   if (proposal.type != raft::EntryType::normal) return append_change(now, std::move(proposal), effects);
@@ -34,7 +46,7 @@ void ProposalRouter::forget_committed() {
 }
 
 bool ProposalRouter::is_overloaded(std::uint64_t allowance) const {
-  return uncommitted_.size() >= allowance * state_.config.limits.proposals_pending_max ||
+  return backlog(state_.raft, uncommitted_.size()) >= allowance * state_.config.limits.proposals_pending_max ||
          checkpoints_.is_overloaded(allowance);
 }
 
@@ -57,9 +69,16 @@ void ProposalRouter::append_held(Instant now, Effects& effects) {
   }
   const bool is_follower = state_.has_leader() && !state_.is_leader();
   if (held_.empty() || (!state_.raft.accepts_proposals() && !is_follower)) return;
+  const std::uint64_t backlog_max = allowance(true) * state_.config.limits.proposals_pending_max;
   for (Proposal& proposal : std::exchange(held_, {})) {
     // A proposal whose client was told of a timeout must not be appended any more.
-    if (calls_.waiting.contains(proposal.key)) append(now, std::move(proposal), effects);
+    if (!calls_.waiting.contains(proposal.key)) continue;
+    // It was admitted before this member knew the length of its log as the leader.
+    if (proposal.type == raft::EntryType::normal && backlog(state_.raft, uncommitted_.size()) >= backlog_max) {
+      calls_.answer(proposal.key, ErrorCode::too_many_requests, effects);
+    } else {
+      append(now, std::move(proposal), effects);
+    }
   }
 }
 
