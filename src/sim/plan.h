@@ -194,6 +194,10 @@ struct Plan {
   std::uint64_t all_clients() const { return clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }
   std::uint64_t all_lease_clients() const { return lease_clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }
   std::uint64_t machines() const { return members + newcomers; }
+  /// How long one entry takes if it is written and sent alone. Stalls count by their frequency.
+  Duration entry_time() const {
+    return disk.work_max + disk.stall * disk.stall_chance / 1000 + peers.network.delay_max * 2;
+  }
   bool has_users() const { return users > 0 && keys > 0 && !is_over_http2; }
   std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }

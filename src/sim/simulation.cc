@@ -324,11 +324,9 @@ Duration Simulation::final_bound() const {
       std::max({plan_.election_timeout, plan_.patience_max, plan_.disk.work_max + plan_.disk.stall,
                 plan_.network.delay_max, Duration::seconds(plan_.ttl_seconds_max), Duration::seconds(1)});
   // Requests whose clients have given up still wait for the log, as many as a leader allows. In the worst case, each is
-  // written and sent alone. Stalls count by their frequency; the multiple has room for a series of them.
-  const WorkerLatency& disk = plan_.disk;
-  const Duration entry = disk.work_max + disk.stall * disk.stall_chance / 1000 + plan_.peers.network.delay_max * 2;
+  // written and sent alone. The multiple has room for a series of stalls.
   const std::uint64_t backlog = std::min(history_.forsaken(), plan_.limits.proposals_pending_max);
-  const Duration bound = slowest * final_phase_multiple + entry * static_cast<std::int64_t>(backlog);
+  const Duration bound = slowest * final_phase_multiple + plan_.entry_time() * static_cast<std::int64_t>(backlog);
   return history_.leases().empty() ? bound : bound + stage_.silence;
 }
 

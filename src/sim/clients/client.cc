@@ -23,6 +23,9 @@ constexpr Duration reconnect_as_told = Duration::milliseconds(10);
 /// The longest pause of the writer between attempts, and the shortest time that it waits for an answer.
 constexpr Duration writer_pause = Duration::milliseconds(50);
 constexpr Duration writer_patience = Duration::seconds(1);
+/// A write that timed out stays in the log. The writer then backs off for up to the time of so many entries, because a
+/// client that retries faster than the log commits would never get an answer from any store.
+constexpr std::int64_t writer_backoff_entries = 32;
 
 /// Whether the surveyor can still read all unsettled revisions after this request. Drawn compactions allow that, but in
 /// a shrunk run a revision may be settled later or never.
@@ -154,7 +157,8 @@ void Client::finish(Answer answer) {
   stage_.judge.on_returned(operation);
   if (lock_client_ != nullptr) lock_client_->on_answer(operation);
   if (is_told()) return ask_as_told();
-  pause();
+  if (role_ != Role::writer || operation.ending != Ending::unknown) return pause();
+  pause_for(std::max(writer_pause, stage_.plan.entry_time() * writer_backoff_entries));
 }
 
 void Client::learn(const Operation& operation) {
