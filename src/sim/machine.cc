@@ -25,6 +25,12 @@ Duration note_interval(const Limits& limits) {
 
 enum RecordKind : std::uint8_t { boot_record, input_record, effects_record };
 
+/// A power cut also swallows the end of connections that an ended process has just closed. That delays an election.
+void darken(const Machine::Surroundings& around, std::uint64_t number) {
+  around.network.darken(number);
+  around.judge.service().on_delay(around.world.now());
+}
+
 }  // namespace
 
 Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, std::uint64_t number)
@@ -116,7 +122,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     if (around_.trace.is_wanted()) {
       around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + message);
     }
-    if (!files().powered()) around_.network.darken(number_);
+    if (!files().powered()) darken(around_, number_);
     return clear();
   }
   member_ = std::move(booted).value();
@@ -198,7 +204,7 @@ void Machine::kill() {
 }
 
 void Machine::power_off() {
-  around_.network.darken(number_);
+  darken(around_, number_);
   clear();
   files().power_off();
 }
@@ -244,7 +250,7 @@ bool Machine::settle() {
   }
   const bool is_over = !files().powered() || is_drained_ || has_failed_;
   if (!is_over) return false;
-  if (!files().powered()) around_.network.darken(number_);
+  if (!files().powered()) darken(around_, number_);
   if (is_drained_ && is_removed_) {
     is_admitted_ = false;
     former_.push_back(id_);
