@@ -66,7 +66,7 @@ void OutgoingBody::add_unframed(Bytes part) {
 }
 
 void OutgoingBody::drop_pieces() {
-  // Only this much of an idle stream's memory is counted.
+  // The limits on memory do not count an idle stream's pieces, so it keeps room for only a few.
   constexpr std::size_t pieces_kept = 32;
   pieces_.clear();
   if (pieces_.capacity() > pieces_kept) pieces_.shrink_to_fit();

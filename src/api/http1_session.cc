@@ -73,9 +73,9 @@ std::optional<HttpRequest> Http1Session::next() {
   parser_->taken_bytes += used;
   if (error && error != http::error::need_more) {
     if (error == http::error::header_limit) {
-      reject(431, "the headers exceed " + std::to_string(options_.limits.header_bytes_max) + " bytes");
+      reject(431, headers_too_large(options_.limits.header_bytes_max));
     } else if (error == http::error::body_limit) {
-      reject(413, "the body exceeds " + std::to_string(options_.body_bytes_max()) + " bytes");
+      reject(413, body_too_large(options_.body_bytes_max()));
     } else if (error == http::error::bad_version) {
       reject(505, "this server supports HTTP/1.0, HTTP/1.1, and HTTP/2 with prior knowledge");
     } else {

@@ -46,7 +46,7 @@ class Http2Calls final : public port::CallSink {
 
   /// Appends up to `bytes_max`, and returns whether replies are among them.
   bool write_to(std::string& out, std::uint64_t bytes_max);
-  std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes(); }
+  std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes() + exchanges_.unsent_bytes(); }
   std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
   /// Whether reading must pause because the socket does not take what was written. Replies that wait for the client's
   /// flow control do not count: its WINDOW_UPDATE must be read.

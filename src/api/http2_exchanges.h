@@ -26,6 +26,8 @@ class Http2Exchanges {
   /// Begins or continues a turn's share of the streams, and gives the session about `bytes_max` of their responses.
   void advance(Instant now, std::uint64_t bytes_max);
   std::uint64_t held_bytes() const { return held_bytes_; }
+  /// The answers that are not converted into responses yet.
+  std::uint64_t unsent_bytes() const { return unsent_bytes_; }
 
  private:
   struct Stream final : port::Task {
@@ -36,9 +38,10 @@ class Http2Exchanges {
     const StreamId id;
     std::optional<HttpRequest> request;  ///< Until the exchange begins.
     HttpExchange exchange;
-    std::uint64_t held_bytes = 0;  ///< As counted in the sum.
-    bool is_ready = false;         ///< It is in `ready_`.
-    bool is_sending = false;       ///< The session has not sent all that it got.
+    std::uint64_t held_bytes = 0;    ///< As counted in the sum.
+    std::uint64_t unsent_bytes = 0;  ///< As counted in the sum.
+    bool is_ready = false;           ///< It is in `ready_`.
+    bool is_sending = false;         ///< The session has not sent all that it got.
   };
 
   void wake(Stream& stream);
@@ -51,6 +54,7 @@ class Http2Exchanges {
   std::map<StreamId, Stream> streams_;
   std::deque<StreamId> ready_;  ///< Some may have ended.
   std::uint64_t held_bytes_ = 0;
+  std::uint64_t unsent_bytes_ = 0;
 };
 
 }  // namespace metastore::api

@@ -115,6 +115,20 @@ TEST_CASE("more requests than a turn's share are all answered") {
   CHECK(client.send(bytes).size() == 20);
 }
 
+TEST_CASE("large responses over HTTP/2 share a turn's limit on writing") {
+  FrameClient client({.limits = {.turn_write_bytes = 1'000}});
+  client.send(client.post(1, "/v3/kv/range", "{}"));
+  testing::FakeSocket& other = client.member.connect();
+  client.writer = FrameWriter();
+  client.member.exchange(other, FrameWriter::opening() + client.post(1, "/v3/kv/range", "{}"));
+  const Bytes record = kv::build_message([](auto& out) { out.text(5, std::string(30'000, 'v')); });
+  const Bytes list = kv::build_message([&](auto& out) { out.text(2, record.view()); });
+  for (const RequestId id : {RequestId(1), RequestId(2)}) client.member.answer(id, list);
+  client.member.loop.turn();
+  CHECK(client.socket.writing);
+  CHECK_FALSE(other.writing);
+}
+
 TEST_CASE("an invalid request over HTTP/2 is refused with its reason, and reaches no key") {
   FrameClient client({.limits = {.request_bytes_max = 10, .receive_slack_bytes = 0}, .allowed_hosts = {"x"}});
   std::int32_t stream = -1;
@@ -125,7 +139,8 @@ TEST_CASE("an invalid request over HTTP/2 is refused with its reason, and reache
   };
   CHECK(refusal({}, std::string(21, ' ')) == "413 the body exceeds 20 bytes\n");
   CHECK(refusal({{"content-length", "3"}}) == "400 invalid HTTP request: Content-Length is wrong\n");
-  for (const auto& header : Headers{{"upgrade", "websocket"}, {"a", "b\nauthorization\nc"}, {"a\n", "b"}}) {
+  for (const auto& header :
+       Headers{{"upgrade", "websocket"}, {"Upgrade", "websocket"}, {"a", "b\nauthorization\nc"}, {"a\n", "b"}}) {
     CHECK(refusal({header}) == "400 invalid HTTP request: a header is missing or not allowed\n");
   }
   const Headers elsewhere = {{":method", "PUT"}, {":authority", "y"}, {":path", "/keys/a"}};

@@ -23,8 +23,7 @@ void Http2Session::on_http_headers(Stream& stream) {
 
 void Http2Session::on_http_body(Stream& stream, BytesView bytes) {
   if (stream.request->body.size() + bytes.size() > options_.body_bytes_max()) {
-    return refuse(stream, {StatusCode::resource_exhausted,
-                           "the body exceeds " + std::to_string(options_.body_bytes_max()) + " bytes", 413});
+    return refuse(stream, {StatusCode::resource_exhausted, body_too_large(options_.body_bytes_max()), 413});
   }
   stream.request->body.append(bytes);
   unfinished_.on_part(stream.unfinished, now_);

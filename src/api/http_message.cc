@@ -76,6 +76,14 @@ std::string header_lines(const HttpResponse& response, bool is_whole) {
   return lines + response.headers;
 }
 
+std::string headers_too_large(std::uint64_t bytes_max) {
+  return "the headers exceed " + std::to_string(bytes_max) + " bytes";
+}
+
+std::string body_too_large(std::uint64_t bytes_max) {
+  return "the body exceeds " + std::to_string(bytes_max) + " bytes";
+}
+
 std::string lower_case(std::string_view text) {
   std::string lower(text);
   for (char& c : lower) {

@@ -60,6 +60,9 @@ std::string header_lines(const HttpResponse& response, bool is_whole);
 /// Of ASCII letters.
 std::string lower_case(std::string_view text);
 
+/// The reasons for status 431 and status 413.
+std::string headers_too_large(std::uint64_t bytes_max);
+std::string body_too_large(std::uint64_t bytes_max);
 /// "Not Found" for 404.
 std::string_view http_reason(int status);
 /// The status that grpc-gateway sends for `code`.

@@ -22,8 +22,12 @@ bool is_grpc(std::string_view content_type) {
   return content_type.empty() || content_type.front() == '+' || content_type.front() == ';';
 }
 
-bool has_line_end(std::string_view text) {
-  return std::ranges::any_of(text, [](char c) { return c == '\0' || c == '\r' || c == '\n'; });
+/// Source: RFC 9113, 8.2.1 and 8.2.2.
+bool is_allowed_header(std::string_view name, std::string_view value) {
+  const auto is_forbidden = [](char c) { return c == '\0' || c == '\r' || c == '\n'; };
+  const auto is_forbidden_in_name = [&](char c) { return is_forbidden(c) || (c >= 'A' && c <= 'Z'); };
+  return std::ranges::none_of(name, is_forbidden_in_name) && std::ranges::none_of(value, is_forbidden) &&
+         name != "connection" && name != "upgrade";
 }
 
 std::string_view take_line(std::string_view& lines) {
@@ -36,7 +40,7 @@ std::string_view take_line(std::string_view& lines) {
 
 void RequestHead::clear() {
   header_bytes_ = 0;
-  for (std::string* text : {&method_, &path_, &content_type_, &encoding_, &timeout_, &token_, &lines_}) {
+  for (std::string* text : {&method_, &authority_, &path_, &content_type_, &encoding_, &timeout_, &token_, &lines_}) {
     text->clear();
     if (text->capacity() > text_bytes_kept) text->shrink_to_fit();
   }
@@ -48,11 +52,13 @@ void RequestHead::clear() {
 void RequestHead::add(std::string_view name, std::string_view value) {
   header_bytes_ += name.size() + value.size() + header_overhead_bytes;
   if (header_bytes_ > header_bytes_max_) return;
-  if (!is_grpc(content_type_)) keep_for_http(name, value);
+  if (!name.starts_with(':') && !is_grpc(content_type_)) keep_for_http(name, value);
   if (name == ":path") {
     path_.assign(value);
   } else if (name == ":method") {
     method_.assign(value);
+  } else if (name == ":authority") {
+    authority_.assign(value);
   } else if (name == "content-type") {
     content_type_.assign(value);
   } else if (name == "grpc-timeout") {
@@ -70,10 +76,7 @@ void RequestHead::add(std::string_view name, std::string_view value) {
 }
 
 void RequestHead::keep_for_http(std::string_view name, std::string_view value) {
-  if (name == ":authority") name = "host";
-  if (name.starts_with(':')) return;
-  // Source: RFC 9113, 8.2.1 and 8.2.2.
-  has_invalid_line_ |= has_line_end(name) || has_line_end(value) || name == "connection" || name == "upgrade";
+  has_invalid_line_ |= !is_allowed_header(name, value);
   lines_.append(name).append(1, '\n').append(value).append(1, '\n');
 }
 
@@ -81,16 +84,16 @@ bool RequestHead::is_http() const { return !is_grpc(content_type_) && !find_meth
 
 Result<HttpRequest, GrpcStatus> RequestHead::http_request() const {
   if (header_bytes_ > header_bytes_max_) {
-    return GrpcStatus{StatusCode::resource_exhausted,
-                      "the headers exceed " + std::to_string(header_bytes_max_) + " bytes", 431};
+    return GrpcStatus{StatusCode::resource_exhausted, headers_too_large(header_bytes_max_), 431};
   }
-  if (has_invalid_line_ || method_.empty() || path_.empty()) {
+  if (has_invalid_line_ || !is_allowed_header("host", authority_) || method_.empty() || path_.empty()) {
     return GrpcStatus{StatusCode::invalid_argument, "invalid HTTP request: a header is missing or not allowed", 400};
   }
   HttpRequest request{method_, path_, ""};
+  if (!authority_.empty()) request.headers.emplace_back("host", authority_);
   for (std::string_view rest = lines_; !rest.empty();) {
-    std::string name = lower_case(take_line(rest));
-    request.headers.emplace_back(std::move(name), take_line(rest));
+    const std::string_view name = take_line(rest);
+    request.headers.emplace_back(name, take_line(rest));
   }
   return request;
 }

@@ -43,6 +43,7 @@ class RequestHead {
   std::uint64_t header_bytes_max_;
   std::uint64_t header_bytes_ = 0;
   std::string method_;
+  std::string authority_;
   std::string path_;
   std::string content_type_;
   std::string encoding_;
