@@ -25,10 +25,9 @@ Duration note_interval(const Limits& limits) {
 
 enum RecordKind : std::uint8_t { boot_record, input_record, effects_record };
 
-/// A power cut also swallows the end of connections that an ended process has just closed. That delays an election.
 void darken(const Machine::Surroundings& around, std::uint64_t number) {
   around.network.darken(number);
-  around.judge.service().on_delay(around.world.now());
+  around.judge.service().on_power_cut(around.world.now());
 }
 
 }  // namespace

@@ -27,6 +27,11 @@ void ServiceChecker::on_delay(Instant now) {
   if (deadline_ != Instant::never()) on_fault(now);
 }
 
+void ServiceChecker::on_power_cut(Instant now) {
+  if (std::exchange(leaving_, std::nullopt)) look_at_ = Instant::never();
+  on_delay(now);
+}
+
 void ServiceChecker::on_started(Instant now, MemberId member) {
   running_.insert(member);
   on_fault(now);

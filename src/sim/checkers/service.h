@@ -65,6 +65,8 @@ class ServiceChecker {
   void on_stopped(MemberId member) { running_.erase(member); }
   /// An event that delays an election and does not disturb a leader: a refused vote, a slow disk, a change of members.
   void on_delay(Instant now);
+  /// A delay, too: a power cut swallows the end of connections that an ended process has just closed.
+  void on_power_cut(Instant now);
   /// A connection to `peer` was made or lost. That is a delay, unless it was lost because the peer stopped.
   void on_connection(Instant now, MemberId peer);
   /// A member has begun to follow `leader`. A dead leader's last message can arrive after its connections broke. The

@@ -122,6 +122,13 @@ TEST_CASE("the short timeout applies only if the others notice that the leader l
   CHECK(checker.due() == at(8430));
 }
 
+TEST_CASE("a power cut right after the leader's process has ended counts as silence") {
+  ServiceChecker checker(terms);
+  checker.on_leader_leaving(at(5000), a);
+  checker.on_power_cut(at(5000));
+  CHECK(checker.due() == at(8430));
+}
+
 TEST_CASE("while there is no leader, faults and newly replicated entries extend the deadline") {
   ServiceChecker checker(terms);
   checker.on_catching_up(at(5000));
