@@ -37,7 +37,7 @@ void BlockWriter::put(const raft::Entry* entry) {
   put_without(*entry, &entry->data);
 }
 
-void BlockWriter::put(const ClientRequest* request) {
+[[gnu::flatten]] void BlockWriter::put(const ClientRequest* request) {
   if (request->method != kv::Method::put && request->method != kv::Method::txn) return put_without(*request, nullptr);
   // Its command begins with a tag and the size.
   payloads_.add(request->message, 1 + varint_size(request->message.size()));

@@ -1,8 +1,10 @@
-// An Encoder for the request path: it writes through a pointer, and keeps its memory.
+// An Encoder for the request path: it writes through a pointer, and hands over its bytes without a copy.
 #ifndef METASTORE_RECORDER_BUFFER_H_
 #define METASTORE_RECORDER_BUFFER_H_
 
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/base/bytes.h"
 
@@ -10,42 +12,53 @@ namespace metastore::recorder {
 
 class Buffer {
  public:
+  Buffer() = default;
+  Buffer(const Buffer&) = delete;
+  Buffer& operator=(const Buffer&) = delete;
+
   [[gnu::always_inline]] void u64(std::uint64_t value) {
-    char* const begin = room(10);
-    const std::size_t before = size_;
-    char* at = begin;
+    char* at = room(10);
     for (; value >= 0x80; value >>= 7) *at++ = static_cast<char>(value | 0x80);
     *at = static_cast<char>(value);
-    size_ = before + static_cast<std::size_t>(at + 1 - begin);
+    at_ = at + 1;
   }
-  void i64(std::int64_t value) {
+  [[gnu::always_inline]] void i64(std::int64_t value) {
     u64((static_cast<std::uint64_t>(value) << 1) ^ static_cast<std::uint64_t>(value >> 63));
   }
   void bytes(BytesView value) {
     u64(value.size());
-    size_ += value.copy(room(value.size()), value.size());
+    at_ = std::copy(value.begin(), value.end(), room(value.size()));
   }
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return static_cast<std::size_t>(at_ - bytes_.data()); }
   std::string take() {
-    std::string taken = bytes_.substr(0, std::exchange(size_, 0));
-    if (bytes_.size() > kept_bytes_max) std::string().swap(bytes_);
+    bytes_.resize(size());
+    std::string taken = std::exchange(bytes_, {});
+    // The next block is probably as large.
+    bytes_.reserve(std::min(taken.size() + taken.size() / 2, reserved_bytes_max));
+    at_ = end_ = bytes_.data();
     return taken;
   }
 
  private:
-  static constexpr std::size_t kept_bytes_max = 1 << 20;
-  static constexpr std::size_t prefetched_bytes = 256;
+  static constexpr std::size_t reserved_bytes_max = 2 << 20;
+  /// Clearing so many bytes brings them into the cache just before they are used.
+  static constexpr std::size_t step_bytes = 2'048;
 
-  char* room(std::size_t size) {
-    if (size_ + size + prefetched_bytes > bytes_.size()) [[unlikely]]
-      bytes_.resize(2 * size_ + size + prefetched_bytes);
-    // The buffer has left the cache since the last block.
-    __builtin_prefetch(bytes_.data() + size_ + size + prefetched_bytes, 1);
-    return bytes_.data() + size_;
+  [[gnu::always_inline]] char* room(std::size_t more) {
+    if (static_cast<std::size_t>(end_ - at_) < more) [[unlikely]]
+      grow(more);
+    return at_;
+  }
+  [[gnu::noinline]] void grow(std::size_t more) {
+    const std::size_t used = size();
+    bytes_.resize(used + more + step_bytes);
+    at_ = bytes_.data() + used;
+    end_ = bytes_.data() + bytes_.size();
   }
 
   std::string bytes_;
-  std::size_t size_ = 0;
+  char* at_ = bytes_.data();
+  char* end_ = at_;
 };
 
 }  // namespace metastore::recorder

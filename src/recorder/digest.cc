@@ -3,20 +3,31 @@
 #include <xxhash.h>
 
 #include <bit>
+#include <cstring>
 
 #include "core/base/field_codec.h"
 
 namespace metastore::recorder {
 namespace {
 
-/// XXH3 has a quick way for up to 240 bytes. Its way for more pays off only from about a kilobyte on.
+using Words [[gnu::vector_size(16)]] = std::uint64_t;
+
+/// Fletcher's sums, two words at a time. For a reply of usual size they take half the time of XXH3, and they only have
+/// to notice an accident. Requires: at least sizeof(Words) bytes.
 std::uint64_t hash_of(BytesView bytes) {
-  const std::size_t piece = bytes.size() > 1'024 ? bytes.size() : 240;
-  std::uint64_t hash = 0;
-  for (std::size_t at = 0; at < bytes.size(); at += piece) {
-    hash = std::rotl(hash, 7) ^ XXH3_64bits(bytes.data() + at, std::min(piece, bytes.size() - at));
-  }
-  return hash;
+  Words sums[2] = {};
+  const auto add = [&](std::size_t at) {
+    Words words;
+    std::memcpy(&words, bytes.data() + at, sizeof words);
+    sums[0] += words;
+    // Without the shift, the high bits of words would overflow and be lost.
+    sums[1] += sums[0] ^ sums[0] >> 32;
+  };
+  const std::size_t last = bytes.size() - sizeof(Words);
+#pragma GCC unroll 4
+  for (std::size_t at = 0; at < last; at += sizeof(Words)) add(at);
+  add(last);
+  return XXH3_64bits(sums, sizeof sums) + bytes.size();
 }
 
 /// An output for write_value() that hashes instead of copying.
@@ -24,14 +35,13 @@ struct Digest {
   void u64(std::uint64_t value) { sum = std::rotl((sum ^ value) * 0x9e37'79b9'7f4a'7c15, 29); }
   void i64(std::int64_t value) { u64(static_cast<std::uint64_t>(value)); }
   void bytes(BytesView value) {
-    if (value.size() <= shared_bytes_min) return u64(XXH3_64bits(value.data(), value.size()));
+    if (value.size() < sizeof(Words)) return u64(XXH3_64bits(value.data(), value.size()));
     // Many watchers in a row share the bytes of their events.
     if (value.data() != last.data() || value.size() != last.size()) last_hash = hash_of(value);
     last = value;
     u64(last_hash);
   }
 
-  static constexpr std::size_t shared_bytes_min = 64;
   std::uint64_t sum = 1;
   BytesView last;
   std::uint64_t last_hash = 0;
@@ -39,7 +49,7 @@ struct Digest {
 
 }  // namespace
 
-std::uint32_t digest_of(const Effects& effects) {
+[[gnu::flatten]] std::uint32_t digest_of(const Effects& effects) {
   Digest digest;
   write_value(digest, effects);
   return static_cast<std::uint32_t>(digest.sum ^ digest.sum >> 32);

@@ -5,9 +5,10 @@
 namespace metastore::recorder {
 namespace {
 
-/// A block ends at this size or age. So a killed process loses about that much.
-constexpr std::uint64_t block_bytes_max = 131'072;
-constexpr Duration block_age_max = Duration::milliseconds(100);
+/// A block ends at this size or age. So a killed process loses about that much. With smaller blocks, the worker would
+/// take a CPU from one turn in a hundred, which shows in the p99.
+constexpr std::uint64_t block_bytes_max = 1 << 20;
+constexpr Duration block_age_max = Duration::milliseconds(250);
 constexpr std::uint64_t unwritten_bytes_max = 16 << 20;
 /// A full ring has about so many files.
 constexpr std::uint64_t ring_files = 8;

@@ -101,14 +101,22 @@ TEST_CASE("an anchor of another build is loaded by the names of its fields") {
   CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");
 }
 
-TEST_CASE("the digest covers the bytes of a reply, and not the log lines") {
-  const auto replying = [](char last) {
-    return Effects{.replies = {{RequestId(1), Bytes::copy_of(std::string(99, 'x') + last)}}};
+TEST_CASE("the digest covers the size of a reply and the place of each bit, and not the log lines") {
+  const auto replying = [](const std::string& bytes) {
+    return Effects{.replies = {{RequestId(1), Bytes::copy_of(bytes)}}};
   };
-  Effects effects = replying('a');
+  std::set<std::uint32_t> digests;
+  for (const std::size_t size : {1U, 15U, 16U, 17U, 32U, 100U}) {
+    REQUIRE(digests.insert(digest_of(replying(std::string(size, '\0')))).second);
+    for (std::size_t bit = 0; bit < 8 * size; ++bit) {
+      std::string bytes(size, '\0');
+      bytes[bit / 8] = static_cast<char>(1 << bit % 8);
+      REQUIRE(digests.insert(digest_of(replying(bytes))).second);
+    }
+  }
+  Effects effects = replying("a");
   effects.trace.push_back({});
-  CHECK(digest_of(effects) == digest_of(replying('a')));
-  CHECK(digest_of(effects) != digest_of(replying('b')));
+  CHECK(digest_of(effects) == digest_of(replying("a")));
 }
 
 TEST_CASE("replacements keep the length and the order of values") {
