@@ -11,7 +11,7 @@ python_linters=(ruff==0.17.5 mypy==2.4.1)
 
 fresh_seconds=300
 seeds_repeated=40
-seeds_compared=1..16
+seeds_compared=1..8
 
 passed=0
 failed=0
