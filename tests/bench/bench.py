@@ -50,8 +50,6 @@ class Settings:
         self.only = values.get("only", "")
         self.json = values.get("json", "build/bench.json")
         self.rounds = 1 if self.smoke else 3 if self.quick else 5
-        # A difference of 2% needs many rounds.
-        self.rounds *= 8 if self.is_recorder else 1
         self.seconds = 0.02 if self.smoke else 0.3 if self.quick else 1.0
         self.keys = 1_000 if self.smoke else 20_000 if self.quick else 100_000
         self.many_keys = 2_000 if self.smoke else 50_000 if self.quick else 1_000_000
@@ -222,13 +220,16 @@ class Bench:
 
     # --- rows --------------------------------------------------------------------------------------------------------
 
-    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None):
-        """`values` by server: a number, or why there is none. `target` is a ratio, `limit` is for ours alone."""
+    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None, error=None):
+        """`values` by server: a number, or why there is none. `target` is a ratio, `limit` is for ours alone. `error`
+        is two standard errors of the ratio."""
         one, other = self.sides
         row = {"metric": metric, "unit": unit, one: values[one], other: values[other]}
         good = all(isinstance(value, (int, float)) for value in values.values()) and values[other] > 0
         ratio = values[one] / values[other] if good else None
         row["ratio"] = ratio
+        if error is not None:
+            row["error"] = error
         if target is not None:
             row["target"] = f"{'<=' if smaller_is_better else '>='} {target:g}x"
             row["met"] = ratio is not None and (ratio <= target if smaller_is_better else ratio >= target)
@@ -430,11 +431,13 @@ def shown(value):
     return "-"
 
 
-LAYOUT = "{:<62} {:>14} {:>12} {:>5} {:>8} {:>10} {}"
+LAYOUT = "{:<62} {:>14} {:>12} {:>5} {:>12} {:>10} {}"
 
 
 def print_row(row, sides):
     ratio = "-" if row["ratio"] is None else f"{row['ratio']:.2f}"
+    if "error" in row:
+        ratio = f"{row['ratio']:.3f} ±{row['error']:.3f}"
     met = {True: "yes", False: "NO", None: ""}[row.get("met")]
     print(LAYOUT.format(row["metric"], *(shown(row[side]) for side in sides), row["unit"], ratio, row.get("target", ""),
                         met), flush=True)
