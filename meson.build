@@ -3,10 +3,10 @@ project('metastore', 'cpp',
   meson_version: '>=1.0.0',
   # Several sources at once are compiled in a fifth of the time that they take one by one: most of it goes into headers.
   default_options: ['cpp_std=c++20', 'warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on',
-    'unity_size=24'])
+    'unity_size=32'])
 
 # Which part of the house a build directory holds (docs/HACKING.md): `product` is the server and the simulator; `all`
-# adds every test; `checked` is what runs under AddressSanitizer; `pure` is what must hash equally on every compiler;
+# adds every test; `checked` is what runs under AddressSanitizer; `pure` is the simulator alone, all of it optimised;
 # `threads` is for ThreadSanitizer.
 part = get_option('part')
 
@@ -18,12 +18,14 @@ add_project_arguments(cpp.get_supported_arguments(
   '-Wno-missing-field-initializers',
   '-fno-strict-aliasing',
   # Lines for backtraces; all that a debugger could show costs a quarter of the build's time.
-  '-g1'), language: 'cpp')
+  '-g1',
+  # g++ collects its garbage less often.
+  cpp.get_id() == 'gcc' ? '--param=ggc-min-heapsize=400000' : []), language: 'cpp')
 
 if part == 'checked'
-  # What these four see AddressSanitizer sees too, but for crooked pointers, which the simulator is compiled to trap
-  # at elsewhere (tests/mutants/run --build): they took a quarter of this build's time.
-  add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize=null,vptr,object-size,alignment', language: 'cpp')
+  # AddressSanitizer sees what these three checks see. A trap at a misaligned pointer compiles faster than a report.
+  add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize=null,vptr,object-size', '-fsanitize-trap=alignment',
+    '-fno-sanitize-recover=all', '-DMETASTORE_ADDRESS_SANITIZER', language: 'cpp')
 endif
 
 root_inc = include_directories('src')
@@ -37,12 +39,18 @@ xxhash_dep = declare_dependency(compile_args: '-DXXH_INLINE_ALL')
 protoc = find_program('protoc')
 python = find_program('python3')
 
-# What a test costs is its compilation: it runs for moments.
-doctest_dep = declare_dependency(compile_args: '-O1',
-  link_with: static_library('doctest_main', 'tests/doctest_main.cc'))
+# -Og compiles in about half the time of -O2, and even faster than -O0. It is for code that no request waits for.
+cold_dep = declare_dependency(compile_args: {'pure': [], 'checked': [], 'threads': []}.get(part, ['-Og', '-g0']))
+doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]
+doctest_dep = declare_dependency(compile_args: doctest_args, dependencies: cold_dep,
+  link_with: static_library('doctest_main', 'tests/doctest_main.cc', cpp_args: doctest_args, dependencies: cold_dep,
+    build_by_default: false))
 script_dep = declare_dependency(include_directories: include_directories('.'))
+# Runs a test in Python, and reports the cases that it skips.
+python_test = find_program('tests/run_unittest.py')
 
 subdir('src/core')
+subdir('src/sim/world')
 subdir('src/storage')
 subdir('src/backup')
 subdir('src/recorder')
@@ -50,10 +58,10 @@ subdir('src/api')
 subdir('src/net')
 subdir('src/login')
 subdir('src/server')
+# The request path. A linker keeps the first copy of an inline function, so programs name these before all cold code.
+hot_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib, storage_lib, api_lib,
+  peer_lib, login_lib]
 subdir('src/sim')
-if part in ['all', 'threads']
-  subdir('tests/threads')
-endif
 if part in ['all', 'product']
   subdir('src')
   subdir('packaging')

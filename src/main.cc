@@ -2,7 +2,6 @@
 // only file that includes both the core and the outside world.
 #include <unistd.h>
 
-#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -18,25 +17,25 @@
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/signals_asio.h"
-#include "net/tls_network_openssl.h"
+#include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
-#include "server/backup_commands_posix.h"
-#include "server/backup_flags.h"
 #include "server/bootstrap.h"
-#include "server/config_file_posix.h"
-#include "server/configuration.h"
-#include "server/flags.h"
+#include "server/commands/backup_commands_posix.h"
+#include "server/commands/backup_flags.h"
+#include "server/commands/trace_commands_posix.h"
+#include "server/commands/wal_command_posix.h"
+#include "server/flags/config_file_posix.h"
+#include "server/flags/configuration.h"
+#include "server/flags/flags.h"
 #include "server/flight_recorder_asio.h"
 #include "server/init_system_posix.h"
-#include "server/log_posix.h"
+#include "server/logging/log_posix.h"
 #include "server/member.h"
 #include "server/networks_asio.h"
 #include "server/process_posix.h"
-#include "server/trace_commands_posix.h"
-#include "storage/engine_lmdb.h"
 #include "storage/files_posix.h"
+#include "storage/lmdb/engine_lmdb.h"
 #include "storage/recovery.h"
-#include "storage/wal_dump.h"
 
 namespace metastore::server {
 namespace {
@@ -50,16 +49,14 @@ int leave(const Exit& exit) {
   return exit.status;
 }
 
-int cannot_start(const std::string& sentence) { return leave({1, {}, "metastore: " + sentence + "\n"}); }
-
 /// Ends the process once the member has drained, was removed, or cannot continue. Reports that to the init system.
 class Ending final : public port::Supervisor, public port::Task {
  public:
-  Ending(net::LoopAsio& loop, port::TraceSink& log, InitSystem& init_system)
-      : loop_(loop), log_(log), init_system_(init_system) {}
+  Ending(net::LoopAsio& loop, port::Logger& logger, InitSystem& init_system)
+      : loop_(loop), logger_(logger), init_system_(init_system) {}
 
   void run() override {
-    log_.trace({{TraceLevel::info, "closed the member", {}}});
+    logger_.log({{LogLevel::info, "closed the member", {}}});
     loop_.stop();
   }
 
@@ -77,7 +74,7 @@ class Ending final : public port::Supervisor, public port::Task {
   void member_removed() override { drain(); }
 
   void member_failed(const port::StorageError& error) override {
-    log_.trace({{TraceLevel::error, "storage failed; stopping at once", {{"error", error.message}}}});
+    logger_.log({{LogLevel::error, "storage failed; stopping at once", {{"error", error.message}}}});
     status_ = 1;
     loop_.stop();
   }
@@ -86,80 +83,20 @@ class Ending final : public port::Supervisor, public port::Task {
 
  private:
   net::LoopAsio& loop_;
-  port::TraceSink& log_;
+  port::Logger& logger_;
   InitSystem& init_system_;
   LocalMember* member_ = nullptr;
   bool is_draining_ = false;
   int status_ = 0;
 };
 
-/// Two URLs of one address, with and without TLS, become one.
-std::vector<ListenAddress> addresses_of(const std::vector<Url>& urls, net::TlsNetwork* encryption) {
-  std::vector<ListenAddress> addresses;
-  for (const Url& url : urls) {
-    const auto known = std::find_if(addresses.begin(), addresses.end(), [&url](const ListenAddress& address) {
-      return address.host == url.host && address.port == url.port;
-    });
-    if (known != addresses.end()) {
-      known->encrypted = &encryption->mixed();
-    } else {
-      addresses.push_back({url.host, url.port, url.is_encrypted() ? encryption : nullptr});
-    }
-  }
-  return addresses;
-}
-
-MemberOptions options_of(const Configuration& configuration, Bootstrap bootstrap, const Encryption& encryption) {
-  MemberOptions options;
-  options.config.name = configuration.name;
-  options.config.client_urls = configuration.advertise_client_urls;
-  options.config.heartbeat_interval = configuration.heartbeat_interval;
-  options.config.election_timeout = configuration.election_timeout;
-  options.config.pre_vote = configuration.pre_vote;
-  options.config.quota_bytes = configuration.quota_bytes;
-  options.config.watch_progress_interval = configuration.watch_progress_interval;
-  options.config.checkpoint_interval = configuration.checkpoint_interval;
-  options.config.retention = configuration.retention;
-  options.config.strict_reconfig_check = configuration.strict_reconfig_check;
-  options.config.max_learners = configuration.max_learners;
-  options.config.limits = configuration.limits;
-  options.config.token_ttl = configuration.auth.token_ttl;
-  options.logins = {configuration.auth.trusts_common_names, configuration.auth.token_ttl};
-  options.sessions = {.limits = net::with_room_for_files(configuration.limits),
-                      .keepalive_min_time = configuration.keepalive_min_time,
-                      .keepalive_interval = configuration.keepalive_interval,
-                      .keepalive_timeout = configuration.keepalive_timeout,
-                      .serves_json = configuration.serves_json,
-                      .allowed_origins = configuration.allowed_origins,
-                      .allowed_hosts = configuration.allowed_hosts};
-  if (configuration.has_extensive_metrics) options.metrics_detail = MetricsDetail::extensive;
-  options.client_addresses = addresses_of(configuration.listen_client_urls, encryption.clients.get());
-  options.http_addresses = addresses_of(configuration.listen_client_http_urls, encryption.clients.get());
-  options.metrics_addresses = addresses_of(configuration.listen_metrics_urls, encryption.clients.get());
-  options.peer_addresses = addresses_of(configuration.listen_peer_urls, encryption.peers.get());
-  const Tuning& tuning = options.tuning = configuration.tuning;
-  options.config.advances_first_election = tuning.advances_first_election;
-  options.config.compaction_pause = tuning.compaction_pause;
-  options.config.checkpoint_records = tuning.checkpoint_records;
-  options.config.corruption_checks = {tuning.gates.initial_corrupt_check, tuning.corruption_check_interval,
-                                      tuning.compaction_check_interval};
-  options.config.is_unhealthy_in_defragment = tuning.gates.stop_grpc_service_on_defrag;
-  options.config.prefers_revocations = tuning.gates.priority_request;
-  options.config.has_fast_keep_alives = tuning.gates.fast_lease_keep_alive;
-  options.config.erases_wait = configuration.keeps_state && configuration.trace_bytes > 0;
-  options.forces_new_cluster = configuration.forces_new_cluster;
-  options.config.initial_peers = std::move(bootstrap.initial_peers);
-  options.initial_peers_cluster = bootstrap.initial_peers_cluster;
-  options.new_cluster = std::move(bootstrap.new_cluster);
-  return options;
-}
-
 /// The data directory and its engines.
 struct Directory {
   Directory(std::unique_ptr<storage::PosixFiles> files_, const Configuration& configuration)
       : files(std::move(files_)),
         engines(*files, configuration.data_dir,
-                {.file_bytes_max = configuration.limits.engine_file_bytes_max, .syncs = configuration.syncs}) {
+                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max,
+                 .syncs = configuration.syncs}) {
     if (!configuration.syncs) files->stop_syncing();
   }
 
@@ -167,21 +104,15 @@ struct Directory {
   storage::EnginesLmdb engines;
 };
 
-/// Handles signals until the member can be drained. Without a handler, the first process of a container ignores them.
 extern "C" void leave_at_once(int) { ::_exit(0); }
 
-int dump_wal(const std::string& directory) {
-  const auto files = storage::PosixFiles::open_existing(directory);
-  if (!files) return cannot_start(files.error().message);
-  auto dump = storage::WalDump::open(*files.value());
-  if (!dump) return cannot_start(dump.error().message);
-  for (;;) {
-    std::string text;
-    const auto more = dump.value().next(text);
-    std::fputs(text.c_str(), stdout);
-    if (!more) return cannot_start(more.error().message);
-    if (!more.value()) return 0;
-  }
+/// Handles signals until the member can be drained. Without a handler, the first process of a container ignores them.
+void set_early_signals() {
+  // A write beyond the file size limit (ulimit -f) is an error, not a signal.
+  std::signal(SIGXFSZ, SIG_IGN);
+  std::signal(SIGUSR1, SIG_IGN);
+  std::signal(SIGTERM, leave_at_once);
+  std::signal(SIGINT, leave_at_once);
 }
 
 /// Whether there is data to start with. Creates and locks nothing.
@@ -194,98 +125,160 @@ bool has_begun(const Configuration& configuration) {
   return !found || found.value();
 }
 
+/// One run of the member in this process. The fields end in reverse order: each outlives those that use it.
+class Server {
+ public:
+  /// The result of a step of the start: nothing, or why the member cannot start.
+  using Step = Status<std::string>;
+
+  Server(const Configuration& configuration, std::span<const std::string_view> environment)
+      : configuration_(configuration), init_system_(loop_, logger_, environment) {}
+
+  Step open_log() {
+    if (const auto opened = logger_.open(); !opened) return opened.error();
+    if (const auto locked = configuration_.locks_memory ? lock_memory() : Done{}; !locked) {
+      logger_.log({{LogLevel::warn, "failed to lock memory", {{"error", locked.error()}}}});
+    }
+    return Done{};
+  }
+
+  Step read_token_keys() {
+    const std::optional<JwtPlan>& jwt = configuration_.auth.jwt;
+    if (!jwt) return Done{};
+    auto signer = login::open_jwt_signer(jwt->sign_method, jwt->public_key_file, jwt->private_key_file);
+    if (!signer) return "--auth-token: " + signer.error();
+    signer_ = std::move(signer).value();
+    return Done{};
+  }
+
+  Step open_directory() {
+    if (!configuration_.keeps_state) return Done{};
+    auto files = storage::PosixFiles::open_exclusively(configuration_.data_dir);
+    if (!files) return files.error().message;
+    const auto has_moved = files.value()->keep_log_in(configuration_.wal_dir);
+    if (!has_moved) return has_moved.error().message;
+    if (!has_moved.value()) logger_.log({{LogLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
+    directory_ = std::make_unique<Directory>(std::move(files).value(), configuration_);
+    const auto has_data = storage::holds_member(*directory_->files);
+    if (!has_data) return has_data.error().message;
+    has_data_ = has_data.value();
+    return Done{};
+  }
+
+  /// Runs discovery, sets up TLS and asks the other members.
+  Step find_cluster() {
+    const net::TlsPorts tls_ports{loop_, network_, logger_};
+    const auto discovered = has_data_ ? configuration_ : discover(configuration_, loop_, tls_ports);
+    if (!discovered) return discovered.error();
+    auto encryption = encryption_of(discovered.value(), loop_, tls_ports);
+    if (!encryption) return encryption.error();
+    encryption_ = std::move(encryption).value();
+    const auto roster = ask_others(loop_, {network_, encryption_.peers.get()}, inquiry(discovered.value(), has_data_));
+    auto bootstrap = plan_bootstrap(discovered.value(), has_data_, roster);
+    if (!bootstrap) return bootstrap.error();
+    bootstrap_ = std::move(bootstrap).value();
+    return Done{};
+  }
+
+  Step boot_member() {
+    MemberOptions options = configuration_.member;
+    options.new_cluster = bootstrap_.new_cluster;
+    options.config.initial_peers = bootstrap_.initial_peers;
+    options.initial_peers_cluster = bootstrap_.initial_peers_cluster;
+    options.sessions.limits = net::with_room_for_files(options.sessions.limits);
+    set_addresses(configuration_, encryption_, options);
+    auto member = LocalMember::boot(options, ports());
+    if (!member) return member.error().message;
+    member_ = std::move(member).value();
+    return Done{};
+  }
+
+  Step start_recorder() {
+    const port::StorageStatus status =
+        directory_ == nullptr
+            ? port::StorageError{"--engine=memory records nothing"}
+            : recorder_.start(*member_, *directory_->files, configuration_.trace_dir, configuration_.trace_bytes);
+    if (status) return Done{};
+    if (directory_ != nullptr && !configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message;
+    logger_.log({{directory_ == nullptr ? LogLevel::info : LogLevel::warn,
+                  "the flight recorder is off",
+                  {{"reason", status.error().message}}}});
+    return Done{};
+  }
+
+  void log_warnings() {
+    if (has_data_) {
+      const net::PeerIdentity& self = member_->peer_link().self();
+      const Members& members = member_->replica().members();
+      if (const auto line = ignored_flags(configuration_, self.member, self.cluster, members)) logger_.log({*line});
+    }
+    for (const std::string& warning : configuration_.warnings) {
+      logger_.log({{LogLevel::warn, "check the configuration", {{"warning", warning}}}});
+    }
+  }
+
+  /// Returns the exit status.
+  int run() {
+    ending_.begin_with(*member_);
+    const net::SignalsAsio signals(loop_, [this](int number) {
+      logger_.log({{LogLevel::info,
+                    "received signal; shutting down",
+                    {{"signal", std::string(number == SIGINT ? "interrupt" : "terminated")}}}});
+      ending_.drain();
+    });
+    loop_.run();
+    recorder_.stop(ending_.status() != 0);
+    return ending_.status();
+  }
+
+ private:
+  MemberPorts ports() {
+    MemberPorts ports{.loop = loop_,
+                      .storage = {},
+                      .crypto = {hashes_, signer_.get()},
+                      .network = network_,
+                      .peer_tls = encryption_.peers.get(),
+                      .logger = logger_,
+                      .supervisor = ending_,
+                      .process = &process_};
+    for (int i = 0; i < crypto_workers; ++i) ports.crypto.workers.push_back(std::make_unique<net::WorkerAsio>(loop_));
+    if (directory_ != nullptr) {
+      ports.storage.emplace(StoragePorts{.files = *directory_->files,
+                                         .engines = directory_->engines,
+                                         .log_worker = std::make_unique<net::WorkerAsio>(loop_),
+                                         .engine_worker = std::make_unique<net::WorkerAsio>(loop_)});
+    }
+    return ports;
+  }
+
+  const Configuration& configuration_;
+  net::LoopAsio loop_;
+  LogPosix logger_{loop_, configuration_.log};
+  net::NetworkAsio network_{loop_, {}, {configuration_.reuses_port, configuration_.member.tuning.local_address}};
+  const ProcessPosix process_{};
+  InitSystem init_system_;
+  Ending ending_{loop_, logger_, init_system_};
+  const login::HashesOpenssl hashes_{configuration_.auth.bcrypt_cost};
+  std::unique_ptr<port::TokenSigner> signer_;  ///< Null with simple tokens.
+  std::unique_ptr<Directory> directory_;       ///< Null with --engine=memory.
+  bool has_data_ = false;
+  Encryption encryption_;
+  Bootstrap bootstrap_;
+  FlightRecorder recorder_{loop_, logger_};
+  std::unique_ptr<LocalMember> member_;
+};
+
 int serve(const Configuration& configuration, std::span<const std::string_view> environment) {
   const std::string& mistake = configuration.bootstrap_mistake;
   if (!mistake.empty() && !has_begun(configuration)) return leave(bad_configuration(mistake));
-  // A write beyond the file size limit (ulimit -f) is an error, not a signal.
-  std::signal(SIGXFSZ, SIG_IGN);
-  std::signal(SIGUSR1, SIG_IGN);
-  std::signal(SIGTERM, leave_at_once);
-  std::signal(SIGINT, leave_at_once);
-  net::LoopAsio loop;
-  LogPosix log(loop, configuration.log);
-  if (const auto opened = log.open(); !opened) return cannot_start(opened.error());
-  if (const auto locked = configuration.locks_memory ? lock_memory() : Done{}; !locked) {
-    log.trace({{TraceLevel::warn, "failed to lock memory", {{"error", locked.error()}}}});
+  set_early_signals();
+  Server server(configuration, environment);
+  for (const auto step : {&Server::open_log, &Server::read_token_keys, &Server::open_directory, &Server::find_cluster,
+                          &Server::boot_member, &Server::start_recorder}) {
+    if (const Server::Step done = (server.*step)(); !done) return leave({1, {}, "metastore: " + done.error() + "\n"});
   }
-  net::NetworkAsio network(loop, {}, {configuration.reuses_port, configuration.tuning.local_address});
-  const ProcessPosix process;
-  InitSystem init_system(loop, log, environment);
-  Ending ending(loop, log, init_system);
-
-  const login::HashesOpenssl hashes(configuration.auth.bcrypt_cost);
-  const std::optional<JwtPlan>& jwt = configuration.auth.jwt;
-  const auto signer = jwt ? login::open_jwt_signer(jwt->sign_method, jwt->public_key_file, jwt->private_key_file)
-                          : std::unique_ptr<port::TokenSigner>();
-  if (!signer) return cannot_start("--auth-token: " + signer.error());
-
-  std::unique_ptr<Directory> directory;
-  MemberPorts ports{.loop = loop,
-                    .storage = {},
-                    .crypto = {hashes, signer.value().get()},
-                    .network = network,
-                    .trace = log,
-                    .supervisor = ending,
-                    .process = &process};
-  for (int i = 0; i < crypto_workers; ++i) ports.crypto.workers.push_back(std::make_unique<net::WorkerAsio>(loop));
-  if (configuration.keeps_state) {
-    auto files = storage::PosixFiles::open_exclusively(configuration.data_dir);
-    if (!files) return cannot_start(files.error().message);
-    const auto has_moved = files.value()->keep_log_in(configuration.wal_dir);
-    if (!has_moved) return cannot_start(has_moved.error().message);
-    if (!has_moved.value()) log.trace({{TraceLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
-    directory = std::make_unique<Directory>(std::move(files).value(), configuration);
-    ports.storage.emplace(StoragePorts{.files = *directory->files,
-                                       .engines = directory->engines,
-                                       .log_worker = std::make_unique<net::WorkerAsio>(loop),
-                                       .engine_worker = std::make_unique<net::WorkerAsio>(loop)});
-  }
-  port::StorageResult<bool> has_data = false;
-  if (directory != nullptr) has_data = storage::holds_member(*directory->files);
-  if (!has_data) return cannot_start(has_data.error().message);
-  const net::TlsPorts tls_ports{loop, network, log};
-  const auto discovered = has_data.value() ? configuration : discover(configuration, loop, tls_ports);
-  if (!discovered) return cannot_start(discovered.error());
-  const auto encrypted = encryption_of(discovered.value(), loop, tls_ports);
-  if (!encrypted) return cannot_start(encrypted.error());
-  const Encryption& encryption = encrypted.value();
-  ports.peer_tls = encryption.peers.get();
-  auto roster = ask_others(loop, {network, ports.peer_tls}, inquiry(discovered.value(), has_data.value()));
-  auto bootstrap = plan_bootstrap(discovered.value(), has_data.value(), roster);
-  if (!bootstrap) return cannot_start(bootstrap.error());
-  FlightRecorder recorder(loop, log);
-  auto member =
-      LocalMember::boot(options_of(configuration, std::move(bootstrap).value(), encryption), std::move(ports));
-  if (!member) return cannot_start(member.error().message);
-  const port::StorageStatus recording =
-      directory == nullptr
-          ? port::StorageError{"--engine=memory records nothing"}
-          : recorder.start(*member.value(), *directory->files, configuration.trace_dir, configuration.trace_bytes);
-  if (!recording) {
-    if (directory != nullptr && !configuration.trace_dir.empty())
-      return cannot_start("--trace-dir: " + recording.error().message);
-    log.trace({{directory == nullptr ? TraceLevel::info : TraceLevel::warn,
-                "the flight recorder is off",
-                {{"reason", recording.error().message}}}});
-  }
-  if (has_data.value()) {
-    const net::PeerIdentity& self = member.value()->peer_link().self();
-    const Members& members = member.value()->replica().members();
-    if (const auto line = ignored_flags(configuration, self.member, self.cluster, members)) log.trace({*line});
-  }
-  for (const std::string& warning : configuration.warnings) {
-    log.trace({{TraceLevel::warn, "check the configuration", {{"warning", warning}}}});
-  }
-  ending.begin_with(*member.value());
-  const net::SignalsAsio signals(loop, [&](int number) {
-    log.trace({{TraceLevel::info,
-                "received signal; shutting down",
-                {{"signal", std::string(number == SIGINT ? "interrupt" : "terminated")}}}});
-    ending.drain();
-  });
-  loop.run();
-  recorder.stop(ending.status() != 0);
-  return ending.status();
+  server.log_warnings();
+  return server.run();
 }
 
 }  // namespace
@@ -298,10 +291,7 @@ int main(int argc, char** argv) {
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (is_backup_command(arguments)) return leave(run_backup_command(arguments));
   if (!arguments.empty() && arguments[0] == "trace") return leave(run_trace_command(std::span(arguments).subspan(1)));
-  if (!arguments.empty() && arguments[0] == "wal") {
-    if (arguments.size() == 3 && arguments[1] == "dump") return dump_wal(argv[3]);
-    return leave({2, {}, "usage: metastore wal dump DIR\n"});
-  }
+  if (!arguments.empty() && arguments[0] == "wal") return leave(run_wal_command(std::span(arguments).subspan(1)));
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
   auto flags = parse_flags(arguments, environment);

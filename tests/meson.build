@@ -1,3 +1,6 @@
+# Stands for tests that this machine cannot build.
+skip = find_program('skip')
+
 subdir('tidy')
 subdir('dev')
 subdir('docs')

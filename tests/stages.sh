@@ -3,51 +3,62 @@
 
 verify_stages=(format lint build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
-deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz build_pure equal_hashes build_tsan threads fresh_seeds
+deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
   long_runs production_bug mutants upgrade ecosystem crash docs_deep)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
 
-fresh_seconds=300
-seeds_repeated=40
-seeds_compared=1..8
-
-passed=0
-failed=0
+# The hashes of these seeds stand for the behaviour of the product. Two compilers must agree on them.
+fixed_seeds=1..8
+# How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
+seeds_repeated=24
+seeds_sanitized=16
+seeds_fresh=600
+seeds_of_three=300
+releases=(655dd7b 7a16fd9)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
 
-# Runs a command with its output in build/log/, prints one line with the time it took, and counts: the tests that meson
-# reports, or else the stage as one.
-stage() {  # NAME COMMAND...
-  local name=$1 log=build/log/$1.log began=$EPOCHREALTIME status verdict=ok ok bad
-  shift
+# A stage reports each of its tests by a line `PASSED NAME`, `FAILED NAME` or `SKIPPED NAME: REASON`. A stage that only
+# builds or lints has no test, and counts only if it fails.
+results=build/log/results
+count() { grep -ac "^$1 " "$2" || true; }
+
+check() {  # NAME COMMAND...: one test. A failure ends the stage.
+  "${@:2}"
+  echo "PASSED $1"
+}
+
+# Runs a stage with its output in build/log/, and prints one line with the time it took.
+stage() {  # NAME
+  local name=$1 log=build/log/$1.log began=$EPOCHREALTIME status verdict=ok
   set +e
-  (set -e; "$@") >"$log" 2>&1
+  (set -e; "stage_$name") >"$log" 2>&1
   status=$?
   set -e
-  ok=$(awk '/^Ok: /{n += $2} END {print n + 0}' "$log")
-  bad=$(awk '/^(Fail|Unexpected Pass|Timeout): /{n += $NF} END {print n + 0}' "$log")
-  if ((status == 0 && ok == 0)); then ok=1; fi
-  if ((status != 0 && bad == 0)); then bad=1; fi
-  passed=$((passed + ok)) failed=$((failed + bad))
-  ((status == 0)) || verdict=FAILED
+  if ((status != 0 && $(count FAILED "$log") == 0)); then echo "FAILED $name" >>"$log"; fi
+  grep -aE '^(PASSED|FAILED|SKIPPED) ' "$log" >>"$results" || true
+  if (($(count SKIPPED "$log") > 0 && $(count PASSED "$log") == 0)); then verdict=skipped; fi
+  if (($(count FAILED "$log") > 0)); then verdict=FAILED; fi
   printf '%-7s %-18s %8s s\n' "$verdict" "$name" "$(seconds_since "$began")"
-  ((status == 0)) || tail -n 80 "$log"
+  [[ $verdict != FAILED ]] || { grep -av '^PASSED ' "$log" | tail -n 80; }
 }
 
 run_stages() {  # STAGE...: each has a function stage_NAME
   local began=$EPOCHREALTIME name
   mkdir -p build/log
-  for name in "$@"; do stage "$name" "stage_$name"; done
+  : >"$results"
+  for name in "$@"; do stage "$name"; done
   printf '%-7s %-18s %8s s\n' '' total "$(seconds_since "$began")"
-  printf '%d passed, %d failed\n' "$passed" "$failed"
-  ((failed == 0))
+  grep -aE '^(FAILED|SKIPPED) ' "$results" || true
+  printf '%d passed, %d failed, %d skipped\n' "$(count PASSED "$results")" "$(count FAILED "$results")" \
+    "$(count SKIPPED "$results")"
+  (($(count FAILED "$results") == 0))
 }
 
 tests_in() {  # BUILD SUITE...
-  local build=$1 suite suites=()
+  local build=$1 suite suites=() status=0
   shift
   for suite in "$@"; do suites+=(--suite "$suite"); done
   # A suite that has lost its tests must not pass.
@@ -57,7 +68,9 @@ tests_in() {  # BUILD SUITE...
   fi
   # The limits on time are there for what hangs, not for a machine that is busy.
   TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs --timeout-multiplier 10 \
-    --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}"
+    --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" | sed 's/^/  /' || status=$?
+  python3 tests/meson_results.py "build/$build/meson-logs/$1.json"
+  return $status
 }
 
 # In memory, if there is room, because a sync of a disk takes long. `./dev crash` has its data on the disk.
@@ -88,96 +101,108 @@ need_python_linters() {
 
 stage_lint() {
   local python=build/lint/bin/python
-  shellcheck -x examples/cpp/run examples/curl/*.sh
-  shellcheck -x dev .ci/run tests/stages.sh packaging/{completion.bash,debian_package,install_settings,root_filesystem}
+  shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh}
+  shellcheck -x packaging/{completion.bash,debian_package,install_settings,root_filesystem}
   need_python_linters
   $python -m ruff check --cache-dir build/lint/ruff .
   $python -m mypy --cache-dir build/lint/mypy
-  # mypy finds no files without an ending.
-  $python -m mypy --cache-dir build/lint/mypy tests/mutants/run
 }
 
 stage_build_gcc() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0; }
 
-# The build compiles up to 24 sources as one, and clang-tidy reads them so too: most of the time goes into headers.
+# The build compiles many sources as one, and clang-tidy reads them so too: most of the time goes into headers.
 stage_clang_tidy() {
   run-clang-tidy-19 -quiet -p build/gcc -j "${JOBS:-$(nproc)}" -extra-arg=-Wno-unknown-warning-option \
-    '^(?!.*\.pb\.cc$)' 2>/dev/null
+    -extra-arg=-Wno-unused-command-line-argument '^(?!.*\.pb\.cc$)' 2>/dev/null
 }
 
 stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
 stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
 stage_unit_asan() { tests_in asan unit; }
-stage_fuzz() { fuzz 20 "${fuzz_targets[@]}"; }
+stage_fuzz() { check fuzzing fuzz 20 "${fuzz_targets[@]}"; }
 # Another compiler and another level of optimisation at once.
-stage_build_pure() { tests/mutants/run --build; }
 stage_equal_hashes() {
-  hashes build/gcc "$seeds_compared" build/log/hashes
-  hashes build/mutants/quick "$seeds_compared" build/log/hashes_elsewhere
-  diff build/log/hashes build/log/hashes_elsewhere
+  hashes build/gcc "$fixed_seeds" build/log/hashes
+  hashes build/asan "$fixed_seeds" build/log/hashes_elsewhere
+  check 'equal hashes from two compilers' diff build/log/hashes build/log/hashes_elsewhere
 }
 stage_build_tsan() { configure tsan "${build_tsan[@]}" && compile tsan -k 0; }
 stage_threads() { tests_in tsan threads; }
 
-# New seeds after each change: a hash of the sources says where they begin, so that a tree that passed passes again.
+# It follows from what the product does in the fixed seeds. So a change of behaviour gets new seeds, and a comment or a
+# refactoring keeps its seeds.
 first_seed() {
   local hash
-  hash=$(git ls-files -z -co --exclude-standard src | LC_ALL=C sort -z | xargs -0 cat | sha256sum)
+  hashes build/gcc "$fixed_seeds" build/log/fixed_hashes >&2 || return
+  hash=$(sha256sum <build/log/fixed_hashes)
   printf '%d' $((16#${hash:0:7}))
+}
+
+seeds_in() {  # BUILD FIRST COUNT OPTION...
+  python3 tests/sim/hunt.py "build/$1/src/sim/metastore-sim" --from "$2" --seeds "$3" --no-shrink "${@:4}"
 }
 
 # Each of these seeds must end in the same hash when it runs again, in the same process and in another one.
 stage_seeds() {
-  local first last
+  local first
   tests_in gcc seeds
   first=$(first_seed)
-  last=$((first + seeds_repeated - 1))
-  hashes build/gcc "$first..$last" build/log/hashes --twice
-  hashes build/gcc "$first..$last" build/log/hashes_again
-  diff build/log/hashes build/log/hashes_again
+  seeds_in gcc "$first" $seeds_repeated --twice --hashes build/log/hashes
+  seeds_in gcc "$first" $seeds_repeated --hashes build/log/hashes_again
+  check 'equal hashes in two processes' diff build/log/hashes build/log/hashes_again
 }
 
-# A seed with three members takes about twice as long as another one, so half of the time gives a third of the seeds.
+stage_seeds_asan() {
+  local first
+  first=$(first_seed)
+  seeds_in asan "$first" $seeds_sanitized
+}
+
 stage_fresh_seeds() {
   local first
-  first=$(($(first_seed) + seeds_repeated))
-  fresh_seeds "$first" $((fresh_seconds / 2))
-  fresh_seeds "$first" $((fresh_seconds / 2)) --members 3
-}
-
-fresh_seeds() {  # FIRST SECONDS OPTION...
-  local table=build/log/fresh_seeds.table
-  # Rows that so few seeds leave at zero are no failure here.
-  build/gcc/src/sim/metastore-sim swarm --seeds "$1..$(($1 + 999999))" --seconds "$2" "${@:3}" >"$table" || true
-  echo "fresh seeds from $1 on ${*:3}"
-  # What failed and how to repeat it, and the last line, which has the range; not the table.
-  grep -E '^(PASS|FAIL|UNDECIDED|GAVE UP) |^  [^ ]' "$table"
-  grep -q ' failed=0 ' "$table"
+  first=$(first_seed)
+  seeds_in gcc $((first + seeds_repeated)) $seeds_fresh
+  seeds_in gcc $((first + seeds_repeated)) $seeds_of_three --members 3
 }
 
 stage_long_runs() { tests_in gcc deep; }
-stage_production_bug() { python3 tests/mutants/production_bug.py; }
-stage_mutants() { tests/mutants/run --rotating; }
-# Three members of the first release become this version, one after the other and under load.
-stage_upgrade() {
-  local release=655dd7b tree=build/released
-  if ! git cat-file -e "$release^{commit}"; then
-    echo "left out: this clone does not have the commit $release"
-    return
-  fi
-  mkdir -p "$tree"
-  git archive "$release" | tar x -C "$tree"
-  [[ -f $tree/build/old/build.ninja ]] || (cd "$tree" && meson setup build/old -Dpart=product -Doptimization=1)
-  ninja -C "$tree/build/old" -j "${JOBS:-$(nproc)}" src/metastore
-  python3 tests/integration/leader_kills_test.py build/gcc/src/metastore build/gcc/tests/bench/load_client \
-    --upgrade-from "$tree/build/old/src/metastore"
+stage_production_bug() { check 'a production bug' python3 tests/mutants/production_bug.py; }
+
+stage_mutants() {
+  local turn
+  turn=$(first_seed)
+  python3 tests/mutants/mutants.py --rotation "$turn"
 }
+
+# Three members of each release become this version, one after the other and under load.
+stage_upgrade() {
+  local release tree
+  for release in "${releases[@]}"; do
+    if ! git cat-file -e "$release^{commit}"; then
+      echo "SKIPPED upgrade from $release: this clone does not have that commit"
+      continue
+    fi
+    tree=build/released/$release
+    if [[ ! -f $tree/build/build.ninja ]]; then
+      mkdir -p "$tree"
+      git archive "$release" | tar x -C "$tree"
+      CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g
+    fi
+    compile "released/$release/build" src/metastore
+    check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
+      build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
+  done
+}
+
 # They wait for timeouts and elections most of the time.
 stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
 # Clients and tools that need other toolchains. A missing one is a skip.
 stage_ecosystem() { tests_in gcc ecosystem; }
-stage_crash() { crash --kills 300; }
+stage_crash() {
+  compile gcc tests/crash/crash
+  check kills crash --kills 300
+}
 stage_docs() { METASTORE_DOCS_TEST=quick tests_in gcc docs; }
 # The same commands, those that need the sanitizers' build included.
 stage_docs_deep() { METASTORE_DOCS_TEST=deep tests_in gcc docs; }

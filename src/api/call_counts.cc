@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/rpc.h"
+#include "api/grpc/rpc.h"
 
 namespace metastore::api {
 namespace {

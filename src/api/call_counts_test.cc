@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "api/rpc.h"
+#include "api/grpc/rpc.h"
 #include "api/testing/test_member.h"
 
 namespace metastore::api::call_counts_test {

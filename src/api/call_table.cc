@@ -2,9 +2,8 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
-#include "api/rpc.h"
+#include "api/grpc/rpc.h"
 #include "core/base/assert.h"
 
 namespace metastore::api {
@@ -126,11 +125,11 @@ void CallTable::count_end(const Call& call, StatusCode status) {
   }
   if (warnings_left_ == 0) return;
   --warnings_left_;
-  log_->trace({{TraceLevel::warn,
-                "request stats",
-                {{"time spent", std::to_string((now - call.began).milliseconds()) + "ms"},
-                 {"response type", std::string(kv::path(call.method))},
-                 {"request size", call.request_bytes}}}});
+  log_->log({{LogLevel::warn,
+              "request stats",
+              {{"time spent", std::to_string((now - call.began).milliseconds()) + "ms"},
+               {"response type", std::string(kv::path(call.method))},
+               {"request size", call.request_bytes}}}});
 }
 
 CallTable::Call* CallTable::find_stream(RequestId id) {
@@ -169,12 +168,12 @@ void CallTable::reply(std::vector<Reply> replies) {
   for (Reply& reply : replies) {
     const Call call = take_unary(reply.id);
     if (call.sink == nullptr) continue;
-    if (const auto* error = std::get_if<ErrorCode>(&reply.result)) {
+    if (const auto* error = get_if<ErrorCode>(&reply.result)) {
       count_end(call, status_code(*error));
       finish(call, *error);
       continue;
     }
-    Bytes& message = std::get<Bytes>(reply.result);
+    Bytes& message = get_as<Bytes>(reply.result);
     count_end(call, StatusCode::ok);
     if (call.is_counted) counts_.sent(call.method, message.size());
     call.sink->send(call.tag, message.size(), {&message, 1});

@@ -50,7 +50,7 @@ class CallTable {
   RequestIds& ids() { return ids_; }
   const CallCounts& counts() const { return counts_; }
   /// Unary calls that take longer than `slow` get a warning, ten a second at most.
-  void log_slow_calls(port::TraceSink& log, Duration slow) {
+  void log_slow_calls(port::Logger& log, Duration slow) {
     log_ = &log;
     slow_ = slow;
   }
@@ -110,7 +110,7 @@ class CallTable {
   MemoryBudget& budget_;
   RequestIds ids_;
   CallCounts counts_;
-  port::TraceSink* log_ = nullptr;
+  port::Logger* log_ = nullptr;
   Duration slow_ = Duration::max();
   Instant warns_again_at_ = Instant::from_nanoseconds(0);
   int warnings_left_ = 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "api/gateway.h"
 
@@ -58,7 +57,7 @@ void ClientConnection::flush_soon() { gateway_.flush_soon(*this); }
 void ClientConnection::on_bytes(BytesView bytes) {
   heard_at_ = loop_.now();
   if (is_closing_ || is_gone_) return;
-  const bool has_asked = std::visit([](const auto& protocol) { return protocol.has_asked(); }, protocol_);
+  const bool has_asked = visit([](const auto& protocol) { return protocol.has_asked(); }, protocol_);
   if (!has_unread() && gateway_.admits(*this, has_asked, bytes.size())) {
     receive(bytes);
     if (has_unread()) gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
@@ -70,16 +69,16 @@ void ClientConnection::on_bytes(BytesView bytes) {
 }
 
 void ClientConnection::receive(BytesView bytes) {
-  if (auto* opening = std::get_if<Opening>(&protocol_)) {
+  if (auto* opening = get_if<Opening>(&protocol_)) {
     opening->bytes.append(bytes);
     const std::size_t compared = std::min(opening->bytes.size(), http2_preface.size());
     const bool may_be_http2 = http2_preface.starts_with(std::string_view(opening->bytes).substr(0, compared));
     if (may_be_http2 && compared < http2_preface.size()) return;
     begin_protocol(std::exchange(opening->bytes, {}));
-  } else if (auto* http2 = std::get_if<Http2Calls>(&protocol_)) {
+  } else if (auto* http2 = get_if<Http2Calls>(&protocol_)) {
     http2->receive(bytes, heard_at_);
   } else {
-    std::get<Http1Exchanges>(protocol_).receive(bytes, loop_.now());
+    get_as<Http1Exchanges>(protocol_).receive(bytes, loop_.now());
   }
 }
 
@@ -102,21 +101,21 @@ void ClientConnection::begin_protocol(std::string bytes) {
 
 std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
   if (is_gone_ || is_closing_) return 0;
-  std::visit(
+  visit(
       [this](auto& protocol) {
         protocol.begin_turn(loop_.now());
         protocol.submit_waiting();
       },
       protocol_);
   std::uint64_t bytes = 0;
-  if (!unread_.empty() && !std::visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
+  if (!unread_.empty() && !visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
     const BytesView share = unread_.front(bytes_max);
     bytes = share.size();
     receive(share);
     unread_.remove(bytes);
   }
   flush_soon();
-  const std::uint64_t cost = std::visit(
+  const std::uint64_t cost = visit(
       [](const auto& protocol) {
         return std::max(protocol.requests_taken() * request_cost, protocol.has_asked() ? 0 : first_request_cost);
       },
@@ -125,31 +124,31 @@ std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
 }
 
 bool ClientConnection::has_unread() const {
-  return !unread_.empty() || std::visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_);
+  return !unread_.empty() || visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_);
 }
 
 std::uint64_t ClientConnection::held_bytes() const {
   return unread_.held_bytes() + written_bytes_ +
-         std::visit([](const auto& protocol) { return protocol.held_bytes(); }, protocol_);
+         visit([](const auto& protocol) { return protocol.held_bytes(); }, protocol_);
 }
 
 bool ClientConnection::is_bulky() const {
   return !is_gone_ && !is_closing_ && !is_writing_ &&
-         std::visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > bulky_bytes; }, protocol_);
+         visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > bulky_bytes; }, protocol_);
 }
 
 std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (is_gone_ || is_closing_) return 0;
   std::uint64_t written_bytes = 0;
-  std::visit([this](auto& protocol) { protocol.begin_turn(loop_.now()); }, protocol_);
+  visit([this](auto& protocol) { protocol.begin_turn(loop_.now()); }, protocol_);
   if (!is_writing_) {
     std::string out;
-    writes_replies_ = std::visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
+    writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
     if (!out.empty()) {
       is_writing_ = true;
       written_bytes = written_bytes_ = out.size();
       connection_->write(std::move(out));
-    } else if (std::visit([](const auto& protocol) { return protocol.is_finished(); }, protocol_)) {
+    } else if (visit([](const auto& protocol) { return protocol.is_finished(); }, protocol_)) {
       begin_closing();
     }
   }
@@ -161,13 +160,13 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
 void ClientConnection::begin_closing() {
   is_closing_ = true;
   unread_.clear();
-  std::visit([](auto& protocol) { protocol.close(); }, protocol_);
+  visit([](auto& protocol) { protocol.close(); }, protocol_);
   loop_.run_at(*this, loop_.now() + options_.closing_timeout);
   connection_->shut_down();
 }
 
 void ClientConnection::update_owed() {
-  if (!is_writing_ && std::visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
+  if (!is_writing_ && visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
     owed_since_.reset();
   } else if (!owed_since_) {
     owed_since_ = loop_.now();
@@ -176,8 +175,7 @@ void ClientConnection::update_owed() {
 
 void ClientConnection::update_reading() {
   const bool is_paused =
-      has_unread() ||
-      std::visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
+      has_unread() || visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
   if (is_paused == is_reading_paused_) return;
   is_reading_paused_ = is_paused;
   connection_->pause_reading(is_paused);
@@ -187,17 +185,16 @@ void ClientConnection::on_drained() {
   is_writing_ = false;
   written_bytes_ = 0;
   // A client that takes only acknowledgements, and not its replies, still counts as slow.
-  if (writes_replies_ ||
-      std::visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
+  if (writes_replies_ || visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
     owed_since_.reset();
   }
   flush_soon();
 }
 
 void ClientConnection::begin_shutdown() {
-  if (auto* http2 = std::get_if<Http2Calls>(&protocol_)) {
+  if (auto* http2 = get_if<Http2Calls>(&protocol_)) {
     http2->begin_shutdown();
-  } else if (auto* http1 = std::get_if<Http1Exchanges>(&protocol_)) {
+  } else if (auto* http1 = get_if<Http1Exchanges>(&protocol_)) {
     http1->begin_shutdown();
   } else {
     return drop();
@@ -206,23 +203,22 @@ void ClientConnection::begin_shutdown() {
 }
 
 void ClientConnection::end_shutdown() {
-  std::visit([](auto& protocol) { protocol.end_shutdown(); }, protocol_);
+  visit([](auto& protocol) { protocol.end_shutdown(); }, protocol_);
   flush_soon();
 }
 
 bool ClientConnection::is_announcing_shutdown() const {
   return !is_gone_ && !is_closing_ &&
-         std::visit([](const auto& protocol) { return protocol.is_announcing_shutdown(); }, protocol_);
+         visit([](const auto& protocol) { return protocol.is_announcing_shutdown(); }, protocol_);
 }
 
 bool ClientConnection::is_idle() const {
-  if (is_gone_ || is_closing_ || std::holds_alternative<Opening>(protocol_)) return true;
-  return !is_writing_ && !waits_for_flush &&
-         std::visit([](const auto& protocol) { return protocol.is_idle(); }, protocol_);
+  if (is_gone_ || is_closing_ || holds_alternative<Opening>(protocol_)) return true;
+  return !is_writing_ && !waits_for_flush && visit([](const auto& protocol) { return protocol.is_idle(); }, protocol_);
 }
 
 Instant ClientConnection::too_slow_at() const {
-  const auto unfinished = std::visit([](const auto& protocol) { return protocol.unfinished_since(); }, protocol_);
+  const auto unfinished = visit([](const auto& protocol) { return protocol.unfinished_since(); }, protocol_);
   return std::min(unfinished.value_or(Instant::never()), owed_since_.value_or(Instant::never())) +
          options_.client_deadline();
 }
@@ -241,17 +237,16 @@ void ClientConnection::set_timer() {
 
 void ClientConnection::run() {
   const Instant now = loop_.now();
-  if (is_closing_ || admission_ == Admission::refused || std::holds_alternative<Opening>(protocol_) ||
+  if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_) ||
       now >= too_slow_at()) {
     return drop();
   }
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.
-  if (const auto* http1 = std::get_if<Http1Exchanges>(&protocol_); http1 != nullptr && !http1->is_idle())
-    heard_at_ = now;
+  if (const auto* http1 = get_if<Http1Exchanges>(&protocol_); http1 != nullptr && !http1->is_idle()) heard_at_ = now;
   // Source: grpc-go's server keepalive.
   if (pinged_at_ && heard_at_ >= *pinged_at_) pinged_at_.reset();
   if (now >= silent_at()) {
-    if (pinged_at_ || !std::visit([](auto& protocol) { return protocol.send_ping(); }, protocol_)) return drop();
+    if (pinged_at_ || !visit([](auto& protocol) { return protocol.send_ping(); }, protocol_)) return drop();
     pinged_at_ = now;
     flush_soon();
   }
@@ -263,7 +258,7 @@ void ClientConnection::drop() {
   is_gone_ = true;
   unread_.clear();
   loop_.cancel(*this);
-  std::visit([](auto& protocol) { protocol.close(); }, protocol_);
+  visit([](auto& protocol) { protocol.close(); }, protocol_);
   flush_soon();
 }
 

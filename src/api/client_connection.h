@@ -10,13 +10,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
-#include "api/http1_exchanges.h"
-#include "api/http2_calls.h"
+#include "api/grpc/http2_calls.h"
+#include "api/http/http1_exchanges.h"
 #include "api/session_options.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
+#include "core/base/variant.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/network.h"
 
@@ -133,7 +133,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   const std::uint64_t number_;
   const Admission admission_;
   std::unique_ptr<port::Connection> connection_;
-  std::variant<Opening, Http2Calls, Http1Exchanges> protocol_;
+  Variant<Opening, Http2Calls, Http1Exchanges> protocol_;
   UnreadBytes unread_;
   std::uint64_t written_bytes_ = 0;  ///< Those that the socket has not taken.
   Instant heard_at_;

@@ -12,7 +12,7 @@
 
 #include "api/call_table.h"
 #include "api/client_connection.h"
-#include "api/http_exchange.h"
+#include "api/http/http_exchange.h"
 #include "api/memory_budget.h"
 #include "api/read_scheduler.h"
 #include "api/session_options.h"

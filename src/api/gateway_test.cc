@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
 #include "api/testing/test_member.h"

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "api/grpc.h"
+#include "api/grpc/grpc.h"
 #include "core/base/assert.h"
 
 namespace metastore::api {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/http_message.h"
+#include "api/http/http_message.h"
 #include "core/base/bytes.h"
 #include "core/host/port/member_facts.h"
 

@@ -32,14 +32,14 @@ StorageResult<bolt::Meta> read_meta(port::File& file, const std::string& name, s
 
 }  // namespace
 
-BoltReader::BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::TraceSink* progress)
+BoltReader::BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::Logger* progress)
     : file_(&file),
       name_(std::move(name)),
       meta_(meta),
       progress_(progress, "reading the database", meta.pages),
       was_read_(meta.pages) {}
 
-StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, port::TraceSink* progress) {
+StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, port::Logger* progress) {
   const StorageResult<bolt::Meta> first = read_meta(file, name, 0);
   if (!first) return first.error();
   const StorageResult<bolt::Meta> second = read_meta(file, name, first.value().page_bytes);

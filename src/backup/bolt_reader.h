@@ -21,7 +21,7 @@ namespace metastore::backup {
 class BoltReader {
  public:
   /// `name` stands in errors. `file` and `progress`, which may be null, must outlive the reader.
-  static port::StorageResult<BoltReader> open(port::File& file, std::string name, port::TraceSink* progress);
+  static port::StorageResult<BoltReader> open(port::File& file, std::string name, port::Logger* progress);
 
   /// Sorted.
   std::vector<std::string> buckets() const;
@@ -41,7 +41,7 @@ class BoltReader {
     std::string last_key = {};
   };
 
-  BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::TraceSink* progress);
+  BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::Logger* progress);
   port::StorageStatus append_page(std::uint64_t page, std::string& node);
   port::StorageStatus read_page(std::uint64_t page, std::size_t depth, Walk& walk);
   port::StorageStatus read_node(BytesView node, std::size_t depth, Walk& walk);

@@ -49,7 +49,7 @@ bool is_idle(const raft::Entry& entry) {
 
 /// The command that has the same effect here as `command`, which is `data` decoded, has in etcd.
 Bytes translated(const kv::Command& command, const Bytes& data, const kv::Applier& state, HashPassword hash_password) {
-  const auto* account = std::get_if<kv::AuthRequest>(&command.body);
+  const auto* account = get_if<kv::AuthRequest>(&command.body);
   if (account != nullptr && !account->password.empty() && account->hash.empty()) {
     const std::string hash = encode_base64(hash_password(account->password));
     kv::AuthRequest hashed = *account;
@@ -58,15 +58,14 @@ Bytes translated(const kv::Command& command, const Bytes& data, const kv::Applie
                               command.caller);
   }
   // etcd applies the following for any sender.
-  if (const auto* grant = std::get_if<kv::LeaseGrantRequest>(&command.body)) {
+  if (const auto* grant = get_if<kv::LeaseGrantRequest>(&command.body)) {
     // It also raises a short time to live only then.
     const std::int64_t ttl_seconds = std::max(grant->ttl_seconds, Config().lease_ttl_seconds_min());
     return kv::encode_command(any_proposal_id, kv::Method::lease_grant,
                               kv::with_lease({}, LeaseId(grant->id), ttl_seconds).view(), auth::Caller::member());
   }
-  const auto* revoke = std::get_if<kv::LeaseRevokeRequest>(&command.body);
-  if (std::holds_alternative<kv::CompactionRequest>(command.body) ||
-      std::holds_alternative<kv::AlarmRequest>(command.body) ||
+  const auto* revoke = get_if<kv::LeaseRevokeRequest>(&command.body);
+  if (holds_alternative<kv::CompactionRequest>(command.body) || holds_alternative<kv::AlarmRequest>(command.body) ||
       (revoke != nullptr && !state.lessor().first_key(LeaseId(revoke->id), "").has_value())) {
     return kv::with_caller(data.view(), auth::Caller::member());
   }
@@ -102,9 +101,9 @@ StorageResult<LogTail> read_tail(port::Files& log, LogIndex applied) {
     if (!next) return without_remedy(next.error());
     if (!next.value()) break;
     storage::Record& record = *next.value();
-    if (const auto* marked = std::get_if<raft::Mark>(&record); marked && marked->index > mark.index) mark = *marked;
-    if (const auto* state = std::get_if<raft::HardState>(&record)) commit = state->commit;
-    auto* entry = std::get_if<raft::Entry>(&record);
+    if (const auto* marked = get_if<raft::Mark>(&record); marked && marked->index > mark.index) mark = *marked;
+    if (const auto* state = get_if<raft::HardState>(&record)) commit = state->commit;
+    auto* entry = get_if<raft::Entry>(&record);
     if (entry == nullptr) continue;
     // The keys of clients are below /1. etcd keeps its members below /0.
     if (v2_path(entry->data.view()).value_or("").starts_with("/1")) ++tail.v2_requests;
@@ -129,7 +128,7 @@ StorageResult<LogTail> read_tail(port::Files& log, LogIndex applied) {
 }  // namespace
 
 StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, HashPassword hash_password,
-                                     port::TraceSink* sink) {
+                                     port::Logger* sink) {
   const StorageResult<LogTail> read = read_tail(log, database.applied);
   if (!read) return read.error();
   const LogTail& tail = read.value();

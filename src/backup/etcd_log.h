@@ -22,7 +22,7 @@ using HashPassword = std::string (*)(BytesView password);
 
 /// `log`: the directory of the segments. `progress` may be null.
 port::StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, HashPassword hash_password,
-                                           port::TraceSink* progress);
+                                           port::Logger* progress);
 
 }  // namespace metastore::backup
 

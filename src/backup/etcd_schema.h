@@ -8,7 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/mvcc/etcd_key.h"
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/state_rows.h"
 
 namespace metastore::backup {
 

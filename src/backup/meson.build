@@ -6,8 +6,4 @@ backup_lib = static_library('backup',
   'snapshot_file.cc', 'snapshot_writer.cc', 'status_text.cc',
   include_directories: root_inc, dependencies: storage_dep)
 backup_dep = declare_dependency(link_with: [backup_lib, sha256_lib], dependencies: [storage_dep, libcrypto_dep])
-
-if part == 'all' or part == 'checked'
-  test('backup', executable('backup_test', 'backup_test.cc', dependencies: [backup_dep, doctest_dep]), suite: 'unit',
-    timeout: 120)
-endif
+backup_test_source = files('backup_test.cc')

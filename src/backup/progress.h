@@ -1,4 +1,4 @@
-// Reports how far a long piece of work is, as one trace line for each percent. The sink decides how many it shows.
+// Reports how far a long piece of work is, as one log line for each percent. The sink decides how many it shows.
 #ifndef METASTORE_BACKUP_PROGRESS_H_
 #define METASTORE_BACKUP_PROGRESS_H_
 
@@ -14,18 +14,18 @@ namespace metastore::backup {
 class Progress {
  public:
   /// `sink` may be null. `work` is a literal.
-  Progress(port::TraceSink* sink, std::string_view work, std::uint64_t total)
+  Progress(port::Logger* sink, std::string_view work, std::uint64_t total)
       : sink_(sink), work_(work), total_(std::max<std::uint64_t>(total, 1)) {}
 
   void advance(std::uint64_t amount) {
     done_ += amount;
     const std::uint64_t percent = done_ * 100 / total_;
     if (sink_ == nullptr || std::exchange(percent_, percent) == percent) return;
-    sink_->trace({{TraceLevel::info, work_, {{"percent", percent}}}});
+    sink_->log({{LogLevel::info, work_, {{"percent", percent}}}});
   }
 
  private:
-  port::TraceSink* sink_;
+  port::Logger* sink_;
   std::string_view work_;
   std::uint64_t total_;
   std::uint64_t done_ = 0;

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "backup/progress.h"
-#include "core/replica/snapshots/checkpoints.h"
 #include "core/replica/snapshots/image_reader.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "storage/identity.h"
 #include "storage/recovery.h"
 #include "storage/wal.h"
@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t transaction_bytes = 16 << 20;
 
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
-StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::TraceSink* sink) {
+StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::Logger* sink) {
   const auto records = records_by_revision(store);
 
   Progress progress(sink, "writing the data directory", records.size());
@@ -40,7 +40,7 @@ StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port
 }  // namespace
 
 StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
-                      port::Engines& engines, port::TraceSink* progress) {
+                      port::Engines& engines, port::Logger* progress) {
   const auto is_too_long = [](const auto& account) { return account.first.size() > auth::name_bytes_max; };
   if (std::ranges::any_of(state.accounts().users(), is_too_long) ||
       std::ranges::any_of(state.accounts().roles(), is_too_long)) {

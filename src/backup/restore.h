@@ -24,7 +24,7 @@ struct RestoredMember {
 
 /// Requires: the directory holds no member. `progress` may be null.
 port::StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
-                            port::Engines& engines, port::TraceSink* progress);
+                            port::Engines& engines, port::Logger* progress);
 
 }  // namespace metastore::backup
 

@@ -23,7 +23,7 @@ namespace {
 constexpr std::uint64_t page_unit_bytes = 512;
 constexpr std::uint64_t hashed_at_once_bytes = 1 << 18;
 
-StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, port::TraceSink* sink) {
+StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
   Progress progress(sink, "checking the hash", pages_bytes);
   Sha256 hash;
   std::string bytes;
@@ -42,7 +42,7 @@ StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, po
 }  // namespace
 
 StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& name, HashCheck check,
-                                        port::TraceSink* progress) {
+                                        port::Logger* progress) {
   StorageResult<BoltReader> reader = BoltReader::open(file, name, progress);
   if (!reader) return reader;
   if (!reader.value().has(buckets::key) || !reader.value().has(buckets::meta)) {

@@ -14,7 +14,7 @@ enum class HashCheck : std::uint8_t { required, if_present, skipped };
 
 /// Errors: one sentence that begins with `name`.
 port::StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& name, HashCheck check,
-                                              port::TraceSink* progress);
+                                              port::Logger* progress);
 
 struct SnapshotStatus {
   std::uint32_t hash = 0;  ///< The CRC-32C of all names, keys and values.

@@ -10,7 +10,7 @@
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
-#include "core/replica/members/membership_changes.h"
+#include "core/replica/members/conf_change.h"
 #include "core/replica/snapshots/image.h"
 #include "storage/schema.h"
 

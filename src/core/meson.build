@@ -7,5 +7,15 @@ subdir('lease')
 subdir('auth')
 subdir('kv')
 subdir('watch')
+# The host is compiled with the replica, because it reads the same headers.
+host_sources = files('host/host.cc', 'host/turn_times.cc')
 subdir('replica')
-subdir('host')
+
+if part == 'all' or part == 'checked'
+  # One program, because these tests read the same headers.
+  store_test = executable('store_test', kv_test_sources, lease_test_sources, mvcc_test_sources, watch_test_sources,
+    dependencies: [watch_dep, proto_dep, script_dep, doctest_dep])
+  foreach folder : ['kv', 'lease', 'mvcc', 'watch']
+    test(folder, store_test, args: '--source-file=*src/core/@0@/*'.format(folder), suite: 'unit')
+  endforeach
+endif

@@ -40,8 +40,8 @@ Authenticator::Authenticator(const LoginOptions& options, const Limits& limits, 
       queue_(std::move(crypto), loop, *this) {}
 
 void Authenticator::post_call(Event event, const port::Credentials& credentials) {
-  if (auto* stream = std::get_if<StreamOpened>(&event)) stream->caller = callers_.of(credentials);
-  auto* request = std::get_if<ClientRequest>(&event);
+  if (auto* stream = get_if<StreamOpened>(&event)) stream->caller = callers_.of(credentials);
+  auto* request = get_if<ClientRequest>(&event);
   if (request != nullptr) request->caller = callers_.of(credentials);
   if (request == nullptr || !kv::has_password(request->method)) return replica_.post(std::move(event));
   if (const auto error = take_password(*request)) {
@@ -151,7 +151,7 @@ void Authenticator::reply(std::vector<Reply> replies) {
     const auto login = logins_.extract(answer.id);
     if (login.empty()) continue;
     queue_.leave(login.mapped().work, answer.id);
-    if (auto* response = std::get_if<Bytes>(&answer.result)) *response = with_token(response->view(), login.mapped());
+    if (auto* response = get_if<Bytes>(&answer.result)) *response = with_token(response->view(), login.mapped());
   }
   clients_->reply(std::move(replies));
 }

@@ -11,7 +11,7 @@ CryptoQueue::CryptoQueue(CryptoPorts ports, port::Loop& loop, port::Task& news)
 
 void CryptoQueue::add(const std::string& name, Work work, RequestId waiter) {
   // A signature ends a login that has waited for its check already.
-  const bool is_urgent = std::holds_alternative<port::Claims>(work);
+  const bool is_urgent = holds_alternative<port::Claims>(work);
   const auto [place, is_new] = pending_.try_emplace(name, Pending{std::move(work)});
   place->second.waiters.insert(waiter);
   if (is_new) is_urgent ? order_.push_front(name) : order_.push_back(name);
@@ -44,7 +44,7 @@ void CryptoQueue::Slot::run() {
       },
       [&](const port::Claims& claims) { return ports.signer->sign(claims); },
   };
-  result = std::visit(compute, *work);
+  result = visit(compute, *work);
 }
 
 void CryptoQueue::Slot::done() {

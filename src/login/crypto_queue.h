@@ -11,10 +11,10 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/tagged.h"
+#include "core/base/variant.h"
 #include "core/host/port/crypto.h"
 #include "core/host/port/loop.h"
 
@@ -36,7 +36,7 @@ struct CheckPassword {
   std::string hash;
 };
 /// Claims are signed.
-using Work = std::variant<HashPassword, CheckPassword, port::Claims>;
+using Work = Variant<HashPassword, CheckPassword, port::Claims>;
 
 class CryptoQueue {
  public:

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "core/base/base64.h"
-#include "net/pem_openssl.h"
+#include "net/tls/pem_openssl.h"
 
 namespace metastore::login {
 namespace {

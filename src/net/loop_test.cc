@@ -5,7 +5,7 @@
 
 #include "net/loop_asio.h"
 
-namespace metastore::net {
+namespace metastore::net::loop_test {
 namespace {
 
 struct Call final : port::Task {
@@ -108,4 +108,4 @@ TEST_CASE("entropy differs from call to call and time does not fall") {
 }
 
 }  // namespace
-}  // namespace metastore::net
+}  // namespace metastore::net::loop_test

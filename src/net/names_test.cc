@@ -16,7 +16,7 @@
 
 #include "net/network_asio.h"
 
-namespace metastore::net {
+namespace metastore::net::names_test {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -298,4 +298,4 @@ TEST_CASE_FIXTURE(Fixture, "an unknown name and an unreachable name server give 
 }
 
 }  // namespace
-}  // namespace metastore::net
+}  // namespace metastore::net::names_test

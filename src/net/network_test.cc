@@ -15,7 +15,7 @@
 
 #include "net/network_asio.h"
 
-namespace metastore::net {
+namespace metastore::net::network_test {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -305,4 +305,4 @@ TEST_CASE_FIXTURE(Fixture, "an attempt that is given up calls no callback") {
 }
 
 }  // namespace
-}  // namespace metastore::net
+}  // namespace metastore::net::network_test

@@ -6,7 +6,7 @@
 
 #include "net/worker_asio.h"
 
-namespace metastore::net {
+namespace metastore::net::worker_test {
 namespace {
 
 struct Square final : port::Job {
@@ -70,4 +70,4 @@ TEST_CASE("a worker destroyed under load calls no done() afterwards") {
 }
 
 }  // namespace
-}  // namespace metastore::net
+}  // namespace metastore::net::worker_test

@@ -2,7 +2,7 @@
 
 #include "core/base/field_codec.h"
 #include "core/raft/state.h"
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "recorder/redaction.h"
 
 namespace metastore::recorder {

@@ -4,12 +4,10 @@ build_id_lib = static_library('core_build_version', vcs_tag(input: 'build_id.cc.
 recorder_lib = static_library('recorder',
   'block_writer.cc', 'digest.cc', 'format.cc', 'payloads.cc', 'recorder.cc', 'ring.cc', 'waiting_erases.cc',
   dependencies: [storage_dep, xxhash_dep], build_by_default: false)
-# Reading is not on the request path, and its templates compile much faster with less optimisation.
-reading_options = get_option('optimization') == '0' ? [] : ['optimization=1']
 trace_reader_lib = static_library('trace_reader', 'block_reader.cc', 'redaction.cc', 'state_json.cc',
-  dependencies: storage_dep, override_options: reading_options, build_by_default: false)
+  dependencies: [storage_dep, cold_dep], build_by_default: false)
 recorder_dep = declare_dependency(link_with: [trace_reader_lib, recorder_lib, build_id_lib], dependencies: storage_dep)
 playback_dep = declare_dependency(dependencies: [recorder_dep, storage_lmdb_dep, storage_posix_dep],
-  link_with: static_library('playback', 'playback_posix.cc', 'trace_directory_posix.cc', dependencies: storage_dep,
-    override_options: reading_options, build_by_default: false))
+  link_with: static_library('playback', 'playback_posix.cc', 'trace_directory_posix.cc',
+    dependencies: [storage_dep, cold_dep], build_by_default: false))
 recorder_test_source = files('recorder_test.cc')

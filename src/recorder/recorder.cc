@@ -167,13 +167,13 @@ void Recorder::drop(std::string reason, Duration pause) {
   resumes_at_ = ports_.loop.now() + pause;
   if (!std::exchange(is_recording_, false)) return;
   ++counts_.drops;
-  ports_.log.trace(
-      {{TraceLevel::warn, "the flight recorder drops turns until its next anchor", {{"reason", std::move(reason)}}}});
+  ports_.log.log(
+      {{LogLevel::warn, "the flight recorder drops turns until its next anchor", {{"reason", std::move(reason)}}}});
 }
 
 void Recorder::warn(const port::StorageStatus& status) {
   if (status || std::exchange(last_warning_, status.error().message) == status.error().message) return;
-  ports_.log.trace({{TraceLevel::warn, "the trace may be incomplete", {{"error", last_warning_}}}});
+  ports_.log.log({{LogLevel::warn, "the trace may be incomplete", {{"error", last_warning_}}}});
 }
 
 }  // namespace metastore::recorder

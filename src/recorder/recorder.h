@@ -20,7 +20,7 @@ struct RecorderPorts {
   port::Files& data;
   port::Worker& worker;
   port::Worker& engine_worker;
-  port::TraceSink& log;
+  port::Logger& log;
 };
 
 /// Must outlive the last jobs of both workers: destroy them first.

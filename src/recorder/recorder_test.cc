@@ -13,7 +13,7 @@ namespace metastore::recorder {
 namespace {
 
 /// A leader whose recorder writes only when the world runs.
-struct Recorded final : testing::Driver, port::TraceSink {
+struct Recorded final : testing::Driver, port::Logger {
   static Config recorded_config() {
     Config recorded = testing::test_config();
     recorded.erases_wait = true;
@@ -24,8 +24,8 @@ struct Recorded final : testing::Driver, port::TraceSink {
     loop.start_at(now);
     REQUIRE(recorder.start().ok());
   }
-  void trace(const std::vector<TraceLine>& lines) override {
-    logged.push_back(std::get<std::string>(lines[0].fields[0].value));
+  void log(const std::vector<LogLine>& lines) override {
+    logged.push_back(get_as<std::string>(lines[0].fields[0].value));
   }
   /// Returns whether the request was answered in its turn.
   bool read(std::size_t key_bytes) {
@@ -115,7 +115,7 @@ TEST_CASE("the digest covers the size of a reply and the place of each bit, and 
     }
   }
   Effects effects = replying("a");
-  effects.trace.push_back({});
+  effects.log_lines.push_back({});
   CHECK(digest_of(effects) == digest_of(replying("a")));
 }
 

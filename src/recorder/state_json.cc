@@ -29,7 +29,7 @@ class StateJson {
     } else if constexpr (IsOptional<T> || IsOwner<T>) {
       value ? add(*value) : word("null");
     } else if constexpr (IsVariant<T>) {
-      std::visit([this](const auto& held) { this->add(held); }, value);
+      visit([this](const auto& held) { this->add(held); }, value);
     } else if constexpr (IsPair<T>) {
       open('[');
       add(value.first);

@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "storage/engine_check_lmdb.h"
-#include "storage/engine_lmdb.h"
+#include "storage/lmdb/engine_check_lmdb.h"
+#include "storage/lmdb/engine_lmdb.h"
 #include "storage/wal_record.h"
 #include "storage/wal_segment.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/replica/members/member_id.h"
-#include "server/initial_cluster.h"
-#include "server/log_lines.h"
+#include "server/flags/initial_cluster.h"
+#include "server/logging/log_lines.h"
 
 namespace metastore::server {
 namespace {
@@ -17,7 +17,8 @@ constexpr Duration patience = Duration::seconds(1);
 std::vector<std::string> urls_of_others(const Configuration& configuration) {
   std::vector<std::string> urls;
   for (const InitialMember& member : configuration.initial_cluster) {
-    if (member.name != configuration.name) urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+    if (member.name != configuration.member.config.name)
+      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
   }
   return urls;
 }
@@ -28,7 +29,7 @@ MemberOptions::NewCluster new_cluster_of(const Configuration& configuration) {
   for (const InitialMember& member : configuration.initial_cluster) {
     ids.push_back(member_id(member.peer_urls, configuration.cluster_token));
     cluster.members.push_back({.id = ids.back(), .name = member.name, .peer_urls = member.peer_urls});
-    if (member.name == configuration.name) cluster.self = ids.back();
+    if (member.name == configuration.member.config.name) cluster.self = ids.back();
   }
   cluster.cluster = cluster_id(ids);
   return cluster;
@@ -49,7 +50,7 @@ const Peer* find_self(const Configuration& configuration, const net::Roster& ros
 }
 
 std::string describe_self(const Configuration& configuration) {
-  return configuration.name + " at " + joined(configuration.advertise_peer_urls);
+  return configuration.member.config.name + " at " + joined(configuration.advertise_peer_urls);
 }
 
 std::string already_bootstrapped(const Configuration& configuration, MemberId id) {
@@ -113,7 +114,7 @@ Result<Bootstrap, std::string> found(const Configuration& configuration, const s
 
 std::optional<net::PeerInquiry::Subject> inquiry(const Configuration& configuration, bool has_data) {
   net::PeerInquiry::Subject subject{.urls = urls_of_others(configuration), .wanted = {}, .patience = patience};
-  if (subject.urls.empty() || configuration.forces_new_cluster) return std::nullopt;
+  if (subject.urls.empty() || configuration.member.forces_new_cluster) return std::nullopt;
   const bool is_joining = !has_data && !configuration.starts_new_cluster;
   subject.asks_again = is_joining;
   // Members of other clusters may also answer at these URLs.
@@ -139,10 +140,10 @@ Result<Bootstrap, std::string> plan_bootstrap(const Configuration& configuration
   return configuration.starts_new_cluster ? found(configuration, roster) : join(configuration, roster);
 }
 
-std::optional<TraceLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
-                                       const Members& members) {
+std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
+                                     const Members& members) {
   if (configuration.discovery.is_wanted()) {
-    return TraceLine{TraceLevel::info, "skipped discovery, since the member is already initialized", {}};
+    return LogLine{LogLevel::info, "skipped discovery, since the member is already initialized", {}};
   }
   if (!configuration.has_bootstrap_flags) return std::nullopt;
   const Member* const member = members.find(self);
@@ -155,9 +156,9 @@ std::optional<TraceLine> ignored_flags(const Configuration& configuration, Membe
     difference = "--initial-cluster and --initial-cluster-token are not those that this cluster began with";
   }
   if (difference.empty()) return std::nullopt;
-  return TraceLine{TraceLevel::warn,
-                   "ignored the flags of a first start, since the member is already initialized",
-                   {{"difference", std::move(difference)}}};
+  return LogLine{LogLevel::warn,
+                 "ignored the flags of a first start, since the member is already initialized",
+                 {{"difference", std::move(difference)}}};
 }
 
 }  // namespace metastore::server

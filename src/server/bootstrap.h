@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "net/peer_inquiry.h"
-#include "server/configuration.h"
-#include "server/member.h"
+#include "net/peer/peer_inquiry.h"
+#include "server/flags/configuration.h"
+#include "server/member_options.h"
 
 namespace metastore::server {
 
@@ -30,8 +30,8 @@ Result<Bootstrap, std::string> plan_bootstrap(const Configuration& configuration
                                               const std::optional<net::Roster>& roster);
 
 /// A member with data ignores the bootstrap flags. Returns a log line if they differ from the data.
-std::optional<TraceLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
-                                       const Members& members);
+std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
+                                     const Members& members);
 
 }  // namespace metastore::server
 

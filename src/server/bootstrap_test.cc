@@ -12,7 +12,7 @@ const std::string url_2 = "http://127.0.0.1:2";
 
 Configuration configuration(bool is_new) {
   Configuration made;
-  made.name = "m1";
+  made.member.config.name = "m1";
   made.advertise_peer_urls = {url_1};
   made.initial_cluster = {{"m1", {url_1}}, {"m2", {url_2}}};
   made.cluster_token = "t";
@@ -82,7 +82,7 @@ TEST_CASE("a member with data ignores the bootstrap flags, and logs a difference
   const auto difference = [&] {
     CHECK(plan_bootstrap(flags, true, std::nullopt).ok());
     const auto line = ignored_flags(flags, self, founded(), members);
-    return line ? std::get<std::string>(line->fields.at(0).value) : "";
+    return line ? get_as<std::string>(line->fields.at(0).value) : "";
   };
   CHECK(difference().empty());
   flags.cluster_token = "other";

@@ -63,14 +63,14 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   handle_fatal_signals(on_fatal_signal);
   signals_.add(SIGUSR1);
   await_signal();
-  log_.trace({{TraceLevel::info, "the flight recorder is on", {{"trace-dir", path}, {"trace-size", bytes_max}}}});
+  log_.log({{LogLevel::info, "the flight recorder is on", {{"trace-dir", path}, {"trace-size", bytes_max}}}});
   return Done{};
 }
 
 void FlightRecorder::end_turn(Effects& effects) {
   recorder_->end_turn(effects);
   // Every change of the alarms is logged.
-  if (effects.trace.empty()) return;
+  if (effects.log_lines.empty()) return;
   const bool was_corrupt =
       std::exchange(is_corrupt_, member_->replica().applier().alarms().is_raised(kv::AlarmType::corrupt));
   if (!is_corrupt_ || was_corrupt) return;
@@ -164,11 +164,11 @@ void FlightRecorder::end_copy(Copy& copy, port::StorageStatus status) {
 
 void FlightRecorder::report(std::string_view message, const std::string& cause, const port::StorageStatus& status) {
   const std::string path = status ? kept_path(cause) : files_->full_path("");
-  TraceLine line{status && cause == "signal" ? TraceLevel::info : TraceLevel::error,
-                 message,
-                 {{"cause", cause}, {"path", path}, {"replay", "metastore-sim replay " + path}}};
+  LogLine line{status && cause == "signal" ? LogLevel::info : LogLevel::error,
+               message,
+               {{"cause", cause}, {"path", path}, {"replay", "metastore-sim replay " + path}}};
   if (!status) line.fields.push_back({"error", status.error().message});
-  log_.trace({line});
+  log_.log({line});
 }
 
 }  // namespace metastore::server

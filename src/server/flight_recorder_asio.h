@@ -19,7 +19,7 @@ namespace metastore::server {
 /// Must outlive the member's workers. At most one exists.
 class FlightRecorder final : private port::Recorder {
  public:
-  FlightRecorder(net::LoopAsio& loop, port::TraceSink& log) : loop_(loop), log_(log), signals_(loop.context()) {}
+  FlightRecorder(net::LoopAsio& loop, port::Logger& log) : loop_(loop), log_(log), signals_(loop.context()) {}
   ~FlightRecorder() override { worker_.reset(); }
 
   /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `path` may be empty.
@@ -59,7 +59,7 @@ class FlightRecorder final : private port::Recorder {
   void report(std::string_view message, const std::string& cause, const port::StorageStatus& status);
 
   net::LoopAsio& loop_;
-  port::TraceSink& log_;
+  port::Logger& log_;
   const std::thread::id loop_thread_ = std::this_thread::get_id();
   boost::asio::signal_set signals_;
   LocalMember* member_ = nullptr;  ///< Null unless it is recorded.

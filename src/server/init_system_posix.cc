@@ -36,7 +36,7 @@ std::int64_t number_of(std::string_view text) {
 
 }  // namespace
 
-InitSystem::InitSystem(port::Loop& loop, port::TraceSink& log, std::span<const std::string_view> environment)
+InitSystem::InitSystem(port::Loop& loop, port::Logger& log, std::span<const std::string_view> environment)
     : loop_(loop), log_(log), socket_(value_of(environment, "NOTIFY_SOCKET")) {
   const std::int64_t microseconds = number_of(value_of(environment, "WATCHDOG_USEC"));
   const std::string_view process = value_of(environment, "WATCHDOG_PID");
@@ -84,9 +84,9 @@ bool InitSystem::send() {
   untold_.clear();
   // Later messages are still sent: the init system may only be restarting.
   if (error != 0 && !std::exchange(is_failure_told_, true)) {
-    log_.trace({{TraceLevel::warn,
-                 "failed to notify systemd for readiness",
-                 {{"socket", socket_}, {"error", std::string(std::strerror(error))}}}});
+    log_.log({{LogLevel::warn,
+               "failed to notify systemd for readiness",
+               {{"socket", socket_}, {"error", std::string(std::strerror(error))}}}});
   }
   return true;
 }

@@ -16,7 +16,7 @@ namespace metastore::server {
 class InitSystem final : private port::Task {
  public:
   /// `environment` as in environ(7). Both ports outlive it.
-  InitSystem(port::Loop& loop, port::TraceSink& log, std::span<const std::string_view> environment);
+  InitSystem(port::Loop& loop, port::Logger& log, std::span<const std::string_view> environment);
   ~InitSystem();
   InitSystem(const InitSystem&) = delete;
   InitSystem& operator=(const InitSystem&) = delete;
@@ -30,7 +30,7 @@ class InitSystem final : private port::Task {
   bool send();
 
   port::Loop& loop_;
-  port::TraceSink& log_;
+  port::Logger& log_;
   const std::string socket_;  ///< A path, or an abstract name that begins with '@'.
   Duration sign_period_;      ///< Between watchdog messages; 0: none are wanted.
   Instant next_sign_ = Instant::never();

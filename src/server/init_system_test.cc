@@ -36,8 +36,8 @@ struct OneTaskLoop final : port::Loop {
   Instant at = Instant::never();
 };
 
-struct Lines final : port::TraceSink {
-  void trace(const std::vector<TraceLine>& more) override { count += more.size(); }
+struct Lines final : port::Logger {
+  void log(const std::vector<LogLine>& more) override { count += more.size(); }
   std::size_t count = 0;
 };
 

@@ -8,8 +8,9 @@
 #include "core/base/urls.h"
 #include "core/base/version.h"
 #include "core/replica/members/forced_cluster.h"
-#include "server/debug_variables.h"
-#include "server/log_lines.h"
+#include "core/replica/snapshots/state_rows.h"
+#include "server/logging/log_lines.h"
+#include "server/metrics/debug_variables.h"
 
 namespace metastore::server {
 namespace {
@@ -26,12 +27,12 @@ constexpr std::uint64_t incarnation_mask = 0x7f'ffff;
 std::string milliseconds(Duration duration) { return std::to_string(duration.milliseconds()) + "ms"; }
 
 /// These are etcd's messages, because operators search for them.
-TraceLine quota_line(std::int64_t bytes) {
-  TraceLine line{TraceLevel::info, "enabled backend quota", {{"quota-size-bytes", bytes}}};
+LogLine quota_line(std::int64_t bytes) {
+  LogLine line{LogLevel::info, "enabled backend quota", {{"quota-size-bytes", bytes}}};
   if (bytes < 0) line.message = "disabled backend quota";
   if (bytes == default_quota_bytes) line.message = "enabled backend quota with default value";
   if (bytes > quota_bytes_advised_max) {
-    line.level = TraceLevel::warn;
+    line.level = LogLevel::warn;
     line.message = "quota exceeds the maximum value";
     line.fields.push_back({"quota-maximum-size-bytes", quota_bytes_advised_max});
   }
@@ -53,16 +54,16 @@ raft::LogWrite first_write(const MemberOptions::NewCluster& cluster) {
 
 /// Rewrites the engine's file if that frees at least `bytes_min`.
 port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Image>& image, std::uint64_t bytes_min,
-                                        port::TraceSink& log) {
+                                        port::Logger& log) {
   if (bytes_min == 0) return Done{};
   const auto free_bytes = engine.unused_bytes();
   if (!free_bytes) return free_bytes.error();
   // The file may have compacted records, whose erases waited for the flight recorder. Recovery has freed them.
   const std::uint64_t unused = free_bytes.value() + (image ? image->applier->store().freed_bytes() : 0);
   const bool is_due = unused >= bytes_min;
-  log.trace({{TraceLevel::info,
-              is_due ? "starting defragment" : "Skipping defragmentation",
-              {{"unused-bytes", unused}, {"bootstrap-defrag-threshold-bytes", bytes_min}}}});
+  log.log({{LogLevel::info,
+            is_due ? "starting defragment" : "Skipping defragmentation",
+            {{"unused-bytes", unused}, {"bootstrap-defrag-threshold-bytes", bytes_min}}}});
   if (!is_due) return Done{};
   if (image) {
     RowWriter erases;
@@ -72,7 +73,7 @@ port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Imag
   }
   const auto failure = engine.defragment();
   if (!failure) return failure.error();
-  if (!failure.value().empty()) log.trace({{TraceLevel::warn, "failed to defragment", {{"error", failure.value()}}}});
+  if (!failure.value().empty()) log.log({{LogLevel::warn, "failed to defragment", {{"error", failure.value()}}}});
   return Done{};
 }
 
@@ -84,7 +85,7 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
   // once the member is ready, as in etcd. Before that, requests would fail for lack of a leader, and some clients do
   // not retry.
   api::Gateway& gateway = member->gateway_;
-  gateway.calls().log_slow_calls(member->ports_.trace, options.tuning.slow_request);
+  gateway.calls().log_slow_calls(member->ports_.logger, options.tuning.slow_request);
   if (const auto status = member->listen(options.http_addresses, gateway.http_only(), "--listen-client-http-urls");
       !status) {
     return status.error();
@@ -151,7 +152,7 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   if (!recovered) return BootError{recovered.error().message};
   storage::Recovery& recovery = recovered.value();
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
-                                                options.tuning.defragment_bytes_min, ports_.trace);
+                                                options.tuning.defragment_bytes_min, ports_.logger);
   if (!defragmented) return BootError{defragmented.error().message};
   if (!options.forces_new_cluster) return std::move(recovery);
   if (recovery.recovered.log.entries.empty() && recovery.recovered.log.compacted.index == LogIndex(0)) {
@@ -211,7 +212,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   }
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation}, config.limits, config.seed,
-      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.trace});
+      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger});
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
@@ -220,7 +221,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .clients = authenticator_,
                .passwords = authenticator_,
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
-               .trace = ports_.trace,
+               .logger = ports_.logger,
                .supervisor = ports_.supervisor,
                .observer = ports_.observer},
               std::move(replica));
@@ -228,11 +229,11 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
 }
 
 void LocalMember::announce(const MemberOptions& options, const Config& config, const storage::Recovery& recovery) {
-  std::vector<TraceLine> lines;
+  std::vector<LogLine> lines;
   if (!recovery.torn.empty()) {
-    lines.push_back({TraceLevel::warn, "cut off a torn end of the log", {{"found", recovery.torn}}});
+    lines.push_back({LogLevel::warn, "cut off a torn end of the log", {{"found", recovery.torn}}});
   }
-  lines.push_back({TraceLevel::info,
+  lines.push_back({LogLevel::info,
                    recovery.created ? "starting a new member" : "restarting a member",
                    {{"version", std::string(metastore_version)},
                     {"etcd-version", std::string(etcd_version)},
@@ -247,26 +248,26 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
   for (const ListenAddress& address : options.client_addresses) {
     const std::string at = address_text(address.host, address.port);
     const bool is_plain = address.encrypted == nullptr;
-    lines.push_back({TraceLevel::info,
+    lines.push_back({LogLevel::info,
                      is_plain ? "serving client traffic without encryption" : "serving client traffic securely",
                      {{"address", at}}});
   }
   for (const ListenAddress& address : options.http_addresses) {
     lines.push_back(
-        {TraceLevel::info, "serving client traffic by HTTP", {{"address", address_text(address.host, address.port)}}});
+        {LogLevel::info, "serving client traffic by HTTP", {{"address", address_text(address.host, address.port)}}});
   }
   for (const ListenAddress& address : options.metrics_addresses) {
     const std::string at = address_text(address.host, address.port);
-    lines.push_back({TraceLevel::info, "serving metrics and health", {{"address", at}}});
+    lines.push_back({LogLevel::info, "serving metrics and health", {{"address", at}}});
   }
   for (const ListenAddress& address : options.peer_addresses) {
     const std::string at = address_text(address.host, address.port);
     const bool is_plain = address.encrypted == nullptr;
-    lines.push_back({TraceLevel::info,
+    lines.push_back({LogLevel::info,
                      is_plain ? "serving peer traffic without encryption" : "serving peer traffic securely",
                      {{"address", at}}});
   }
-  ports_.trace.trace(lines);
+  ports_.logger.log(lines);
 }
 
 void LocalMember::drain(port::Task& drained) {

@@ -10,8 +10,7 @@
 #include <vector>
 
 #include "api/gateway.h"
-#include "api/lock_service.h"
-#include "api/session_options.h"
+#include "api/locks/lock_service.h"
 #include "core/host/host.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -23,45 +22,15 @@
 #include "core/replica/config.h"
 #include "core/replica/members/members.h"
 #include "login/authenticator.h"
-#include "net/peer_link.h"
-#include "server/metrics.h"
-#include "server/tuning_flags.h"
+#include "net/peer/peer_link.h"
+#include "server/member_options.h"
+#include "server/metrics/metrics.h"
 #include "storage/checkpointer.h"
 #include "storage/log_memory.h"
 #include "storage/log_store.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {
-
-/// Where to listen.
-struct ListenAddress {
-  std::string host;
-  int port = 0;
-  port::Network* encrypted = nullptr;  ///< With TLS, through this network. Null: without, through the member's own.
-};
-
-struct MemberOptions {
-  /// Names, times and limits. Its identity and seed are ignored: they come from the data directory and from the loop.
-  Config config;
-  /// How to initialize an empty data directory. Without it an empty one is refused.
-  struct NewCluster {
-    MemberId self;
-    ClusterId cluster;
-    std::vector<Member> members;  ///< Empty: the member joins an existing cluster, and its log begins empty.
-  };
-  std::optional<NewCluster> new_cluster;
-  /// The cluster of `config.initial_peers`; 0: this member's. Peers of another cluster are ignored.
-  ClusterId initial_peers_cluster;
-  bool forces_new_cluster = false;  ///< With existing data: the member becomes the only one of its cluster.
-  api::SessionOptions sessions;
-  login::LoginOptions logins;
-  std::vector<ListenAddress> client_addresses;
-  std::vector<ListenAddress> http_addresses;  ///< If there are any, client_addresses serve only gRPC.
-  std::vector<ListenAddress> metrics_addresses;
-  std::vector<ListenAddress> peer_addresses;
-  MetricsDetail metrics_detail = MetricsDetail::basic;
-  Tuning tuning;  ///< The replica reads its part from `config`.
-};
 
 /// Where a member stores its data. The member owns the workers; the rest outlives it.
 struct StoragePorts {
@@ -78,7 +47,7 @@ struct MemberPorts {
   login::CryptoPorts crypto;
   port::Network& network;
   port::Network* peer_tls = nullptr;  ///< To peers whose URLs have https.
-  port::TraceSink& trace;
+  port::Logger& logger;
   port::Supervisor& supervisor;
   port::Observer* observer = nullptr;
   /// If set, replies go here instead of to the gateway, for requests that were posted to inbox().

@@ -9,17 +9,17 @@
 #include <chrono>
 #include <set>
 
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 #include "core/replica/members/member_id.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/worker_asio.h"
 #include "sim/world/crypto_sim.h"
-#include "storage/engine_lmdb.h"
 #include "storage/files_posix.h"
+#include "storage/lmdb/engine_lmdb.h"
 #include "storage/temp_directory_posix.h"
 
-namespace metastore::server {
+namespace metastore::server::member_test {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -44,12 +44,12 @@ class NotingNetwork final : public port::Network {
   int chosen_ = 0;
 };
 
-struct Lines final : port::TraceSink {
-  void trace(const std::vector<TraceLine>& more) override { all.insert(all.end(), more.begin(), more.end()); }
+struct Lines final : port::Logger {
+  void log(const std::vector<LogLine>& more) override { all.insert(all.end(), more.begin(), more.end()); }
   long count(std::string_view message) const {
-    return std::count_if(all.begin(), all.end(), [&](const TraceLine& line) { return line.message == message; });
+    return std::count_if(all.begin(), all.end(), [&](const LogLine& line) { return line.message == message; });
   }
-  std::vector<TraceLine> all;
+  std::vector<LogLine> all;
 };
 
 struct Failures final : port::Supervisor {
@@ -155,7 +155,7 @@ struct Fixture {
                                               .storage = std::move(storage),
                                               .crypto = {crypto},
                                               .network = network,
-                                              .trace = lines,
+                                              .logger = lines,
                                               .supervisor = failures});
     if (!booted) return booted.error();
     member = std::move(booted).value();
@@ -343,4 +343,4 @@ TEST_CASE_FIXTURE(Fixture, "a member destroyed under load keeps all acknowledged
 }
 
 }  // namespace
-}  // namespace metastore::server
+}  // namespace metastore::server::member_test

@@ -1,8 +1,8 @@
 # The simulator runs the same member over its own ports.
-member_deps = [api_dep, host_dep, login_dep, peer_dep, backup_dep]
+member_deps = [api_dep, replica_dep, login_dep, peer_dep, backup_dep]
 member_lib = static_library('member',
-  'debug_variables.cc', 'log_lines.cc', 'member.cc', 'metrics.cc', 'metrics_page.cc',
-  include_directories: root_inc, dependencies: member_deps)
+  'member.cc', 'logging/log_lines.cc', 'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
+  include_directories: root_inc, dependencies: [member_deps, cold_dep])
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
 
 if part != 'pure'
@@ -11,24 +11,32 @@ if part != 'pure'
     command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false'], fallback: 'unknown')
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
-    'absent_flags.cc', 'auth_flags.cc',
-    'bootstrap.cc', 'configuration.cc', 'environment.cc', 'flags.cc', 'init_system_posix.cc',
-    'initial_cluster.cc', 'log_posix.cc', 'process_posix.cc', 'tls_flags.cc', 'config_file.cc',
-    'config_file_posix.cc', 'discovery_flags.cc', 'log_file_posix.cc', 'log_flags.cc', 'yaml_settings.cc',
-    'feature_gates.cc', 'tuning_flags.cc',
-    'backup_flags.cc', build_version,
-    include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep])
+    'bootstrap.cc', 'init_system_posix.cc', 'process_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc',
+    'flags/config_file.cc', 'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc',
+    'flags/environment.cc', 'flags/feature_gates.cc', 'flags/flags.cc', 'flags/initial_cluster.cc',
+    'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
+    'logging/log_file_posix.cc', 'logging/log_posix.cc',
+    'commands/backup_flags.cc', build_version,
+    include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
-  discovery_dep = declare_dependency(link_with: static_library('discovery',
-    'blocking_client_asio.cc', 'dns_discovery_asio.cc', 'token_discovery_asio.cc',
-    dependencies: [member_dep, net_dep, proto_dep], build_by_default: false))
-  if part != 'threads'
-    test('server', executable('server_test',
-      'bootstrap_test.cc', 'config_file_test.cc', 'environment_test.cc', 'flags_test.cc', 'init_system_test.cc',
-      'initial_cluster_test.cc', 'log_lines_test.cc', 'metrics_page_test.cc', 'tls_flags_test.cc',
-      dependencies: [server_dep, doctest_dep]), suite: 'unit')
-  endif
-  test('member', executable('member_test', 'member_test.cc',
-    dependencies: [server_dep, net_dep, storage_lmdb_dep, storage_posix_dep, doctest_dep]),
-    suite: part == 'threads' ? 'threads' : 'unit')
+endif
+# What only the server's program has.
+program_sources = files(
+  'flight_recorder_asio.cc', 'networks_asio.cc', 'commands/backup_commands_posix.cc',
+  'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
+  'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc',
+)
+member_test_source = files('member_test.cc')
+if part == 'all' or part == 'checked'
+  # One program, because the replica's headers take longer to compile than most of these tests.
+  test('server', executable('server_test', backup_test_source, recorder_test_source, member_test_source,
+    'bootstrap_test.cc', 'init_system_test.cc', 'log_worker_test.cc', 'flags/config_file_test.cc',
+    'flags/environment_test.cc', 'flags/flags_test.cc', 'flags/initial_cluster_test.cc', 'flags/tls_flags_test.cc',
+    'logging/log_lines_test.cc', 'metrics/metrics_page_test.cc',
+    dependencies: [server_dep, recorder_dep, net_dep, storage_lmdb_dep, storage_posix_dep, sim_world_dep, doctest_dep]),
+    suite: 'unit', timeout: 240)
+elif part == 'threads'
+  test('threads', executable('threads_test', worker_test_source, member_test_source, 'log_worker_test.cc',
+    dependencies: [server_dep, net_dep, storage_lmdb_dep, storage_posix_dep, doctest_dep]), suite: 'threads',
+    timeout: 120)
 endif

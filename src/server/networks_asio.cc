@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "net/self_signed_openssl.h"
+#include "net/tls/self_signed_openssl.h"
 #include "net/worker_asio.h"
-#include "server/discovery_asio.h"
-#include "server/initial_cluster.h"
+#include "server/discovery/discovery_asio.h"
+#include "server/flags/initial_cluster.h"
 
 namespace metastore::server {
 namespace {
@@ -41,6 +41,22 @@ Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, cons
   return std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
 }
 
+/// Two URLs of one address, with and without TLS, become one.
+std::vector<ListenAddress> addresses_of(const std::vector<Url>& urls, net::TlsNetwork* encryption) {
+  std::vector<ListenAddress> addresses;
+  for (const Url& url : urls) {
+    const auto known = std::find_if(addresses.begin(), addresses.end(), [&url](const ListenAddress& address) {
+      return address.host == url.host && address.port == url.port;
+    });
+    if (known != addresses.end()) {
+      known->encrypted = &encryption->mixed();
+    } else {
+      addresses.push_back({url.host, url.port, url.is_encrypted() ? encryption : nullptr});
+    }
+  }
+  return addresses;
+}
+
 }  // namespace
 
 Result<Encryption, std::string> encryption_of(const Configuration& configuration, net::LoopAsio& loop,
@@ -60,6 +76,13 @@ Result<Encryption, std::string> encryption_of(const Configuration& configuration
   return Encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
 }
 
+void set_addresses(const Configuration& configuration, const Encryption& encryption, MemberOptions& options) {
+  options.client_addresses = addresses_of(configuration.listen_client_urls, encryption.clients.get());
+  options.http_addresses = addresses_of(configuration.listen_client_http_urls, encryption.clients.get());
+  options.metrics_addresses = addresses_of(configuration.listen_metrics_urls, encryption.clients.get());
+  options.peer_addresses = addresses_of(configuration.listen_peer_urls, encryption.peers.get());
+}
+
 Result<Configuration, std::string> discover(const Configuration& configuration, net::LoopAsio& loop,
                                             const net::TlsPorts& ports) {
   const DiscoveryPlan& plan = configuration.discovery;
@@ -67,12 +90,11 @@ Result<Configuration, std::string> discover(const Configuration& configuration, 
   const auto tls = encrypt({plan.tls}, plan.endpoints, {}, 0, loop, ports, "rejected a discovery endpoint");
   if (!tls) return tls.error();
   const std::vector<std::string>& urls = configuration.advertise_peer_urls;
-  const auto found = plan.token.empty() ? discover_by_dns(loop, ports.trace, plan, urls)
-                                        : discover_by_token(loop, {ports.network, tls.value().get()}, ports.trace, plan,
-                                                            configuration.name, urls);
+  const auto found = plan.token.empty() ? discover_by_dns(loop, ports.logger, plan, urls)
+                                        : discover_by_token(loop, {ports.network, tls.value().get()}, ports.logger,
+                                                            plan, configuration.member.config.name, urls);
   if (!found) return found.error();
-  ports.trace.trace(
-      {{TraceLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
+  ports.logger.log({{LogLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
   return with_members(configuration, found.value().members, found.value().self);
 }
 

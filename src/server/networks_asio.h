@@ -9,9 +9,9 @@
 
 #include "core/base/result.h"
 #include "net/loop_asio.h"
-#include "net/peer_inquiry.h"
-#include "net/tls_network_openssl.h"
-#include "server/configuration.h"
+#include "net/peer/peer_inquiry.h"
+#include "net/tls/tls_network_openssl.h"
+#include "server/flags/configuration.h"
 
 namespace metastore::server {
 
@@ -23,6 +23,9 @@ struct Encryption {
 
 Result<Encryption, std::string> encryption_of(const Configuration& configuration, net::LoopAsio& loop,
                                               const net::TlsPorts& ports);
+
+/// Tells `options` where the member listens, and through which of the networks.
+void set_addresses(const Configuration& configuration, const Encryption& encryption, MemberOptions& options);
 
 /// The configuration for the bootstrap of a member without data: with the members that discovery finds, if it is
 /// wanted.

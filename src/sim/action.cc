@@ -250,19 +250,18 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
 }  // namespace
 
 bool is_fault(const Action& action) {
-  return std::visit(Overloaded{[](const Boot& boot) {
-                                 return boot.power_off_after > 0 || boot.flip || boot.misplaced ||
-                                        boot.configuration > 0;
-                               },
-                               [](const PowerOff&) { return true; }, [](const Kill&) { return true; },
-                               [](const Stop&) { return true; }, [](const BreakDisk&) { return true; },
-                               [](const SwapDisk&) { return true; }, [](const StallDisk&) { return true; },
-                               [](const Pause&) { return true; }, [](const JumpClock&) { return true; },
-                               [](const CutLinks&) { return true; }, [](const auto&) { return false; }},
-                    action.kind);
+  return visit(Overloaded{[](const Boot& boot) {
+                            return boot.power_off_after > 0 || boot.flip || boot.misplaced || boot.configuration > 0;
+                          },
+                          [](const PowerOff&) { return true; }, [](const Kill&) { return true; },
+                          [](const Stop&) { return true; }, [](const BreakDisk&) { return true; },
+                          [](const SwapDisk&) { return true; }, [](const StallDisk&) { return true; },
+                          [](const Pause&) { return true; }, [](const JumpClock&) { return true; },
+                          [](const CutLinks&) { return true; }, [](const auto&) { return false; }},
+               action.kind);
 }
 
-std::string action_text(const ActionKind& kind) { return std::visit(ActionPrinter(), kind); }
+std::string action_text(const ActionKind& kind) { return visit(ActionPrinter(), kind); }
 
 std::optional<ActionKind> parse_action(const std::vector<std::string>& words, std::string& reason) {
   WordReader reader(words);

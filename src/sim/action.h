@@ -10,10 +10,10 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/base/variant.h"
 #include "core/host/port/loop.h"
 #include "sim/history/operation.h"
 #include "sim/world/files_sim.h"
@@ -208,9 +208,9 @@ struct CallLockService {
 };
 
 using ActionKind =
-    std::variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
-                 MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
-                 CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService>;
+    Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
+            MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
+            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService>;
 
 struct Action {
   Instant at;

@@ -3,25 +3,14 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
 #include "core/base/field_codec.h"
-#include "core/kv/request.h"
 #include "sim/timeline.h"
 
 namespace metastore::sim {
 namespace {
-
-/// The minimum number of turns between two checks of a replica's invariants.
-constexpr std::uint64_t turns_between_invariants = 1'024;
-
-/// How often a leader notes the remaining time of leases, which notes give in whole seconds; zero: never.
-Duration note_interval(const Limits& limits) {
-  if (limits.lease_checkpoint_ms == 0) return Duration();
-  return std::max(Duration::milliseconds(static_cast<std::int64_t>(limits.lease_checkpoint_ms)), Duration::seconds(1));
-}
 
 enum RecordKind : std::uint8_t { boot_record, input_record, effects_record };
 
@@ -45,10 +34,7 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
       id_(member_id(number)),
       is_admitted_(number <= surroundings.plan.members),
       is_newcomer_(!is_admitted_),
-      changes_(id_, Duration()),
-      lease_clock_(surroundings.judge.lease_log(), Duration(), Duration()),
-      disk_checker_(surroundings.plan.disk.report_max),
-      backlog_(Limits()) {
+      disk_checker_(surroundings.plan.disk.report_max) {
   const Origin* const origin = around_.plan.origin;
   if (origin == nullptr) return;
   id_ = origin->members[number - 1];
@@ -74,19 +60,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   loop_->jump(jumped_);
   Origin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
   if (origin != nullptr) loop_->start_at(origin->now);
-  backlog_counts_ += backlog_.counts();
   const MemberSettings settings = settings_of(around_.plan, configuration);
-  backlog_ = BacklogChecker(settings.limits);
-  changes_judged_ += changes_.judged();
-  changes_ = ChangeChecker(id_, Duration::milliseconds(static_cast<std::int64_t>(settings.limits.peer_settled_ms)));
-  election_timeout_ = settings.election_timeout;
-  leaderless_.on_boot(election_timeout_);
-  streams_expired_ += streams_.expired();
-  streams_ = StreamChecker();
-  leases_inherited_ += lease_clock_.inherited();
-  leases_inherited_in_part_ += lease_clock_.inherited_in_part();
-  lease_clock_ = LeaseClock(around_.judge.lease_log(), election_timeout_, note_interval(settings.limits));
-  keep_alives_.clear();
   auto worker =
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "worker " + boot_name), around_.plan.disk);
   worker_ = worker.get();
@@ -107,7 +81,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
                                            .storage = std::move(storage),
                                            .crypto = std::move(crypto),
                                            .network = *network_,
-                                           .trace = *this,
+                                           .logger = *this,
                                            .supervisor = *this,
                                            .observer = this,
                                            .clients = around_.plan.is_over_http2 ? nullptr : &transport_,
@@ -127,12 +101,14 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   member_ = std::move(booted).value();
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
   if (around_.plan.tuning.trace_bytes > 0) start_recorder(boot_name);
-  twin_.on_boot();
-  check_invariants();
-  chart_log();
+  subject_.id = id_;
+  subject_.is_on_own_disk = is_on_own_disk();
+  subject_.member = member_.get();
+  subject_.loop = loop_.get();
+  subject_.files = &files();
+  member_judge_.on_booted(settings, boots_);
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
-  around_.judge.service().on_started(around_.world.now(), id_);
 }
 
 void Machine::start_recorder(const std::string& boot_name) {
@@ -143,10 +119,6 @@ void Machine::start_recorder(const std::string& boot_name) {
       recorder::RecorderPorts{*loop_, trace_files_, trace_files_, *recorder_worker_, *engine_worker_, *this});
   ASSERT(recorder_->start().ok());
   member_->record_with(*recorder_);
-}
-
-void Machine::judge_twin(std::string complaint) {
-  if (!complaint.empty()) around_.judge.fail({"twin", around_.world.now(), std::move(complaint)});
 }
 
 void Machine::admit(MemberId id) {
@@ -192,8 +164,8 @@ void Machine::swap_disk() {
 }
 
 void Machine::drain() {
-  ASSERT(!is_down() && !is_draining_);
-  is_draining_ = true;
+  ASSERT(!is_down() && !run_.is_draining);
+  run_.is_draining = true;
   member_->drain(drained_);
 }
 
@@ -216,8 +188,7 @@ void Machine::pause(Duration length) {
   engine_worker_->pause();
   message_faults_.pause();
   around_.network.freeze(number_);
-  serves_ = false;
-  around_.judge.service().on_fault(around_.world.now());
+  member_judge_.on_paused();
   resumption_ = around_.world.after(length, resuming_);
 }
 
@@ -226,15 +197,13 @@ void Machine::resume() {
   around_.world.cancel(resumption_);
   const Duration paused = around_.world.now() - *std::exchange(paused_at_, std::nullopt);
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "the process goes on");
-  // The time of the pause does not count against the member.
-  around_.judge.replies_of(id_).on_paused(paused);
+  member_judge_.on_resumed(paused);
   disk_checker_.on_paused(paused);
   loop_->resume();
   worker_->resume();
   engine_worker_->resume();
   message_faults_.resume();
   around_.network.thaw(number_);
-  around_.judge.service().on_fault(around_.world.now());
 }
 
 void Machine::jump(Duration by) {
@@ -247,10 +216,10 @@ bool Machine::settle() {
   if (files().has_broken() && !is_paused()) {
     around_.judge.take(disk_checker_.on_broken(around_.world.now(), files().has_retried()));
   }
-  const bool is_over = !files().powered() || is_drained_ || has_failed_;
+  const bool is_over = !files().powered() || run_.is_drained || run_.has_failed;
   if (!is_over) return false;
   if (!files().powered()) darken(around_, number_);
-  if (is_drained_ && is_removed_) {
+  if (run_.is_drained && run_.is_removed) {
     is_admitted_ = false;
     former_.push_back(id_);
   }
@@ -261,18 +230,9 @@ bool Machine::settle() {
 void Machine::clear() {
   if (!is_down()) {
     last_configurations_ = configurations();
-    ServiceChecker& service = around_.judge.service();
-    service.on_stopped(id_);
-    // The operating system closes its connections, unless the power failed. A member that has handed over is not
-    // missed.
-    if (serves_ && !around_.network.is_dark(number_)) {
-      service.on_leader_leaving(around_.world.now(), id_);
-    } else if (!has_resigned_ || status().is_leader) {
-      service.on_fault(around_.world.now());
-    }
+    member_judge_.on_stopping(!around_.network.is_dark(number_));
   }
   disk_checker_.on_down();
-  recipe_steps_.on_down(around_.world.now());
   if (worker_ != nullptr) stalls_ += worker_->stalls();
   worker_ = engine_worker_ = nullptr;
   around_.world.cancel(resumption_);
@@ -285,25 +245,16 @@ void Machine::clear() {
   recorder_.reset();
   loop_.reset();
   if (was_paused) around_.network.thaw(number_);
-  is_removed_ = false;
-  is_draining_ = false;
-  has_image_step_ = has_offer_ = has_begun_installing_ = has_begun_to_lead_ = false;
-  is_drained_ = false;
-  has_failed_ = false;
-  unwritten_.clear();
-  is_installing_ = serves_ = has_resigned_ = false;
-  led_term_ = Term();
-  committed_ = LogIndex();
-  hashes_asked_.clear();
+  run_ = {};
 }
 
 void Machine::dismiss() {
-  is_removed_ = true;
-  if (!is_draining_) drain();
+  run_.is_removed = true;
+  if (!run_.is_draining) drain();
 }
 
 void Machine::member_failed(const port::StorageError& error) {
-  has_failed_ = true;
+  run_.has_failed = true;
   around_.judge.take(disk_checker_.on_failure(around_.world.now(), error.message, has_working_disk()));
 }
 
@@ -312,55 +263,9 @@ void Machine::on_input(const Input& input) {
   Encoder encoder(encoded_);
   write_value(encoder, input);
   around_.hash.add(input_record, number_, encoded_);
-  judge_twin(twin_.on_input(input, encoded_));
-  if (around_.plan.has_users()) around_.judge.access().on_input(number_, input, member_->replica());
-  if (const auto* request = std::get_if<ClientRequest>(&input.event)) {
-    around_.judge.take(around_.judge.replies_of(id_).on_request(input.now, request->id, request->deadline));
-    recipe_steps_.on_request(*request, around_.world.now());
-    hear_of_change(*request, input.now);
-    if (request->method == kv::Method::hash) hashes_asked_.insert(request->id);
-    kv::MoveLeaderRequest move;
-    if (request->method == kv::Method::move_leader && kv::read(request->message.view(), move)) {
-      around_.judge.elections().on_move_asked(input.now, id_, request->id, move.target);
-    }
-  }
-  if (const auto* written = std::get_if<CheckpointWritten>(&input.event)) {
-    backlog_.on_checkpoint(written->applied_index);
-  }
-  if (std::holds_alternative<ImageInstalled>(input.event)) {
-    is_installing_ = false;
-    around_.judge.service().on_delay(around_.world.now());
-  }
-  if (const auto* written = std::get_if<LogWritten>(&input.event)) {
-    hear_of_disk(written->id);
-    if (is_on_own_disk()) around_.judge.durable_logs().on_written(id_, written->id);
-    if (backlog_.on_log_written(written->id)) judge_log_files();
-  }
-  if (const auto* message = std::get_if<Envelope>(&input.event)) {
-    has_offer_ = has_offer_ || std::holds_alternative<raft::SnapshotOffer>(message->message);
-  }
-  if (const auto* connected = std::get_if<PeerConnected>(&input.event)) {
-    changes_.on_connected(input.now, connected->peer);
-    around_.judge.service().on_connection(around_.world.now(), connected->peer);
-  }
-  const auto disconnected = [this](MemberId peer) {
-    changes_.on_disconnected(peer);
-    around_.judge.service().on_connection(around_.world.now(), peer);
-  };
-  if (const auto* refused = std::get_if<PeerUnreachable>(&input.event)) disconnected(refused->peer);
-  if (const auto* lost = std::get_if<PeerLost>(&input.event)) disconnected(lost->peer);
-  if (const auto* opened = std::get_if<StreamOpened>(&input.event)) {
-    const bool has_leader = member_->replica().status().leader != MemberId();
-    leaderless_.on_opened(opened->id, opened->require_leader, has_leader);
-    streams_.on_opened(opened->id, opened->deadline);
-    if (opened->method == kv::Method::lease_keep_alive) keep_alives_.insert(opened->id);
-  }
-  if (const auto* closed = std::get_if<StreamClosed>(&input.event)) {
-    leaderless_.on_closed(closed->id);
-    streams_.on_closed(closed->id);
-    keep_alives_.erase(closed->id);
-    around_.judge.replies_of(id_).on_closed(closed->id);
-  }
+  member_judge_.on_input(input, encoded_);
+  const auto* message = get_if<Envelope>(&input.event);
+  if (message != nullptr && holds_alternative<raft::SnapshotOffer>(message->message)) run_.has_offer = true;
   if (around_.timeline != nullptr) around_.timeline->on_input(number_, input);
   if (around_.trace.is_wanted()) {
     around_.trace.add(around_.world.now(), name_, describe(input));
@@ -372,61 +277,62 @@ void Machine::on_effects(const Effects& effects) {
   Encoder encoder(encoded_);
   write_value(encoder, effects);
   around_.hash.add(effects_record, number_, encoded_);
-  const Instant now = loop_->now();
-  Judge& judge = around_.judge;
-  judge_ends(effects);
-  ReplyChecker& replies = judge.replies_of(id_);
-  for (const Reply& reply : effects.replies) judge.take(replies.on_reply(now, reply.id));
-  for (const StreamEnd& end : effects.stream_ends) judge.take(replies.on_stream_end(now, end.id));
-  judge.take(replies.on_turn(now));
-  has_image_step_ = has_image_step_ || !effects.image_steps.empty();
-  for (const raft::LogWrite& write : effects.log_writes) {
-    // A mark of the member's own compaction releases log segments. The mark of a snapshot does not.
-    const bool is_snapshot = write.mark && write.release_to == LogIndex();
-    has_begun_installing_ = has_begun_installing_ || is_snapshot;
-    is_installing_ = is_installing_ || is_snapshot;
-  }
-  const Replica& replica = member_->replica();
-  const ReplicaStatus status = replica.status();
-  judge.on_applied(around_.world.now(), boots_ * around_.plan.machines() + number_, status.applied_index,
-                   replica.hash());
-  around_.history.learns(number_, status.is_learner, around_.world.now());
-  if (around_.plan.has_users()) judge.access().on_effects(number_, now, effects, replica);
-  if (!judge.access().complaint().empty()) judge.fail({"O7", around_.world.now(), judge.access().complaint()});
-  for (const Reply& reply : effects.replies) recipe_steps_.on_reply(reply, around_.world.now());
-  judge_raft(status, effects);
-  judge_commits(status);
-  judge_backlog(status, effects);
-  judge_hashes(status, effects);
-  judge_moves(status, effects);
-  judge_changes(effects);
-  judge_streams(status, effects);
-  judge_leases(status, effects);
-  judge_service(status, effects);
-  chart(status, effects);
-  judge_log(status, effects);
-  announce_compactions(effects);
-  for (const TraceLine& line : effects.trace) {
-    if (line.message == "sending database snapshot to client") judge.backed_up().emplace(status.applied_index, replica);
-  }
-  judge_twin(twin_.on_effects(effects, replica));
-  if (++turns_ >= invariants_due_) {
-    check_invariants();
-    // The check takes time in proportion to the number of revisions, so it runs less often when there are many.
-    const auto revisions = static_cast<std::uint64_t>(status.revision.value());
-    invariants_due_ = turns_ + std::max(turns_between_invariants, revisions);
-  }
+  const ReplicaStatus status = member_->replica().status();
+  member_judge_.on_turn(status, effects);
+  if (!effects.image_steps.empty()) run_.has_image_step = true;
+  if (std::any_of(effects.log_writes.begin(), effects.log_writes.end(), marks_snapshot))
+    run_.has_begun_installing = true;
+  if (status.is_leader && std::exchange(run_.led_term, status.term) != status.term) run_.has_begun_to_lead = true;
   if (around_.timeline != nullptr) around_.timeline->on_effects(number_, effects);
   if (around_.trace.is_wanted()) {
     around_.trace.add(around_.world.now(), name_, describe(effects));
   }
 }
 
-void Machine::trace(const std::vector<TraceLine>& lines) {
-  for (const TraceLine& line : lines) {
+void Machine::log(const std::vector<LogLine>& lines) {
+  for (const LogLine& line : lines) {
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }
+}
+
+void Machine::count(Counts& counts) const {
+  member_judge_.count(counts);
+  const CrashCounts& crash = files().counts();
+  counts.add("fault: un-synced writes lost", crash.writes_lost);
+  counts.add("fault: un-synced writes torn", crash.writes_torn);
+  counts.add("fault: un-synced writes reordered", crash.writes_reordered);
+  counts.add("fault: file sizes lost", crash.sizes_lost);
+  counts.add("fault: names lost", crash.names_lost);
+  counts.add("fault: disk stalls", stalls_);
+  counts.add("fault: syncs that fail", files().fault_counts().sync_errors);
+  counts.add("fault: writes that fail", files().fault_counts().write_errors);
+  counts.add("fault: full disks", files().fault_counts().full);
+
+  counts.add("judged: O11 boots", boots_);
+
+  /// How often the member logged this message.
+  const auto logged = [this](std::string_view fact) {
+    const auto found = facts_.find(fact);
+    return found == facts_.end() ? 0 : found->second;
+  };
+  counts.add("mark: a torn end of the log was cut off", logged("cut off a torn end of the log"));
+  counts.add("mark: the power went before there was a member", failed_first_boots_);
+  counts.add("mark: checkpoints written", disk_->engines.counts().checkpoints);
+  counts.add("mark: boots from a checkpoint", disk_->engines.counts().reopened);
+
+  if (around_.plan.machines() == 1) return;
+  counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  counts.add("fault: messages between members lost", messages().lost);
+  counts.add("fault: messages between members repeated", messages().repeated);
+  counts.add("fault: messages between members late", messages().late);
+  if (around_.plan.newcomers == 0) return;
+  counts.add("mark: members that added a voter", logged("added member"));
+  counts.add("mark: members that added a learner", logged("added learner"));
+  counts.add("mark: members that promoted a learner", logged("promoted member"));
+  counts.add("mark: members that updated one", logged("updated member"));
+  counts.add("mark: members that removed one", logged("removed member"));
+  counts.add("mark: members that left", former_.size());
 }
 
 server::MemberOptions Machine::options(const MemberSettings& settings) const {

@@ -1,15 +1,13 @@
 // One simulated machine: a disk and a member, which is built from the production code over simulated ports. The member
-// can be booted, stopped, killed, or lose its power. All its inputs and effects go into the rolling hash and to the
-// judge.
+// can be booted, stopped, killed, or lose its power. All its inputs and effects go into the rolling hash and to its
+// MemberJudge.
 #ifndef METASTORE_SIM_MACHINE_H_
 #define METASTORE_SIM_MACHINE_H_
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,21 +16,14 @@
 #include "core/host/port/loop.h"
 #include "recorder/recorder.h"
 #include "server/member.h"
-#include "sim/checkers/backlog.h"
-#include "sim/checkers/changes.h"
 #include "sim/checkers/disks.h"
-#include "sim/checkers/leaderless.h"
-#include "sim/checkers/lease_clocks.h"
-#include "sim/checkers/matches.h"
-#include "sim/checkers/streams.h"
 #include "sim/clients/client_transport.h"
-#include "sim/clients/recipe_steps.h"
 #include "sim/engine_sim.h"
 #include "sim/faults/message_faults.h"
 #include "sim/judge.h"
+#include "sim/judging/member_judge.h"
 #include "sim/plan.h"
 #include "sim/recordings/origin.h"
-#include "sim/recordings/twin.h"
 #include "sim/rolling_hash.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
@@ -51,7 +42,7 @@ class Timeline;
 /// The peer URL of the member on the machine with this number.
 std::string peer_url_of(std::uint64_t number);
 
-class Machine final : private port::Supervisor, private port::Observer, private port::TraceSink {
+class Machine final : private port::Supervisor, private port::Observer, private port::Logger {
  public:
   /// What all machines of a run share.
   struct Surroundings {
@@ -113,20 +104,20 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// down.
   bool settle();
   bool is_down() const { return member_ == nullptr; }
-  bool is_draining() const { return is_draining_; }
+  bool is_draining() const { return run_.is_draining; }
   /// Whether the member has begun to stage or install a part of a snapshot since the last call.
-  bool take_image_step() { return std::exchange(has_image_step_, false); }
+  bool take_image_step() { return std::exchange(run_.has_image_step, false); }
   /// Whether the member was offered a snapshot since the last call.
-  bool take_offer() { return std::exchange(has_offer_, false); }
+  bool take_offer() { return std::exchange(run_.has_offer, false); }
   /// Whether its log has restarted at the mark of a snapshot since the last call.
-  bool take_installing() { return std::exchange(has_begun_installing_, false); }
+  bool take_installing() { return std::exchange(run_.has_begun_installing, false); }
   /// Whether the member became leader since the last call.
-  bool take_leadership() { return std::exchange(has_begun_to_lead_, false); }
+  bool take_leadership() { return std::exchange(run_.has_begun_to_lead, false); }
   /// From now on, none of its messages to peers is lost, repeated or late.
   void heal() { message_faults_.heal(); }
 
   /// The state of its member for the service checker, without `speaks_to`. Requires: !is_down().
-  RunningMember running_member() const;
+  RunningMember running_member() const { return member_judge_.running_member(); }
   /// Whether its member believes that it is connected to `peer`. Requires: !is_down().
   bool is_connected(MemberId peer) const { return member_->peer_link().is_connected(peer); }
 
@@ -157,6 +148,20 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     EnginesSim engines{files};
   };
 
+  /// What has happened since the member started.
+  struct Run {
+    bool is_removed = false;
+    bool is_draining = false;
+    bool is_drained = false;
+    bool has_failed = false;
+    Term led_term;  ///< The latest term that it led.
+    // The faults take these, to strike at the worst moment.
+    bool has_image_step = false;
+    bool has_offer = false;
+    bool has_begun_installing = false;
+    bool has_begun_to_lead = false;
+  };
+
   class Drained final : public port::Task {
    public:
     explicit Drained(bool& is_drained) : is_drained_(is_drained) {}
@@ -170,43 +175,11 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void member_removed() override { dismiss(); }
   void on_input(const Input& input) override;
   void on_effects(const Effects& effects) override;
-  void trace(const std::vector<TraceLine>& lines) override;
+  void log(const std::vector<LogLine>& lines) override;
 
   server::MemberOptions options(const MemberSettings& settings) const;
   void clear();
   void start_recorder(const std::string& boot_name);
-  void judge_twin(std::string complaint);
-  /// Tells the judge what the log on disk holds: after a boot, and after each turn.
-  void chart_log();
-  void chart(const ReplicaStatus& status, const Effects& effects);
-  void judge_raft(const ReplicaStatus& status, const Effects& effects);
-  void judge_commits(const ReplicaStatus& status);
-  /// Requires: chart() was called for this turn.
-  void judge_log(const ReplicaStatus& status, const Effects& effects);
-  void judge_backlog(const ReplicaStatus& status, const Effects& effects);
-  void judge_log_files();
-  void judge_hashes(const ReplicaStatus& status, const Effects& effects);
-  void hear_of_change(const ClientRequest& request, Instant now);
-  void judge_changes(const Effects& effects);
-  void judge_streams(const ReplicaStatus& status, const Effects& effects);
-  void judge_leases(const ReplicaStatus& status, const Effects& effects);
-  bool counts_leases(const ReplicaStatus& status) const;
-  /// Reports what may delay the election of the next leader.
-  void judge_service(const ReplicaStatus& status, const Effects& effects);
-  /// It leads, accepts proposals, and has committed an entry of its term.
-  bool is_serving(const ReplicaStatus& status) const;
-  void hear_of_disk(LogWriteId written);
-  /// Whether the refused vote has a reason that costs the candidate time: there is another candidate, this member's log
-  /// is longer, or this member has not noticed yet that its leader is gone.
-  bool may_refuse(const raft::VoteReply& refusal, const ReplicaStatus& status, MemberId candidate) const;
-  void see_followers_catch_up(const ReplicaStatus& status);
-  /// Adds what the log says about leases to the shared LeaseLog, as soon as one member has applied it.
-  void tell_of_leases(LogIndex applied);
-  /// Requires: the ReplyChecker has not seen the replies of this turn yet.
-  void judge_ends(const Effects& effects);
-  void judge_moves(const ReplicaStatus& status, const Effects& effects);
-  /// Reports an automatic compaction to the history before it removes anything.
-  void announce_compactions(const Effects& effects);
 
   Surroundings around_;
   ClientTransport& transport_;
@@ -225,7 +198,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   storage::MemoryFiles trace_files_;
   std::unique_ptr<recorder::Recorder> recorder_;
   std::unique_ptr<WorkerSim> recorder_worker_;
-  Twin twin_{Prng(around_.plan.seed, "twin"), number_ == 1 + around_.plan.seed % around_.plan.members};
   std::optional<Instant> paused_at_;
   Calling<&Machine::resume> resuming_{*this};
   World::Ticket resumption_;
@@ -233,54 +205,17 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   MemberId id_;
   bool is_admitted_ = false;
   std::vector<Peer> initial_peers_;
-  bool is_removed_ = false;  ///< In this run of the member.
-  bool is_newcomer_;         ///< Its member was not in the initial cluster.
+  bool is_newcomer_;  ///< Its member was not in the initial cluster.
   std::vector<MemberId> former_;
-  bool is_draining_ = false;
-  bool has_image_step_ = false;
-  bool has_offer_ = false;
-  bool has_begun_installing_ = false;
-  bool has_begun_to_lead_ = false;
-  bool is_drained_ = false;
-  Drained drained_{is_drained_};
-  bool has_failed_ = false;
+  Run run_;
+  Drained drained_{run_.is_drained};
   std::vector<std::vector<MemberId>> last_configurations_;
-  Duration election_timeout_;         ///< In this run of the member.
-  std::set<RequestId> hashes_asked_;  ///< Requests for the hash of the whole state, without a reply yet.
-  LogIndex committed_;                ///< The commit index at the end of the last turn.
-  std::vector<Term> risen_;           ///< Scratch: the terms of the entries committed since then.
-  Term led_term_;                     ///< The latest term that this run of the member led.
-  Term lease_term_;                   ///< The last term in which it began to count leases down.
-  RecipeSteps recipe_steps_{around_.history, around_.judge, number_};
-  MatchChecker matches_;
-  ChangeChecker changes_;
-  std::uint64_t changes_judged_ = 0;  ///< In former runs of the member.
-  LeaderlessChecker leaderless_;
-  LeaseClock lease_clock_;
-  std::set<RequestId> keep_alives_;     ///< Open keep-alive streams.
-  std::uint64_t leases_inherited_ = 0;  ///< In former runs of the member, as the next.
-  std::uint64_t leases_inherited_in_part_ = 0;
-  StreamChecker streams_;
-  std::uint64_t streams_expired_ = 0;  ///< In former runs of the member.
-  std::deque<std::pair<LogWriteId, Instant>>
-      unwritten_;                   ///< Log writes that are not durable yet, with their start times.
-  std::uint64_t overflowed_ = 0;    ///< Messages to peers that were dropped because a queue was full.
-  std::uint64_t connections_ = 0;   ///< To peers, as often as one was made.
-  bool is_installing_ = false;      ///< Its log starts at the mark of a snapshot that is not installed yet.
-  MemberId leader_;                 ///< That it followed at its last turn.
-  bool serves_ = false;             ///< is_serving(), at its last turn.
-  bool has_resigned_ = false;       ///< It served as leader, and gave that up for another member.
-  std::pair<Term, bool> unserved_;  ///< The last term that it led without serving, and whether it was handing over.
-  LogIndex last_before_;            ///< The end of its log when that began.
-  std::uint64_t caught_up_ = 0;     ///< The followers' match indexes up to that end, added up.
+  Subject subject_{around_.plan, around_.world, around_.history, number_};
+  MemberJudge member_judge_{subject_, around_.judge};
   DiskChecker disk_checker_;
-  BacklogChecker backlog_;
-  BacklogCounts backlog_counts_;  ///< Of former runs of the member.
   std::uint64_t boots_ = 0;
   std::uint64_t failed_first_boots_ = 0;
   std::uint64_t stalls_ = 0;
-  std::uint64_t turns_ = 0;
-  std::uint64_t invariants_due_ = 0;  ///< The turn of the next check of invariants.
   std::map<std::string, std::uint64_t, std::less<>> facts_;
   std::string encoded_;  ///< Scratch.
 };

@@ -1,59 +1,52 @@
-# The simulated outside world: its tests are tests of the tester.
-sim_world_lib = static_library('sim_world',
-  'world/file_image.cc', 'world/files_sim.cc', 'world/loop_sim.cc', 'world/network_sim.cc', 'world/trace_log.cc',
-  'world/world.cc',
-  include_directories: root_inc)
-sim_world_dep = declare_dependency(link_with: sim_world_lib, dependencies: base_dep)
 # What judges a run. It shares nothing with what it judges but base's identifiers.
 sim_checkers_lib = static_library('sim_checkers',
   'checkers/backlog.cc', 'checkers/changes.cc', 'checkers/commits.cc', 'checkers/disks.cc', 'checkers/durable_logs.cc',
   'checkers/elections.cc', 'checkers/leaderless.cc', 'checkers/lease_clocks.cc', 'checkers/liveness.cc',
   'checkers/log_outline.cc', 'checkers/logs.cc', 'checkers/matches.cc', 'checkers/quorum.cc', 'checkers/replay.cc',
-  'checkers/replies.cc', 'checkers/retention.cc', 'checkers/service.cc', 'checkers/streams.cc',
-  'history/durability.cc', 'history/form.cc', 'history/hashes.cc', 'history/history.cc', 'history/leases.cc',
-  'history/locks.cc', 'history/model.cc', 'history/operation.cc', 'history/serializability.cc', 'history/watches.cc',
-  include_directories: root_inc)
+  'checkers/replies.cc', 'checkers/retention.cc', 'checkers/service.cc', 'checkers/streams.cc', 'history/durability.cc',
+  'history/form.cc', 'history/hashes.cc', 'history/history.cc', 'history/leases.cc', 'history/locks.cc',
+  'history/model.cc', 'history/operation.cc', 'history/serializability.cc', 'history/watches.cc',
+  include_directories: root_inc, dependencies: cold_dep)
 sim_checkers_dep = declare_dependency(link_with: sim_checkers_lib, dependencies: [sim_world_dep, base_dep])
-if part == 'all' or part == 'checked'
-  test('world and checkers', executable('sim_test',
-    'checkers/backlog_test.cc', 'checkers/changes_test.cc', 'checkers/checkers_test.cc', 'checkers/commits_test.cc',
-    'checkers/elections_test.cc', 'checkers/leaderless_test.cc', 'checkers/lease_clocks_test.cc',
-    'checkers/liveness_test.cc', 'checkers/logs_test.cc', 'checkers/retention_test.cc', 'checkers/service_test.cc',
-    'checkers/streams_test.cc', 'history/agreement_test.cc', 'history/hashes_test.cc', 'history/leases_test.cc',
-    'history/locks_test.cc', 'history/model_test.cc', 'history/watches_test.cc', 'world/files_sim_test.cc',
-    'world/loop_sim_test.cc', 'world/world_test.cc',
+checker_test_sources = files(
+  'checkers/backlog_test.cc', 'checkers/changes_test.cc', 'checkers/checkers_test.cc', 'checkers/commits_test.cc',
+  'checkers/elections_test.cc', 'checkers/leaderless_test.cc', 'checkers/lease_clocks_test.cc',
+  'checkers/liveness_test.cc', 'checkers/logs_test.cc', 'checkers/retention_test.cc', 'checkers/service_test.cc',
+  'checkers/streams_test.cc', 'history/agreement_test.cc', 'history/hashes_test.cc', 'history/leases_test.cc',
+  'history/locks_test.cc', 'history/model_test.cc', 'history/watches_test.cc', 'world/files_sim_test.cc',
+  'world/loop_sim_test.cc', 'world/world_test.cc',
+)
+# With all parts, they are in the program of tests/sim.
+if part == 'checked'
+  test('world and checkers', executable('sim_test', checker_test_sources,
     dependencies: [sim_checkers_dep, doctest_dep]), suite: 'unit', timeout: 120)
-  test('peer_link', executable('peer_link_test', peer_link_test_source,
-    dependencies: [peer_dep, sim_world_dep, doctest_dep], override_options: 'unity=off'), suite: 'unit')
-  test('recorder', executable('recorder_test', recorder_test_source,
-    dependencies: [recorder_dep, sim_world_dep, doctest_dep]), suite: 'unit')
-  test('tls', executable('tls_test', tls_test_source, dependencies: [tls_dep, sim_world_dep, doctest_dep]),
-    suite: 'unit')
 endif
 # Whole runs: the member of production over simulated ports.
-if part not in ['threads', 'checked']
+if part != 'threads'
   sim_lib = static_library('sim',
-    'clients/client.cc', 'clients/client_transport.cc', 'clients/http2_line.cc', 'clients/lease_client.cc',
-    'clients/lock_caller.cc', 'clients/recipe_steps.cc',
-    'clients/lock_client.cc', 'clients/request_text.cc', 'clients/stream_call.cc', 'clients/traffic.cc',
-    'clients/watcher.cc', 'clients/wire.cc', 'clients/workload.cc', 'faults/deposed_leader.cc', 'faults/disasters.cc',
-    'faults/elect_during_install.cc', 'faults/leader_transfer.cc', 'faults/message_faults.cc', 'faults/nemesis.cc',
-    'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc', 'tools/options.cc',
-    'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc', 'action.cc',
-    'drawn_limits.cc', 'engine_sim.cc', 'judge.cc', 'machine.cc', 'machine_judging.cc', 'plan.cc', 'plan_text.cc',
-    'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc',
-    'tuning.cc', 'verdict.cc', 'words.cc',
-    'recordings/origin.cc', 'recordings/twin.cc', 'backups/backup_client.cc', 'backups/restored_cluster.cc',
-    'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc', 'access/users.cc',
-    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep])
+    'action.cc', 'drawn_limits.cc', 'engine_sim.cc', 'final_phase.cc', 'judge.cc', 'machine.cc', 'plan.cc',
+    'plan_text.cc', 'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc', 'tuning.cc',
+    'verdict.cc', 'words.cc', 'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc',
+    'access/users.cc', 'backups/backup_client.cc', 'backups/restored_cluster.cc', 'clients/client.cc',
+    'clients/client_transport.cc', 'clients/clients.cc', 'clients/http2_line.cc', 'clients/lease_client.cc',
+    'clients/lock_caller.cc', 'clients/lock_client.cc', 'clients/recipe_steps.cc', 'clients/request_text.cc',
+    'clients/stream_call.cc', 'clients/traffic.cc', 'clients/watcher.cc', 'clients/wire.cc', 'clients/workload.cc',
+    'faults/deposed_leader.cc', 'faults/disasters.cc', 'faults/elect_during_install.cc', 'faults/faults.cc',
+    'faults/leader_transfer.cc', 'faults/message_faults.cc', 'faults/nemesis.cc', 'faults/operator.cc',
+    'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc', 'judging/lease_judge.cc',
+    'judging/member_judge.cc', 'judging/raft_judge.cc', 'judging/service_judge.cc', 'recordings/origin.cc',
+    'recordings/twin.cc', 'tools/options.cc', 'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc',
+    'tools/swarm_table.cc',
+    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, cold_dep],
+    override_options: 'unity_size=64')
   sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, recorder_dep])
-  metastore_sim = executable('metastore-sim',
-    'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
+  sim_program_lib = static_library('sim_program',
+    'main.cc', 'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc',
+    'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
     'tools/run_posix.cc', 'tools/scenario_posix.cc', 'tools/shrink_posix.cc', 'tools/speed_posix.cc',
-    'tools/swarm_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc', 'tools/replay_posix.cc',
-    'tools/replayer_posix.cc', 'main.cc', dependencies: [sim_dep, playback_dep], install: true)
-  if part == 'all'
-    test('message_faults', executable('message_faults_test', 'faults/message_faults_test.cc',
-      dependencies: [sim_dep, doctest_dep]), suite: 'unit')
-  endif
+    'tools/swarm_posix.cc',
+    dependencies: [sim_dep, playback_dep, cold_dep])
+  metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
+    dependencies: [sim_dep, playback_dep], install: true)
 endif
+message_faults_test_source = files('faults/message_faults_test.cc')

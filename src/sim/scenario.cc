@@ -301,7 +301,7 @@ std::string Story::act(const std::vector<std::string>& words) {
   if (!action) return "wrong: " + reason + "\n";
   if (!simulation_->can_perform(*action)) return "wrong: no such member or client\n";
   simulation_->perform(*action);
-  const auto* ask = std::get_if<Ask>(&*action);
+  const auto* ask = get_if<Ask>(&*action);
   if (ask == nullptr || !is_waiting) return "ok\n";
   while (!simulation_->is_idle(ask->client) && step()) {
   }

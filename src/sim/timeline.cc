@@ -1,7 +1,6 @@
 #include "sim/timeline.h"
 
 #include <utility>
-#include <variant>
 
 #include "core/base/overloaded.h"
 #include "sim/machine.h"
@@ -60,14 +59,14 @@ void Timeline::add(std::string lane, MarkKind kind, std::string text) {
 }
 
 void Timeline::on_input(std::uint64_t member, const Input& input) {
-  if (const auto* written = std::get_if<LogWritten>(&input.event)) {
+  if (const auto* written = get_if<LogWritten>(&input.event)) {
     return add(member_lane(member), MarkKind::disk, "log write " + std::to_string(written->id.value()) + " is durable");
   }
-  if (const auto* written = std::get_if<CheckpointWritten>(&input.event)) {
+  if (const auto* written = get_if<CheckpointWritten>(&input.event)) {
     return add(member_lane(member), MarkKind::disk,
                "checkpoint up to " + std::to_string(written->applied_index.value()) + " is durable");
   }
-  const auto* message = std::get_if<Envelope>(&input.event);
+  const auto* message = get_if<Envelope>(&input.event);
   if (message == nullptr) return;
   const auto found = under_way_.find({number_of(message->from), member, message_text(*message)});
   if (found == under_way_.end()) return;
@@ -102,17 +101,17 @@ void Timeline::on_effects(std::uint64_t member, const Effects& effects) {
 
 void Timeline::on_action(const ActionKind& action) {
   const std::string text = action_text(action);
-  if (is_fault({Instant(), action}) || std::holds_alternative<Boot>(action) || std::holds_alternative<Mend>(action)) {
-    const bool is_network = std::holds_alternative<CutLinks>(action) || std::holds_alternative<Mend>(action);
+  if (is_fault({Instant(), action}) || holds_alternative<Boot>(action) || holds_alternative<Mend>(action)) {
+    const bool is_network = holds_alternative<CutLinks>(action) || holds_alternative<Mend>(action);
     std::string lane = "network";
-    std::visit(
+    visit(
         [&lane](const auto& kind) {
           if constexpr (requires { kind.member; }) lane = member_lane(kind.member);
         },
         action);
     return add(std::move(lane), is_network ? MarkKind::network : MarkKind::fault, text);
   }
-  std::visit(
+  visit(
       [&](const auto& kind) {
         // Requests of clients are taken from the history.
         if constexpr (requires { kind.watcher; }) {

@@ -34,14 +34,14 @@ class ManualWorker final : public port::Worker {
 class RecordingInbox final : public port::Inbox {
  public:
   void post(Event event) override {
-    if (const auto* checkpoint = std::get_if<CheckpointWritten>(&event)) {
+    if (const auto* checkpoint = get_if<CheckpointWritten>(&event)) {
       written.push_back(checkpoint->applied_index.value());
-    } else if (const auto* image = std::get_if<ImageStaged>(&event)) {
+    } else if (const auto* image = get_if<ImageStaged>(&event)) {
       staged.emplace_back(image->image, image->parts);
-    } else if (const auto* done = std::get_if<ImageInstalled>(&event)) {
+    } else if (const auto* done = get_if<ImageInstalled>(&event)) {
       installed.push_back(done->image);
     } else {
-      defragmented.push_back(std::get<Defragmented>(event).failure);
+      defragmented.push_back(get_as<Defragmented>(event).failure);
     }
   }
   void storage_failed(const port::StorageError& error) override { failures.push_back(error.message); }

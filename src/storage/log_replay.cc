@@ -37,9 +37,9 @@ const raft::Entry& LogReplay::entry(LogIndex index) const {
 }
 
 Refusal LogReplay::take(const Record& record) {
-  if (const raft::Entry* entry = std::get_if<raft::Entry>(&record)) return take(*entry);
-  if (const raft::HardState* state = std::get_if<raft::HardState>(&record)) return take(*state);
-  if (const raft::Mark* mark = std::get_if<raft::Mark>(&record)) return take(*mark);
+  if (const raft::Entry* entry = get_if<raft::Entry>(&record)) return take(*entry);
+  if (const raft::HardState* state = get_if<raft::HardState>(&record)) return take(*state);
+  if (const raft::Mark* mark = get_if<raft::Mark>(&record)) return take(*mark);
   return std::nullopt;
 }
 

@@ -8,27 +8,19 @@ storage_posix_lib = static_library('storage_posix', 'files_posix.cc', include_di
 storage_posix_dep = declare_dependency(link_with: storage_posix_lib, dependencies: storage_dep)
 lmdb_dep = dependency('lmdb').as_system()
 storage_lmdb_lib = static_library('storage_lmdb',
-  'engine_check_lmdb.cc', 'engine_lmdb.cc', 'environment_lmdb.cc', 'rows_lmdb.cc',
+  'lmdb/engine_check_lmdb.cc', 'lmdb/engine_lmdb.cc', 'lmdb/environment_lmdb.cc', 'lmdb/rows_lmdb.cc',
   include_directories: root_inc, dependencies: lmdb_dep.partial_dependency(compile_args: true, includes: true))
 storage_lmdb_dep = declare_dependency(link_with: storage_lmdb_lib,
   dependencies: [storage_dep, lmdb_dep])
 # A library of its own, because only this file needs etcd's messages as classes.
 wal_dump_lib = static_library('wal_dump', 'wal_dump.cc', include_directories: root_inc,
-  dependencies: [storage_dep, raft_dep, proto_dep])
+  dependencies: [storage_dep, raft_dep, proto_dep, cold_dep])
 wal_dump_dep = declare_dependency(link_with: wal_dump_lib, dependencies: [storage_dep, raft_dep, proto_dep])
 
-if part != 'threads'
+if part == 'all' or part == 'checked'
   test('storage', executable('storage_test',
-    'checkpointer_test.cc', 'files_posix_test.cc', 'log_replay_test.cc', 'log_store_test.cc', 'wal_record_test.cc',
-    'wal_damage_test.cc', 'wal_test.cc',
-    dependencies: [storage_posix_dep, doctest_dep]), suite: 'unit')
-endif
-if part == 'all' or part == 'checked'
-  test('engine', executable('engine_test', 'engine_lmdb_test.cc',
-    dependencies: [storage_lmdb_dep, storage_posix_dep, doctest_dep]), suite: 'unit', timeout: 240)
-endif
-if part == 'all' or part == 'checked'
-  test('wal dump', executable('wal_dump_test', 'wal_dump_test.cc',
-    cpp_args: '-DMETASTORE_TESTDATA="@0@"'.format(meson.current_source_dir() / 'testdata'),
-    dependencies: [wal_dump_dep, kv_dep, doctest_dep]), suite: 'unit')
+    'checkpointer_test.cc', 'files_posix_test.cc', 'log_replay_test.cc', 'log_store_test.cc', 'wal_crash_test.cc',
+    'wal_damage_test.cc', 'wal_dump_test.cc', 'wal_record_test.cc', 'wal_test.cc', 'lmdb/engine_lmdb_test.cc',
+    dependencies: [storage_posix_dep, storage_lmdb_dep, wal_dump_dep, sim_world_dep, doctest_dep]), suite: 'unit',
+    timeout: 300, priority: 1)
 endif

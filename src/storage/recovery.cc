@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "storage/log_replay.h"
 #include "storage/remedy.h"
 #include "storage/schema.h"
@@ -63,9 +63,9 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
     if (!next) return next.error();
     if (!next.value()) break;
     Record& record = *next.value();
-    if (const Metadata* metadata = std::get_if<Metadata>(&record)) log.position.metadata = *metadata;
+    if (const Metadata* metadata = get_if<Metadata>(&record)) log.position.metadata = *metadata;
     if (reader.in_head() && !batch.empty()) return refused("its segment ends within a batch", batch.front().where);
-    const bool ends_batch = reader.in_head() || std::holds_alternative<raft::HardState>(record);
+    const bool ends_batch = reader.in_head() || holds_alternative<raft::HardState>(record);
     batch.push_back({std::move(record), reader.place()});
     if (!ends_batch) continue;
     for (const Placed& placed : batch) {

@@ -109,8 +109,8 @@ StorageResult<bool> WalDump::next(std::string& out) {
     out += "incomplete at the end: " + tail.torn + "\n";
     return true;
   }
-  if (std::holds_alternative<ChainValue>(*record.value())) out += file_name(reader_.segment()) + "\n";
-  out += std::to_string(reader_.offset()) + " " + std::visit(Line{}, *record.value()) + "\n";
+  if (holds_alternative<ChainValue>(*record.value())) out += file_name(reader_.segment()) + "\n";
+  out += std::to_string(reader_.offset()) + " " + visit(Line{}, *record.value()) + "\n";
   return true;
 }
 

@@ -10,13 +10,13 @@
 #include "storage/files_memory.h"
 #include "storage/recovery.h"
 
-namespace metastore::storage {
+namespace metastore::storage::wal_dump_test {
 namespace {
 
 const std::string first_segment = "0000000000000000-0000000000000000.wal";
 
 std::string etcd_segment() {
-  std::ifstream in(std::string(METASTORE_TESTDATA) + "/etcd_3_4_wal.txt");
+  std::ifstream in(METASTORE_ROOT "/src/storage/testdata/etcd_3_4_wal.txt");
   std::string bytes;
   for (std::string line; std::getline(in, line);) {
     if (line.starts_with('#')) continue;
@@ -106,4 +106,4 @@ TEST_CASE("a dump names damage and a torn tail, and says when there is no log") 
 }
 
 }  // namespace
-}  // namespace metastore::storage
+}  // namespace metastore::storage::wal_dump_test

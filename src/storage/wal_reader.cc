@@ -131,7 +131,7 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
   }
   std::optional<Record> record = decode_body(frame);
   if (!record) return judge("a record's data does not fit its type");
-  if (const Metadata* metadata = std::get_if<Metadata>(&*record)) {
+  if (const Metadata* metadata = get_if<Metadata>(&*record)) {
     if (metadata_ && *metadata_ != *metadata) return judge("the metadata differ from those of the previous segment");
     metadata_ = *metadata;
   }

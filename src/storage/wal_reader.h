@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/variant.h"
 #include "core/host/port/files.h"
 #include "core/raft/types.h"
 #include "storage/wal_record.h"
@@ -26,7 +26,7 @@ struct ChainValue {
   bool operator==(const ChainValue&) const = default;
 };
 
-using Record = std::variant<ChainValue, Metadata, raft::Entry, raft::HardState, raft::Mark>;
+using Record = Variant<ChainValue, Metadata, raft::Entry, raft::HardState, raft::Mark>;
 
 /// WalTail::torn if only whole records follow. That is normal in etcd's logs, whose batches need no hard state.
 inline constexpr std::string_view unfinished_batch = "a batch without its hard state";
@@ -61,7 +61,6 @@ class WalReader {
   std::string describe(const Place& place) const;
   /// Whether that record belongs to the segment's head, which is complete before the segment gets its name.
   bool in_head() const { return ordinal_ <= head_records; }
-  std::size_t segment_count() const { return segments_.size(); }
   const Segment& segment() const { return segments_[current_]; }
   std::uint64_t offset() const { return record_offset_; }
 

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 
 namespace metastore::bench {
 

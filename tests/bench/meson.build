@@ -5,4 +5,6 @@ bench_etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd
 if bench_etcd.found()
   test('bench smoke', python, suite: 'integration', timeout: 120, args: [files('bench.py'), metastore,
     bench_etcd.full_path(), load_client, '--smoke', '--json=' + meson.current_build_dir() / 'smoke.json'])
+else
+  test('bench smoke', skip, args: 'it needs build/etcd', suite: 'integration')
 endif

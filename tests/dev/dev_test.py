@@ -140,8 +140,8 @@ class Dev(unittest.TestCase):
             self.assertNotIn('"', output.splitlines()[-1])
 
     def test_help_of_a_command_needs_no_package_and_no_build(self):
-        for command in ("run", "cluster", "build", "verify", "test", "fuzz", "mutants", "crash", "kills", "bench",
-                        "fix", "bless"):
+        for command in ("run", "cluster", "build", "verify", "test", "hunt", "fuzz", "mutants", "crash", "kills",
+                        "bench", "fix", "bless"):
             for words in (["--help"], ["-h"], ["--quick", "--help"]):
                 status, output, calls = self.dev(command, *words, MISSING="g++ meson")
                 self.assertEqual((status, calls), (0, []))

@@ -1,2 +1,2 @@
 # ./dev itself, on machines that we do not have.
-test('dev', python, args: files('dev_test.py'), suite: 'tidy')
+test('dev', python_test, args: files('dev_test.py'), suite: 'tidy')

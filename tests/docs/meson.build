@@ -1,5 +1,5 @@
 # Runs the commands in the documents.
-test('blocks', python, args: files('blocks_test.py'), suite: 'tidy')
-test('documents', python, suite: 'docs', timeout: 600, is_parallel: false,
+test('blocks', python_test, args: files('blocks_test.py'), suite: 'tidy')
+test('documents', python_test, suite: 'docs', timeout: 600, is_parallel: false,
   args: [files('blocks.py'), meson.project_source_root(), 'README.md', 'docs/HACKING.md',
     'docs/operating.md', 'docs/security.md', 'docs/backup.md'])

@@ -5,7 +5,7 @@ foreach call : ['open', 'close', 'close_range', 'pwrite', 'write', 'writev', 'fd
   wraps += '-Wl,--wrap=' + call
 endforeach
 power_cuts = executable('power_cuts', 'power_cuts.cc', 'power_rig.cc',
-  link_args: wraps, link_with: storage_lmdb_lib, dependencies: [storage_dep, script_dep, lmdb_static],
+  link_args: wraps, link_with: storage_lmdb_lib, dependencies: [storage_dep, script_dep, lmdb_static, cold_dep],
   include_directories: root_inc)
 test('power cuts of the engine', power_cuts, args: '6', suite: 'unit', timeout: 120)
 test('power cuts of the engine on a disk that lies', power_cuts, args: ['1', 'lying-disk'], suite: 'unit', timeout: 120)

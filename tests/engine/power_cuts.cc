@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "storage/engine_lmdb.h"
 #include "storage/engine_memory.h"
+#include "storage/lmdb/engine_lmdb.h"
 #include "storage/schema.h"
 #include "tests/engine/power_rig.h"
 

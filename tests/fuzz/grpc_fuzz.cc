@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "api/grpc.h"
+#include "api/grpc/grpc.h"
 #include "tests/fuzz/property.h"
 
 namespace metastore::api {

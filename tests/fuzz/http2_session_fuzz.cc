@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "api/http2_session.h"
+#include "api/http/http2_session.h"
 #include "tests/fuzz/property.h"
 
 namespace metastore::api {
@@ -41,11 +41,11 @@ void serve(const std::vector<BytesView>& pieces) {
   for (const BytesView piece : pieces) {
     session.receive(piece, Instant(), events);
     for (std::size_t i = 0; i < events.size(); ++i) {
-      const auto* call = std::get_if<CallReceived>(&events[i]);
+      const auto* call = get_if<CallReceived>(&events[i]);
       if (call == nullptr) continue;
       bool canceled = false;
       for (std::size_t later = i + 1; later < events.size(); ++later) {
-        const auto* cancel = std::get_if<CallCanceled>(&events[later]);
+        const auto* cancel = get_if<CallCanceled>(&events[later]);
         canceled = canceled || (cancel != nullptr && cancel->id == call->id);
       }
       if (canceled) continue;

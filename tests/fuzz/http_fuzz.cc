@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "api/json_reader.h"
-#include "api/json_writer.h"
-#include "api/lock_recipes.h"
-#include "api/rpc.h"
+#include "api/grpc/rpc.h"
+#include "api/json/json_reader.h"
+#include "api/json/json_writer.h"
+#include "api/locks/lock_recipes.h"
 #include "api/testing/test_member.h"
 #include "core/proto/rpc.pb.h"
 #include "tests/fuzz/property.h"
@@ -47,7 +47,7 @@ void serve(BytesView bytes) {
   PROPERTY(member.gateway.connections() == 0);
   int open_streams = 0;
   for (const Event& event : member.inbox.stream_events) {
-    open_streams += std::holds_alternative<StreamOpened>(event) - std::holds_alternative<StreamClosed>(event);
+    open_streams += holds_alternative<StreamOpened>(event) - holds_alternative<StreamClosed>(event);
   }
   PROPERTY(open_streams == 0);
 }
@@ -64,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   api::convert(Method::member_update, etcdserverpb::MemberUpdateRequest(), bytes);
   for (const Method method : {Method::campaign, Method::proclaim}) {
     auto recipe = api::recipe_for(method, bytes);
-    PROPERTY(!recipe || std::visit([](auto& one) { return one.begin().requests.size(); }, recipe.value()) == 1);
+    PROPERTY(!recipe || visit([](auto& one) { return one.begin().requests.size(); }, recipe.value()) == 1);
   }
   api::serve(bytes);
   return 0;

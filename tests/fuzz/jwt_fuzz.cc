@@ -7,7 +7,7 @@
 
 #include "core/base/base64.h"
 #include "login/jwt_openssl.h"
-#include "net/self_signed_openssl.h"
+#include "net/tls/self_signed_openssl.h"
 #include "tests/fuzz/property.h"
 
 using metastore::encode_base64_url;

@@ -12,8 +12,8 @@
 #include "core/replica/snapshots/image.h"
 #include "core/replica/snapshots/snapshot_receiver.h"
 #include "core/replica/snapshots/snapshot_sender.h"
-#include "net/peer_codec.h"
-#include "net/peer_frame.h"
+#include "net/peer/peer_codec.h"
+#include "net/peer/peer_frame.h"
 #include "tests/fuzz/property.h"
 
 namespace metastore::net {
@@ -99,9 +99,9 @@ Received receive(const raft::Mark& mark, const std::vector<SnapshotPart>& parts)
     } while (receiver.has_more());
     PROPERTY(receiver.waiting_bytes() == 0);
     for (const Envelope& reply : replies) {
-      received.is_refused = received.is_refused || !std::get<raft::SnapshotReply>(reply.message).wanted;
+      received.is_refused = received.is_refused || !get_as<raft::SnapshotReply>(reply.message).wanted;
     }
-    for (const TraceLine& line : effects.trace) received.error += std::get<std::string>(line.fields.back().value);
+    for (const LogLine& line : effects.log_lines) received.error += get_as<std::string>(line.fields.back().value);
     PROPERTY(!receiver.complete().has_value());  // The engine has received no part of it yet.
     receiver.on_staged({.image = receiver.image(), .parts = part.number + 1});
   }
@@ -163,7 +163,7 @@ void check_payload(BytesView bytes, std::string& rows) {
     encode(out, *envelope);
     PROPERTY(again == bytes);
     PROPERTY(!describe(*envelope).empty());
-    if (const auto* part = std::get_if<SnapshotPart>(&envelope->message)) rows += part->rows.view();
+    if (const auto* part = get_if<SnapshotPart>(&envelope->message)) rows += part->rows.view();
   }
 }
 

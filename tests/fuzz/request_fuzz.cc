@@ -94,11 +94,11 @@ void check_watch(BytesView bytes) {
   PROPERTY(again.has_value());
   if (!request.has_value()) return;
   PROPERTY(*request == *again);
-  PROPERTY(std::holds_alternative<watch::ProgressRequest>(*request) == parsed.has_progress_request());
-  if (const auto* cancel = std::get_if<watch::CancelRequest>(&*request)) {
+  PROPERTY(holds_alternative<watch::ProgressRequest>(*request) == parsed.has_progress_request());
+  if (const auto* cancel = get_if<watch::CancelRequest>(&*request)) {
     PROPERTY(cancel->watch_id == parsed.cancel_request().watch_id());
   }
-  const auto* create = std::get_if<watch::CreateRequest>(&*request);
+  const auto* create = get_if<watch::CreateRequest>(&*request);
   PROPERTY((create != nullptr) == parsed.has_create_request());
   if (create == nullptr) return;
   const etcdserverpb::WatchCreateRequest& theirs = parsed.create_request();

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "net/self_signed_openssl.h"
-#include "net/tls_context_openssl.h"
+#include "net/tls/self_signed_openssl.h"
+#include "net/tls/tls_context_openssl.h"
 #include "tests/fuzz/property.h"
 
 using metastore::net::TlsContext;

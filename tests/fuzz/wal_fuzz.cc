@@ -46,7 +46,7 @@ std::string encoded(const std::vector<Record>& records) {
     void operator()(const raft::HardState& state) { frames.add(state); }
     void operator()(const raft::Mark& mark) { frames.add(mark); }
   };
-  for (const Record& record : records) std::visit(Visitor{frames}, record);
+  for (const Record& record : records) visit(Visitor{frames}, record);
   std::string bytes;
   for (const BytesView part : frames.parts()) bytes.append(part);
   return bytes;

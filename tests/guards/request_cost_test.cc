@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "core/base/encoder.h"
 #include "server/member.h"
@@ -201,8 +201,8 @@ class ForgetfulEngines final : public port::Engines {
   };
 };
 
-struct Silence final : port::TraceSink, port::Supervisor {
-  void trace(const std::vector<TraceLine>&) override {}
+struct Silence final : port::Logger, port::Supervisor {
+  void log(const std::vector<LogLine>&) override {}
   void member_failed(const port::StorageError& error) override { FAIL(error.message); }
   void member_removed() override { FAIL("removed"); }
 };
@@ -235,7 +235,7 @@ class Guarded {
                                                       .storage = std::move(storage),
                                                       .crypto = {crypto},
                                                       .network = network_,
-                                                      .trace = silence_,
+                                                      .logger = silence_,
                                                       .supervisor = silence_});
     REQUIRE(booted.ok());
     member_ = std::move(booted).value();

@@ -23,7 +23,6 @@ QUICK = ["--heartbeat-interval=20", "--election-timeout=200", "--bcrypt-cost=4"]
 ROOT = "--user=root:secret"
 # With its key and etcd's header, a put of this value is within a few bytes of the largest request.
 LARGEST_VALUE = 1_572_864 - 32
-SKIPPED = 77
 
 
 def run(*command, stdin=b"", **options):
@@ -294,8 +293,7 @@ if __name__ == "__main__":
     KEYS = sys.argv[4]
     if os.path.isdir(ETCD):
         if not shutil.which("go"):
-            print("skipped: etcd's current tools need a Go toolchain")
-            sys.exit(SKIPPED)
+            raise unittest.SkipTest("etcd's current tools need a Go toolchain")
         tools = [["go", "-C", ETCD, "tool", "-n", tool] for tool in ("server", "etcdctl", "etcdutl")]
         # The first call builds a tool, and only the second one is sure to name the file in Go's cache.
         ETCD, ETCDCTL, ETCDUTL = [subprocess.check_output(tool, text=True).strip() for tool in tools * 2][3:]

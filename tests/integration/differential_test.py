@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import sys
+import unittest
 
 from drawn_history import History
 from drawn_requests import REQUEST_BYTES_MAX
@@ -15,7 +16,6 @@ from transports import Grpc, Json, methods_of
 
 FLAGS = ["--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=100",
          f"--max-request-bytes={REQUEST_BYTES_MAX}"]
-SKIPPED = 77
 
 
 def etcd_of(path):
@@ -23,8 +23,7 @@ def etcd_of(path):
     if not os.path.isdir(path):
         return path
     if not shutil.which("go"):
-        print("skipped: the current etcd needs a Go toolchain")
-        sys.exit(SKIPPED)
+        raise unittest.SkipTest("the current etcd needs a Go toolchain")
     # The first call builds the tool, and only the second one is sure to name the file in Go's cache.
     return [subprocess.check_output(["go", "-C", path, "tool", "-n", "server"], text=True) for _ in range(2)][1].strip()
 

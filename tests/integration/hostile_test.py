@@ -256,10 +256,17 @@ class Hostile(unittest.TestCase):
         report = json.loads(done.stdout)
         assert (report["errors"], report["revisions"]) == (0, PUTS), report
         # Without compaction, the history of these puts would grow like an attack's memory.
-        probe = json.loads(etcdctl(cls.server.endpoint, "get", "none", "--consistency=s", "-w", "json")[1])
-        code, _, err = etcdctl(cls.server.endpoint, "compact", str(probe["header"]["revision"]))
-        assert code == 0, err
+        probe = json.loads(cls.patiently("get", "none", "--consistency=s", "-w", "json"))
+        cls.patiently("compact", str(probe["header"]["revision"]))
         return report["seconds"]
+
+    @classmethod
+    def patiently(cls, *words):
+        """The five seconds of etcdctl are too few on a machine that the attacks keep busy."""
+        code, out, err = etcdctl(cls.server.endpoint, "--dial-timeout=160s", "--command-timeout=160s", *words,
+                                 seconds=170)
+        assert code == 0, err
+        return out
 
     def under(self, name, rounds, share=0.5):
         growth, kept = attacked(self.server, Attack(self.server.client_port), name, rounds, self.healthy)

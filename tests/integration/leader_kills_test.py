@@ -1,7 +1,7 @@
 """The leader of three members is killed under load, again and again. No acknowledged write may be lost, a watch on each
 member must see every revision once and in order, and service must resume soon.
 
-Usage: leader_kills_test.py METASTORE LOAD_CLIENT [--kills N | --upgrade-from OLD_METASTORE]
+Usage: leader_kills_test.py METASTORE LOAD_CLIENT [--kills N | --upgrade-from OLD_METASTORE COMMIT]
 
 With N, the pauses are printed and must stay within their limits. Without it there are only a few kills, and no limits.
 With OLD_METASTORE, the members begin as that version, and each starts again as the new one."""
@@ -20,6 +20,8 @@ from servers import READY_SECONDS, Cluster, etcdctl
 METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
 KILLS = int(sys.argv[4]) if sys.argv[3:4] == ["--kills"] else 0
 FIRST_METASTORE = os.path.abspath(sys.argv[4]) if sys.argv[3:4] == ["--upgrade-from"] else METASTORE
+# Until its last member is replaced, a cluster of this release takes no users.
+LACKS_USERS = sys.argv[5:] == ["655dd7b"]
 ELECTION_TIMEOUT = 1.0  # The members' default.
 KEYS_A_KILL = 1_000_000
 
@@ -81,7 +83,8 @@ class LeaderKills(unittest.TestCase):
             for number in range(KILLS or 3):
                 if FIRST_METASTORE != METASTORE:
                     for member in (one for one in cluster.members if one.binary == METASTORE):
-                        self.assertIn("etcdserver: not capable", etcdctl(member.endpoint, "user", "add", "root:r")[2])
+                        refusal = etcdctl(member.endpoint, "role", "add", f"{member.name}-{number}")[2]
+                        self.assertEqual(LACKS_USERS, "etcdserver: not capable" in refusal, refusal)
                 pauses.append(self.kill(cluster, number))
                 last = cluster.status(cluster.leader())["header"]["revision"]
                 # etcdctl's watch ends if it reconnects to a member without a leader, as with etcd. So all watches must

@@ -1,6 +1,6 @@
 """Lists too large for one step: MetaStore and Debian's etcd return the same records in the same order.
 
-Usage: lists_test.py METASTORE ETCD LIST_CLIENT"""
+Usage: lists_test.py METASTORE ETCD GRPC_CLIENT"""
 
 import os
 import subprocess
@@ -9,13 +9,14 @@ import unittest
 
 from servers import Server
 
-METASTORE, ETCD, LIST_CLIENT = map(os.path.abspath, sys.argv[1:4])
+METASTORE, ETCD, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:4])
 
 
 class Lists(unittest.TestCase):
     def test_large_lists_are_the_same(self):
         with Server(METASTORE) as ours, Server(ETCD) as theirs:
-            done = subprocess.run([LIST_CLIENT, ours.endpoint, theirs.endpoint, "1200"], capture_output=True, text=True,
+            done = subprocess.run([GRPC_CLIENT, ours.endpoint, "lists", theirs.endpoint, "1200"],
+                                  capture_output=True, text=True,
                                   timeout=120, check=False)
             self.assertEqual((0, ""), (done.returncode, done.stderr))
 

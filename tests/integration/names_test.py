@@ -31,10 +31,9 @@ def enter_network():
     if os.environ.get(INSIDE):
         return
     if subprocess.run(["unshare", "-n", "-m", "true"], check=False, capture_output=True).returncode != 0:
-        print("OK (skipped: no right to make a network)")
-        sys.exit(0)
+        raise unittest.SkipTest("no right to make a network namespace")
     os.environ[INSIDE] = "yes"
-    os.execvp("unshare", ["unshare", "-n", "-m", sys.executable, *sys.argv])
+    os.execvp("unshare", ["unshare", "-n", "-m", *sys.orig_argv])
 
 
 def raise_loopback():

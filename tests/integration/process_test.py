@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from servers import KEEPS_STATE, Server, etcdctl, needs_storage
+from servers import Server, etcdctl, needs_no_storage, needs_storage
 
 METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
 
@@ -162,7 +162,7 @@ class Process(unittest.TestCase):
         self.assertEqual(0, code, err)
         return json.loads(out)[0]["HashKV"]
 
-    @unittest.skipIf(KEEPS_STATE, "this engine keeps its state across restarts")
+    @needs_no_storage
     def test_without_storage_a_restart_makes_a_new_cluster(self):
         with Server(METASTORE) as server:
             etcdctl(server.endpoint, "put", "a", "1")

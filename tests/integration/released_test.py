@@ -1,13 +1,14 @@
 """Data directories that a released version wrote. Every later version opens them whole. The archives in released/ are
 named after the commit of the release. Each holds `clean` (a member that was stopped), `killed` (the same, started again
 and killed after three more puts), `cluster` (three members, of which one missed half of the puts), and the keys that
-must be there.
+must be there. From 7a16fd9 on, there are also `users`, its `snapshot.db`, and traces.
 
-Usage: released_test.py METASTORE ARCHIVE"""
+Usage: released_test.py METASTORE SIMULATOR ARCHIVE"""
 
 import json
 import os
 import socket
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -16,9 +17,10 @@ import unittest
 
 from servers import Server, etcdctl
 
-METASTORE, ARCHIVE = map(os.path.abspath, sys.argv[1:])
+METASTORE, SIMULATOR, ARCHIVE = map(os.path.abspath, sys.argv[1:])
+RELEASE = os.path.basename(ARCHIVE).split(".")[0]
 # The compacted revision and the HashKV of `clean`.
-COMPACTED, HASH = {"655dd7b.tar.xz": (5, 4026401376)}[os.path.basename(ARCHIVE)]
+COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933)}[RELEASE]
 # The members know each other by these ports.
 PEER_PORTS = {"m1": 41380, "m2": 42380, "m3": 43380}
 
@@ -100,6 +102,34 @@ class Released(unittest.TestCase):
             member.wait_ready()
             found = etcdctl(member.endpoint, "get", "k/", "--prefix", "--keys-only")[1]
             self.assertEqual(expected, set(found.split()))
+
+    def check_users(self, member):
+        root, app = "--user=root:root-example", "--user=app:app-example"
+        self.assertEqual(self.expected("expected.json"), self.keys(member, root))
+        self.assertEqual(["app", "by-certificate", "root"], self.ask(member, root, "user", "list")["users"])
+        self.assertEqual((0, "OK\n", ""), etcdctl(member.endpoint, app, "put", "c/new", "v"))
+        self.assertIn("permission denied", etcdctl(member.endpoint, app, "get", "a")[2])
+        self.assertIn("user name is empty", etcdctl(member.endpoint, "get", "a")[2])
+
+    if RELEASE != "655dd7b":
+        def test_users(self):
+            with self.member("users") as member:
+                self.check_users(member)
+
+        def test_a_snapshot(self):
+            member = self.member("restored")
+            subprocess.run([METASTORE, "snapshot", "restore", os.path.join(self.folder, "snapshot.db"),
+                            f"--data-dir={member.data_directory}", f"--name={member.name}",
+                            f"--initial-cluster={member.initial_cluster}",
+                            f"--initial-advertise-peer-urls={member.peer_url}"], check=True, capture_output=True)
+            with member:
+                self.check_users(member)
+
+        def test_a_trace_is_loaded(self):
+            """Anchors name their fields, so no field may lose its name. Other decisions than then are no fault."""
+            done = subprocess.run([SIMULATOR, "replay", os.path.join(self.folder, "clean/member/trace")],
+                                  capture_output=True, text=True)
+            self.assertRegex(done.stdout, r"(?m)^(BIT-EXACT|DIFFERS) .*event=[1-9]", done.stderr)
 
 
 if __name__ == "__main__":

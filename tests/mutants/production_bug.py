@@ -1,45 +1,32 @@
-"""A wrong variant dies in a real member, and its trace replays on a simulator from another compiler and directory.
-It runs the commands of docs/simulator.md. Requires: build/gcc, and `tests/mutants/run --build`."""
+"""A wrong variant dies in a real member, and its trace replays on a simulator from another compiler.
+It runs the commands of docs/simulator.md. Requires: build/gcc and build/asan."""
 
 import os
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from patched_tree import ROOT, PatchedTree, build
+from relink import relink
+from variants import ROOT, all_variants, changed_sources, product_sources
 
-PATCH = ROOT / "tests/mutants/OWN23-deleted-key-stays-attached.patch"
-SOURCE = "src/core/lease/lessor.cc"
-BUILD_ID = "src/recorder/libcore_build_version.a"
-QUICK = ROOT / "build/mutants/quick"
-
-
-def link_member(source, folder):
-    """Links the server with the one changed file, which takes the place of its archive."""
-    gcc = ROOT / "build/gcc"
-    subprocess.check_call(["g++", "-std=c++20", "-O2", "-DXXH_INLINE_ALL", "-I", ROOT / "src", "-c", source, "-o",
-                           folder / "wrong.o"])
-    words = shlex.split(subprocess.check_output(["ninja", "-t", "commands", "-s", "src/metastore"], cwd=gcc, text=True))
-    changes = {"src/metastore": folder / "metastore", "src/core/lease/liblease.a": folder / "wrong.o",
-               BUILD_ID: QUICK / BUILD_ID}
-    subprocess.check_call([changes.get(word, word) for word in words], cwd=gcc)
+VARIANT = "OWN23-deleted-key-stays-attached"
+PROGRAMS = {ROOT / "build/gcc": "src/metastore", ROOT / "build/asan": "src/sim/metastore-sim"}
+BUILD_ID = "src/recorder/core_build_version.cc"
 
 
 class ProductionBug(unittest.TestCase):
-    def test_from_the_crash_to_the_fix(self):
+    def test_from_the_crash_to_the_fix(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-bug-")))
-        tree = PatchedTree(ROOT / "build/mutants/tree")
-        tree.restore()
-        self.addCleanup(tree.restore)
-        self.assertTrue(tree.apply(PATCH))
-        build(QUICK, "src/sim/metastore-sim")
-        link_member(tree.path / SOURCE, folder)
+        variant, = (one for one in all_variants() if one.name == VARIANT)
+        for build, program in PROGRAMS.items():
+            # Other sources have another id.
+            other_id = {build / BUILD_ID: re.sub(r'"\w{16}"', '"with-the-variant"', (build / BUILD_ID).read_text())}
+            relink(build, [program], changed_sources(variant.change, product_sources()) | other_id, folder)
         done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/simulator.md"], text=True,
-                              env=os.environ | {"PATH": f"{folder}:{QUICK}/src/sim:{os.environ['PATH']}"},
+                              env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout)
         self.assertEqual(done.returncode, 0)

@@ -30,9 +30,9 @@ struct CountedHashes final : port::Hashes {
 
 const port::Credentials root_certificate{.common_name = "root"};
 
-class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor, port::TraceSink {
+class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor, port::Logger {
  public:
-  using Ending = std::variant<Bytes, ErrorCode>;
+  using Ending = Variant<Bytes, ErrorCode>;
 
   explicit LoneMember(bool signs_tokens = false, const Limits& limits = {}) {
     server::MemberOptions options;
@@ -46,7 +46,7 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
     member_ = server::LocalMember::boot(options, {.loop = loop_,
                                                   .crypto = std::move(crypto),
                                                   .network = *site_,
-                                                  .trace = *this,
+                                                  .logger = *this,
                                                   .supervisor = *this,
                                                   .observer = this,
                                                   .clients = this})
@@ -105,7 +105,7 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
   }
   void member_failed(const port::StorageError& error) override { FAIL(error.message); }
   void member_removed() override { FAIL("removed"); }
-  void trace(const std::vector<TraceLine>&) override {}
+  void log(const std::vector<LogLine>&) override {}
 
   World world_;
   LoopSim loop_{world_, Prng(1, "loop"), 0};
@@ -155,7 +155,7 @@ void run_users(std::uint64_t seed, int requests, Counts& counts) {
     const std::uint64_t percent = prng.below(100);
     if (percent < 8) {
       const LoneMember::Ending login = member.call(accounts.draw_login(AuthWorkload::user_name(user)), own);
-      if (const auto* response = std::get_if<Bytes>(&login)) own.token = decode_token(response->view());
+      if (const auto* response = get_if<Bytes>(&login)) own.token = decode_token(response->view());
     } else if (percent < 25) {
       member.call(percent < 11 ? accounts.draw_change() : accounts.draw_read(), own);
     } else if (percent < 30 && !history.leases().empty()) {
@@ -191,7 +191,7 @@ TEST_CASE("a thousand equal logins cost one check, and a changed password never 
   std::vector<RequestId> ids;
   for (int i = 0; i < 1'000; ++i) ids.push_back(member.start(login, {}));
   std::set<std::string> tokens;
-  for (const RequestId id : ids) tokens.insert(decode_token(std::get<Bytes>(member.finish(id)).view()));
+  for (const RequestId id : ids) tokens.insert(decode_token(get_as<Bytes>(member.finish(id)).view()));
   CHECK(tokens.size() == ids.size());
   CHECK(member.call(login).index() == 0);
   CHECK(member.hashes.checks == 1);
@@ -199,7 +199,7 @@ TEST_CASE("a thousand equal logins cost one check, and a changed password never 
   CHECK(member.call(login).index() == 0);
   CHECK(member.hashes.checks == 2);
   REQUIRE(member.call(about_root(kv::Method::user_change_password, "second secret")).index() == 0);
-  CHECK(std::get<ErrorCode>(member.call(login)) == ErrorCode::auth_failed);
+  CHECK(get_as<ErrorCode>(member.call(login)) == ErrorCode::auth_failed);
 }
 
 TEST_CASE("password checks beyond the limit are refused, and those of logins that timed out are dropped") {
@@ -209,7 +209,7 @@ TEST_CASE("password checks beyond the limit are refused, and those of logins tha
   for (int i = 0; i < 600; ++i)
     ids.push_back(member.start(about_root(kv::Method::authenticate, std::to_string(i)), {}));
   std::map<ErrorCode, int> errors;
-  for (const RequestId id : ids) ++errors[std::get<ErrorCode>(member.finish(id))];
+  for (const RequestId id : ids) ++errors[get_as<ErrorCode>(member.finish(id))];
   CHECK(errors[ErrorCode::too_many_requests] == 100);
   CHECK(errors[ErrorCode::timeout] > 300);
   member.wait(Duration::seconds(60));
@@ -222,9 +222,9 @@ TEST_CASE("no input and no effect holds a password or a token") {
     member.seen = "from here on";
     enable(member);
     const std::string token =
-        decode_token(std::get<Bytes>(member.call(about_root(kv::Method::authenticate, "first secret"))).view());
+        decode_token(get_as<Bytes>(member.call(about_root(kv::Method::authenticate, "first secret"))).view());
     CHECK(member.call(about_root(kv::Method::user_change_password, "second secret"), {token}).index() == 0);
-    const auto error_of = [&](const DrawnCall& call) { return std::get<ErrorCode>(member.call(call)); };
+    const auto error_of = [&](const DrawnCall& call) { return get_as<ErrorCode>(member.call(call)); };
     CHECK(error_of({kv::Method::user_add, Bytes::copy_of("\x12\x40 cut secret")}) == ErrorCode::undecodable);
     CHECK(error_of(about_root(kv::Method::user_add, "secret" + std::string(67, 'x'))) == ErrorCode::password_too_long);
     CHECK(error_of(about_root(kv::Method::user_add, std::string("secret") + '\0')) == ErrorCode::password_has_zero);

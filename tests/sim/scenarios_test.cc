@@ -11,7 +11,7 @@ namespace metastore::sim {
 namespace {
 
 TEST_CASE("every scenario produces its expected output and converges") {
-  for (const std::string& path : script::files(METASTORE_SCENARIOS)) {
+  for (const std::string& path : script::files(METASTORE_ROOT "/tests/sim/scenarios")) {
     CAPTURE(path);
     Story story;
     script::run(path, [&story](const script::Command& command) {
@@ -113,9 +113,9 @@ struct RevisionJudge : ScriptJudge {
     for (std::size_t i = 0; i < runs.size(); ++i) {
       std::int64_t revision = 1;
       for (const Action& action : runs[i].actions) {
-        const Request& request = std::get<Ask>(action.kind).request;
-        if (std::holds_alternative<Put>(request)) ++revision;
-        const auto* get = std::get_if<Get>(&request);
+        const Request& request = get_as<Ask>(action.kind).request;
+        if (holds_alternative<Put>(request)) ++revision;
+        const auto* get = get_if<Get>(&request);
         if (get != nullptr && revision > 1 && get->revision == revision) return i;
       }
     }
@@ -132,7 +132,7 @@ TEST_CASE("the revisions in a run are lowered when earlier writes are removed") 
   REQUIRE(judge.first_failing({run}));
   const ShrinkableRun small = Shrinker(run, judge).shrink();
   REQUIRE(small.actions.size() == 2);
-  CHECK(std::get<Get>(std::get<Ask>(small.actions[1].kind).request).revision == 2);
+  CHECK(get_as<Get>(get_as<Ask>(small.actions[1].kind).request).revision == 2);
 }
 
 TEST_CASE("a run on fewer members keeps the actions that are possible there") {
@@ -152,11 +152,11 @@ TEST_CASE("a run on fewer members keeps the actions that are possible there") {
 
 TEST_CASE("a transaction is replaced by the operations of one branch") {
   const auto unfold = [](const std::string& line, bool is_success) {
-    const auto request = unfolded(std::get<Ask>(actions_of({line})[0].kind).request, is_success);
+    const auto request = unfolded(get_as<Ask>(actions_of({line})[0].kind).request, is_success);
     return request ? describe(*request) : "";
   };
   const auto described = [](const std::string& line) {
-    return describe(std::get<Ask>(actions_of({line})[0].kind).request);
+    return describe(get_as<Ask>(actions_of({line})[0].kind).request);
   };
   const std::string txn = "txn if mod k = 7 then { put k value=1 } else { range k } else { delete k } client=1";
   CHECK(unfold(txn, true) == described("put k value=1 client=1"));

@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "sim/engine_sim.h"
 #include "sim/world/files_sim.h"
 #include "storage/recovery.h"
 
-namespace metastore {
+namespace metastore::snapshot_crash_test {
 namespace {
 
 constexpr std::uint64_t seeds = 20;
@@ -223,4 +223,4 @@ TEST_CASE("a power loss at any operation of a snapshot's installation leaves the
 }
 
 }  // namespace
-}  // namespace metastore
+}  // namespace metastore::snapshot_crash_test

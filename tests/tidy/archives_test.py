@@ -11,11 +11,11 @@ import sys
 import unittest
 
 # What each adds for itself.
-SIMULATED = re.compile(r"src/sim/lib(sim|sim_checkers|sim_world)\.a$")
+SIMULATED = re.compile(r"src/sim/lib(sim|sim_checkers|sim_program)\.a$|src/sim/world/libsim_world\.a$")
 OUTSIDE = re.compile(
-    r"src/(net/lib(net|tls)|server/lib(server|discovery)|storage/libstorage_(posix|lmdb)|storage/libwal_dump|"
+    r"src/(net/lib(net|tls)|libprogram|server/libserver|storage/libstorage_(posix|lmdb)|storage/libwal_dump|"
     r"login/liblogin_openssl)\.a$")
-SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica", "host")} | {
+SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica")} | {
     "src/storage/libstorage.a", "src/api/libapi.a", "src/server/libmember.a"}
 
 NINJA, BUILD = "ninja", "build/gcc"

@@ -31,7 +31,7 @@ MAY_INCLUDE = {
 PURE_HEADERS = {
     "algorithm", "array", "bit", "charconv", "cinttypes", "climits", "compare", "concepts", "cstddef", "cstdint",
     "cstring", "deque", "initializer_list", "iterator", "limits", "list", "map", "memory", "new", "numeric", "optional",
-    "queue", "ranges", "set", "span", "string", "string_view", "tuple", "type_traits", "utility", "variant", "vector",
+    "queue", "ranges", "set", "span", "string", "string_view", "tuple", "type_traits", "utility", "vector",
     "absl/container/btree_map.h", "absl/container/btree_set.h", "absl/container/inlined_vector.h", "xxhash.h",
 }
 PURE_HEADERS_OF = {

@@ -1,15 +1,14 @@
 # The house rules: their own examples, then the real tree.
-test('rules', python, args: files('rules_test.py'), suite: 'tidy')
+test('rules', python_test, args: files('rules_test.py'), suite: 'tidy')
 test('house', python, args: [files('check.py'), meson.project_source_root()], suite: 'tidy')
-test('mutants', python, args: files('mutants_test.py'), suite: 'tidy')
+test('mutants', python_test, args: files('mutants_test.py'), suite: 'tidy')
 
 # Purity: what the archives need from outside. The wire vocabulary is generated and not ours. Another level of
 # optimisation needs other symbols, and may put constants among the variables.
 purity = files('purity.py')
-test('purity check', python, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy')
+test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy')
 if get_option('optimization') == '2'
-  core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, checkpoint_lib, replica_lib,
-    host_lib]
+  core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib]
   test('core is pure', python, suite: 'tidy',
     args: [purity, files('purity_core.txt'), '--known', proto_lib, api_lib, sha256_lib,
       '--own', core_libs, storage_lib, backup_lib, recorder_lib, trace_reader_lib, build_id_lib,
@@ -19,5 +18,5 @@ if get_option('optimization') == '2'
     args: [purity, files('purity_api.txt'), '--own', api_lib, '--known', proto_lib, core_libs,
       '--others', nghttp2_dep.get_variable(pkgconfig: 'libdir') / 'libnghttp2.a'])
 endif
-test('server and simulator are one', python, suite: 'tidy',
+test('server and simulator are one', python_test, suite: 'tidy',
   args: [files('archives_test.py'), find_program('ninja').full_path(), meson.project_build_root()])

@@ -1,46 +1,62 @@
 #!/usr/bin/env python3
-"""The wrong variants of tests/mutants: each applies to this tree, and says what it is."""
+"""The wrong variants of tests/mutants: each applies to this tree and says what it is, and each oracle has one."""
 
-import pathlib
 import re
-import subprocess
+import sys
 import unittest
+from pathlib import Path
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-STORIES = ROOT / "src" / "core" / "raft" / "testdata"
-PATCHES = sorted((ROOT / "tests" / "mutants").glob("*.patch"))
-TEXT = r"\S.*\n(?:[a-z].*\n)*"
-ROWS = r"([A-Z]+\d+(, [A-Z]+\d+)*|our own|rule)"
-HEAD = re.compile(rf"Row: {ROWS}\nPlace: {TEXT}Trigger: {TEXT}(Needs: a (fault|scenario)\n|Shown by: \S+\n)?"
-                  r"(Story: \w+\n)?\n")
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "mutants"))
+from mutants import rotation
+from variants import ROOT, SCENARIOS, STORIES, DoesNotApply, all_variants, changed_sources, product_sources
+
+VARIANTS = all_variants()
 
 
-class Mutants(unittest.TestCase):
+class Variants(unittest.TestCase):
     def test_each_applies_to_this_tree(self):
-        self.assertTrue(PATCHES)
-        for patch in PATCHES:
-            with self.subTest(patch.name):
-                done = subprocess.run(["git", "apply", "--check", patch], cwd=ROOT, capture_output=True, text=True)
-                self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue(VARIANTS)
+        for variant in VARIANTS:
+            with self.subTest(variant.name):
+                changed = changed_sources(variant.change, product_sources())
+                self.assertTrue(changed)
+                for path, text in changed.items():
+                    self.assertNotEqual(text.split(), product_sources()[path].split())
 
-    def test_each_says_what_it_is(self):
-        for patch in PATCHES:
-            with self.subTest(patch.name):
-                head, change = patch.read_text(encoding="utf-8").split("diff --git", 1)
-                self.assertTrue(HEAD.fullmatch(head), head)
-                story = re.search(r"^Story: (.*)$", head, re.MULTILINE)
-                self.assertTrue(story or not head.startswith("Row: rule\n"), head)
-                if story:
-                    self.assertTrue((STORIES / (story[1] + ".txt")).is_file(), head)
-                self.assertIn("\n+++ b/src/", change)
+    def test_each_says_what_it_is_and_what_kills_it(self):
+        for variant in VARIANTS:
+            with self.subTest(variant.name):
+                self.assertTrue(variant.fault and variant.trigger)
+                self.assertTrue(variant.story or (variant.oracle and (variant.scenario or variant.seed)))
+                self.assertEqual(bool(variant.seed), bool(variant.run))
+                self.assertTrue(not variant.story or (STORIES / variant.story).is_file())
+                self.assertTrue(not variant.scenario or (SCENARIOS / variant.scenario).is_file())
 
-    def test_no_row_with_a_patch_is_left_out(self):
-        lines = (ROOT / "tests" / "mutants" / "left_out.txt").read_text(encoding="utf-8").splitlines()
-        left_out = [line.partition(" ") for line in lines]
-        self.assertTrue(all(reason for _, _, reason in left_out))
-        heads = [patch.read_text(encoding="utf-8").split("\n", 1)[0] for patch in PATCHES]
-        rows = {row for head in heads for row in re.findall(r"[A-Z]+\d+", head)}
-        self.assertEqual(set(), rows & {row for row, _, _ in left_out})
+    def test_each_rotation_has_every_oracle_and_each_variant_has_its_turn(self):
+        table = (ROOT / "docs/simulator_reference.md").read_text().split("\n| oracle |")[1].split("\n\n")[0]
+        # O9 explains a failure of O8, and never fails by itself.
+        oracles = set(re.findall(r"^\| (.+?) \|", table, re.MULTILINE)) - {"O9"}
+        self.assertIn("O7", oracles)
+        seen = set()
+        for turn in range(len(VARIANTS)):
+            sample = rotation(VARIANTS, turn)
+            self.assertEqual(set(), oracles - {one.oracle for one in sample})
+            self.assertTrue(any(one.story for one in sample) and any(one.scenario for one in sample))
+            seen |= {one.name for one in sample}
+        self.assertEqual(seen, {one.name for one in VARIANTS})
+
+
+class Changes(unittest.TestCase):
+    def changed(self, find, **sources):
+        return changed_sources([{"find": find, "replace": "wrong();\n"}], sources)
+
+    def test_files_spaces_and_comments_do_not_matter(self):
+        self.assertEqual({"b": "{ wrong(); }"},
+                         self.changed("f(a, b);\n", a="g(a, b);", b="{ f(\n    a,  // Why.\n    b); }"))
+
+    def test_the_text_must_occur_once(self):
+        for sources in {"a": "g();"}, {"a": "f(); f();"}, {"a": "f();", "b": "f();"}:
+            self.assertRaises(DoesNotApply, self.changed, "f();", **sources)
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ EXAMPLES = {
         ({"src/server/member.cc": '#include "sim/world/files_sim.h"\n'}, "simulated twin"),
         {"src/storage/files_posix.cc": '#include <unistd.h>\n#include "storage/files_posix.h"\n',
          "src/net/network_asio.cc": "#include <boost/asio.hpp>\n",
-         "src/api/http2_session.cc": "#include <nghttp2/nghttp2.h>\n#include <vector>\n",
+         "src/api/http/http2_session.cc": "#include <nghttp2/nghttp2.h>\n#include <vector>\n",
          "src/storage/wal_test.cc": '#include <filesystem>\n#include "sim/world/files_sim.h"\n',
          "src/main.cc": '#include "storage/files_posix.h"\n#include <iostream>\n'}],
     "bans": [
@@ -64,8 +64,8 @@ EXAMPLES = {
         ({"src/core/kv/txn.cc": "double rate = 0;\n"}, "integers"),
         ({"src/core/kv/txn.cc": "std::function<void()> done;\n"}, "an effect, a port"),
         ({"src/core/kv/txn.cc": "std::shared_ptr<int> shared;\n"}, "std::unique_ptr"),
-        ({"src/core/kv/txn.cc": "std::cout << 1;\n"}, "TraceLine"),
-        ({"src/core/kv/txn.cc": "std::ostringstream out;\n"}, "TraceLine"),
+        ({"src/core/kv/txn.cc": "std::cout << 1;\n"}, "LogLine"),
+        ({"src/core/kv/txn.cc": "std::ostringstream out;\n"}, "LogLine"),
         ({"src/core/kv/txn.cc": "assert(true);\n"}, "ASSERT"),
         ({"src/core/kv/txn.cc": "std::abort();\n"}, "ASSERT"),
         ({"src/core/kv/txn.cc": "auto key = reinterpret_cast<Header*>(p);\n"}, "Encoder and Decoder"),
@@ -95,6 +95,9 @@ EXAMPLES = {
     "file_size": [
         ({"src/core/kv/txn.cc": "\n" * 501}, "501 lines"),
         {"src/core/kv/txn.cc": "\n" * 500}],
+    "folder_size": [
+        ({f"src/api/part_{number}.cc": "" for number in range(51)}, "src/api has 51 sources"),
+        {f"src/api/{folder}part_{number}.cc": "" for number in range(50) for folder in ("", "http/")}],
     "columns": [
         ({"src/core/kv/txn.cc": "x" * 121}, "121 columns"),
         {"src/core/kv/txn.cc": "x" * 120, "README.md": "x" * 200}],
@@ -114,7 +117,7 @@ EXAMPLES = {
         ({"src/core/common/txn.cc": ""}, "'common'"),
         ({"src/core/kv/txn2.cc": "", "src/core/kv/txn_2.cc": ""}, "'2'"),
         ({"src/core/kv/Txn.cc": ""}, "snake_case"),
-        {"src/core/kv/txn.cc": "", "src/api/http2_session.cc": ""}],
+        {"src/core/kv/txn.cc": "", "src/api/http/http2_session.cc": ""}],
     "registered": [
         ({"src/core/kv/txn_test.cc": "", "meson.build": "'src/core/kv/txn.cc'"}, "not named in src/core/kv/meson"),
         ({"tests/tidy/new_test.py": "", "meson.build": ""}, "not named in tests/tidy/meson.build"),

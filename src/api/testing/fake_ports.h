@@ -113,7 +113,7 @@ class FakeConnection final : public port::Connection {
 class FakeInbox final : public port::Inbox {
  public:
   void post(Event event) override {
-    if (auto* request = std::get_if<ClientRequest>(&event)) {
+    if (auto* request = get_if<ClientRequest>(&event)) {
       requests.push_back(std::move(*request));
     } else {
       stream_events.push_back(std::move(event));

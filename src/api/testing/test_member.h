@@ -7,13 +7,13 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "api/gateway.h"
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
+#include "core/base/variant.h"
 
 namespace metastore::api::testing {
 
@@ -44,7 +44,7 @@ struct TestMember {
       }
     }
   }
-  void answer(RequestId id, std::variant<Bytes, ErrorCode> result) {
+  void answer(RequestId id, Variant<Bytes, ErrorCode> result) {
     std::vector<Reply> replies;
     replies.push_back({id, std::move(result)});
     gateway.reply(std::move(replies));

@@ -11,11 +11,11 @@
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "core/base/encoder.h"
 #include "core/base/error.h"
 #include "core/base/fields.h"
+#include "core/base/variant.h"
 
 namespace metastore {
 
@@ -33,7 +33,7 @@ concept IsOptional = requires(T& value) { value.has_value(); };
 template <typename T>
 concept IsOwner = requires { typename T::deleter_type; };
 template <typename T>
-concept IsVariant = requires(T& value) { value.valueless_by_exception(); };
+concept IsVariant = requires { typename T::First; };
 template <typename T>
 concept IsPair = requires { typename T::first_type; };
 template <typename T>
@@ -71,7 +71,7 @@ inline void write_value(Out& out, const T& value) {
     write_value(out, *value);
   } else if constexpr (IsVariant<T>) {
     out.u64(value.index());
-    std::visit([&out](const auto& held) { write_value(out, held); }, value);
+    visit([&out](const auto& held) { write_value(out, held); }, value);
   } else if constexpr (IsPair<T>) {
     write_value(out, value.first);
     write_value(out, value.second);
@@ -115,7 +115,7 @@ void read_list(In& in, T& list) {
 }
 
 template <typename In, typename... Alternatives>
-void read_variant(In& in, std::variant<Alternatives...>& value) {
+void read_variant(In& in, Variant<Alternatives...>& value) {
   const std::uint64_t wanted = in.u64();
   std::uint64_t index = 0;
   ((index++ == wanted ? read_value(in, value.template emplace<Alternatives>()) : void()), ...);

@@ -3,7 +3,9 @@ base_lib = static_library('base',
   'utf8.cc',
   include_directories: root_inc)
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc)
-if part != 'threads'
+if part == 'all' or part == 'checked'
   test('base', executable('base_test', 'base64_test.cc', 'base_test.cc', 'sha1_test.cc', 'urls_test.cc',
-    dependencies: [base_dep, doctest_dep]), suite: 'unit')
+    'variant_test.cc',
+    # Or the system's headers would find our limits.h.
+    implicit_include_directories: false, dependencies: [base_dep, doctest_dep]), suite: 'unit')
 endif

@@ -1,5 +1,5 @@
 // Combines several lambdas into one visitor of a variant:
-// std::visit(Overloaded{[](const Put& put) { ... }, [](const auto& other) { ... }}, request);
+// visit(Overloaded{[](const Put& put) { ... }, [](const auto& other) { ... }}, request);
 // Use `auto` only for alternatives that are really alike. If each one differs, list them all, so that a new alternative
 // fails to compile.
 #ifndef METASTORE_CORE_BASE_OVERLOADED_H_

@@ -3,18 +3,18 @@
 #define METASTORE_CORE_BASE_RESULT_H_
 
 #include <utility>
-#include <variant>
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "core/base/variant.h"
 
 namespace metastore {
 
 template <typename T, typename E = ErrorCode>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}
+  Result(T value) : state_(std::move(value)) {}
+  Result(E error) : state_(std::move(error)) {}
 
   bool ok() const { return state_.index() == 0; }
   explicit operator bool() const { return ok(); }
@@ -22,24 +22,24 @@ class [[nodiscard]] Result {
   /// Requires: ok().
   T& value() & {
     ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return *state_.template as<T>();
   }
   const T& value() const& {
     ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return *state_.template as<T>();
   }
   T&& value() && {
     ASSERT(ok());
-    return std::move(*std::get_if<0>(&state_));
+    return std::move(*state_.template as<T>());
   }
   /// Requires: !ok().
   const E& error() const {
     ASSERT(!ok());
-    return *std::get_if<1>(&state_);
+    return *state_.template as<E>();
   }
 
  private:
-  std::variant<T, E> state_;
+  Variant<T, E> state_;
 };
 
 /// Success without a value.

@@ -6,6 +6,10 @@
 
 namespace metastore {
 
+Host::Host(port::Loop& loop, const TurnTimes& times) : loop_(loop), times_(times) {}
+
+Host::~Host() { loop_.cancel(*this); }
+
 void Host::start(const Executors& executors, std::unique_ptr<Replica> replica) {
   ASSERT(replica_ == nullptr);
   executors_ = std::make_unique<Executors>(executors);
@@ -42,7 +46,7 @@ void Host::run() {
   }
   const Duration late = now > wake_at_ ? now - wake_at_ : Duration();
   if (auto line = times_.record(before, replica_->progress(), late, loop_.now() - now))
-    effects.trace.push_back(*std::move(line));
+    effects.log_lines.push_back(*std::move(line));
   execute(std::move(effects));
 }
 
@@ -52,7 +56,7 @@ void Host::execute(Effects effects) {
   turn_.clear();
   wake_at_ = effects.wake_at;
   loop_.run_at(*this, wake_at_);
-  if (!effects.trace.empty()) executors_->trace.trace(effects.trace);
+  if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
   if (!effects.log_writes.empty()) executors_->log.write(std::move(effects.log_writes));
   if (effects.checkpoint) executors_->checkpoints.write(std::move(*effects.checkpoint));
   if (!effects.backup_steps.empty()) executors_->backups.take(std::move(effects.backup_steps));

@@ -22,15 +22,15 @@ struct Executors {
   port::ClientExecutor& clients;
   port::PasswordExecutor& passwords;
   port::PeerExecutor& peers;
-  port::TraceSink& trace;
+  port::Logger& logger;
   port::Supervisor& supervisor;
   port::Observer* observer = nullptr;
 };
 
 class Host final : public port::Inbox, private port::Task {
  public:
-  explicit Host(port::Loop& loop, const TurnTimes& times = {}) : loop_(loop), times_(times) {}
-  ~Host() override { loop_.cancel(*this); }
+  explicit Host(port::Loop& loop, const TurnTimes& times = {});
+  ~Host() override;
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 

@@ -4,19 +4,19 @@
 
 namespace metastore {
 
-std::optional<TraceLine> TurnTimes::record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
-                                           Duration took) {
+std::optional<LogLine> TurnTimes::record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
+                                         Duration took) {
   if (before.is_leader && late > heartbeat_interval) ++missed_heartbeats;
   if (after.records_compacted > before.records_compacted)
     compaction_nanoseconds.record(static_cast<std::uint64_t>(took.nanoseconds()));
   if (after.applied == before.applied || took <= slow_apply) return std::nullopt;
   ++slow_applies;
-  return TraceLine{TraceLevel::warn,
-                   "apply request took too long",
-                   {{"took", std::to_string(took.milliseconds()) + "ms"},
-                    {"expected-duration", std::to_string(slow_apply.milliseconds()) + "ms"},
-                    {"first-index", before.applied.next().value()},
-                    {"last-index", after.applied.value()}}};
+  return LogLine{LogLevel::warn,
+                 "apply request took too long",
+                 {{"took", std::to_string(took.milliseconds()) + "ms"},
+                  {"expected-duration", std::to_string(slow_apply.milliseconds()) + "ms"},
+                  {"first-index", before.applied.next().value()},
+                  {"last-index", after.applied.value()}}};
 }
 
 }  // namespace metastore

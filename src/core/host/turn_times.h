@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/base/histogram.h"
+#include "core/base/log_line.h"
 #include "core/base/time.h"
-#include "core/base/trace.h"
 #include "core/replica/metrics.h"
 
 namespace metastore {
@@ -19,8 +19,8 @@ inline constexpr std::array<std::uint64_t, 13> turn_bounds = doubling_from<13>(1
 
 struct TurnTimes {
   /// The turn began `late` after the time that the replica asked for. Returns a warning if it was slow.
-  std::optional<TraceLine> record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
-                                  Duration took);
+  std::optional<LogLine> record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
+                                Duration took);
 
   Duration slow_apply = Duration::max();  ///< A turn that applies entries is slow beyond this time.
   Duration heartbeat_interval = Duration::max();

@@ -1,7 +1,6 @@
 #include "core/kv/applier.h"
 
 #include <utility>
-#include <variant>
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
@@ -22,13 +21,16 @@ Result<Bytes> reply(const Header& header, const Result<Response>& response) {
 
 }  // namespace
 
+Applier::Applier() = default;
+Applier::~Applier() = default;
+
 Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now) {
-  if (const auto* asked = std::get_if<RangeRequest>(&request.body())) {
+  if (const auto* asked = get_if<RangeRequest>(&request.body())) {
     const Result<RangeResponse> response = range(View(store_), *asked);
     if (response) counts_.add(*asked);
     return reply(header, response);
   }
-  if (const auto* asked = std::get_if<LeaseTimeToLiveRequest>(&request.body())) {
+  if (const auto* asked = get_if<LeaseTimeToLiveRequest>(&request.body())) {
     if (!lessor_.is_primary()) return ErrorCode::leader_changed;
     const LeaseId id(asked->id);
     LeaseTimeToLiveResponse response{
@@ -40,13 +42,13 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
     }
     return encode(header, response);
   }
-  if (std::holds_alternative<LeaseLeasesRequest>(request.body())) {
+  if (holds_alternative<LeaseLeasesRequest>(request.body())) {
     return encode(header, LeaseLeasesResponse{store_.current_revision(), lessor_.list()});
   }
-  if (const auto* asked = std::get_if<AuthRequest>(&request.body())) {
+  if (const auto* asked = get_if<AuthRequest>(&request.body())) {
     return auth_response(accounts_, *asked, header, store_.current_revision());
   }
-  const auto* txn = std::get_if<TxnRequest>(&request.body());
+  const auto* txn = get_if<TxnRequest>(&request.body());
   ASSERT(txn != nullptr);
   ASSERT(is_read_only(*txn));
   TxnWork work;
@@ -81,7 +83,7 @@ std::optional<ErrorCode> Applier::refusal_of(const Command& command, std::uint64
         [](const AuthRequest&) { return false; },
         [](const auto&) { return true; },
     };
-    if (std::visit(is_forbidden, command.body)) return ErrorCode::corrupt;
+    if (visit(is_forbidden, command.body)) return ErrorCode::corrupt;
   }
   if (cost > 0 && alarms_.is_raised(AlarmType::nospace)) return ErrorCode::no_space;
   return denial(accounts_, lessor_, command);
@@ -113,7 +115,7 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
   std::optional<Command> command = decode_command(data);
   ASSERT(command.has_value());
   Applied applied{.proposal_id = command->id, .reply = Bytes()};
-  applied.cost = std::visit([](const auto& body) { return cost(body); }, command->body);
+  applied.cost = visit([](const auto& body) { return cost(body); }, command->body);
   if (const auto refusal = refusal_of(*command, applied.cost)) {
     applied.reply = *refusal;
     return applied;
@@ -160,7 +162,7 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
       },
       [&](const AlarmRequest& request) { applied.reply = encode(header, apply_alarm(request, applied)); },
       [&](const AuthRequest& request) {
-        Result<TraceLine> line = apply_auth(accounts_, tokens_, request, now);
+        Result<LogLine> line = apply_auth(accounts_, tokens_, request, now);
         applied.reply = line ? auth_response(accounts_, request, header, store_.current_revision()) : line.error();
         if (line) applied.auth_line = std::move(line).value();
       },
@@ -171,7 +173,7 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
         for (const lease::Remaining& remaining : checkpoint.leases) lessor_.note(remaining, now);
       },
   };
-  std::visit(execute, command->body);
+  visit(execute, command->body);
   return applied;
 }
 

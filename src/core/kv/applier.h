@@ -12,9 +12,9 @@
 #include "core/auth/tokens.h"
 #include "core/base/bytes.h"
 #include "core/base/fields.h"
+#include "core/base/log_line.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/base/trace.h"
 #include "core/kv/alarms.h"
 #include "core/kv/command.h"
 #include "core/kv/counts.h"
@@ -37,11 +37,15 @@ struct Applied {
   std::uint64_t cost = 0;             ///< The request's cost against the quota.
   std::optional<Alarm> raised;        ///< The alarm that this entry raised, if it was not raised before.
   std::optional<Alarm> cleared;
-  std::optional<TraceLine> auth_line;  ///< For the member's log, if users, roles or tokens have changed.
+  std::optional<LogLine> auth_line;  ///< For the member's log, if users, roles or tokens have changed.
 };
 
 class Applier {
  public:
+  /// Not inline, so that their many templates are compiled once.
+  Applier();
+  ~Applier();
+
   const mvcc::Store& store() const { return store_; }
   mvcc::Store& store() { return store_; }
   lease::Lessor& lessor() { return lessor_; }

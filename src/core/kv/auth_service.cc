@@ -9,11 +9,11 @@
 
 namespace metastore::kv {
 
-Result<TraceLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
+Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
   const auto logged = [&](const Status<>& status, std::string_view message,
-                          TraceLevel level = TraceLevel::info) -> Result<TraceLine> {
+                          LogLevel level = LogLevel::info) -> Result<LogLine> {
     if (!status) return status.error();
-    TraceLine line{level, message, {}};
+    LogLine line{level, message, {}};
     if (!request.user.empty()) line.fields.push_back({"user-name", std::string(request.user)});
     if (!request.role.empty()) line.fields.push_back({"role-name", std::string(request.role)});
     return line;
@@ -34,7 +34,7 @@ Result<TraceLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, con
     case Method::authenticate:
       if (!accounts.is_enabled()) return ErrorCode::auth_not_enabled;
       tokens.issue(request.hash, request.user, now);
-      return logged(Done{}, "authenticated a user", TraceLevel::debug);
+      return logged(Done{}, "authenticated a user", LogLevel::debug);
     case Method::user_add:
       if (!hash.has_value()) return ErrorCode::no_password_user;
       return logged(accounts.add_user(request.user, {*hash, request.has_no_password}), "added a user");

@@ -4,15 +4,15 @@
 
 #include "core/auth/accounts.h"
 #include "core/auth/tokens.h"
+#include "core/base/log_line.h"
 #include "core/base/result.h"
-#include "core/base/trace.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/response.h"
 
 namespace metastore::kv {
 
 /// Applies a change or a login. Returns the line for the member's log.
-Result<TraceLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now);
+Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now);
 
 /// The response to a read, or to a change that was applied.
 Result<Bytes> auth_response(const auth::Accounts& accounts, const AuthRequest& request, const Header& header,

@@ -3,7 +3,6 @@
 #include <absl/container/inlined_vector.h>
 
 #include <algorithm>
-#include <variant>
 
 namespace metastore::kv {
 namespace {
@@ -18,7 +17,7 @@ enum class Rank : std::uint8_t {
 };
 
 struct Need {
-  std::variant<mvcc::KeyRange, LeaseId> keys;  ///< A lease stands for the keys that are attached to it.
+  Variant<mvcc::KeyRange, LeaseId> keys;  ///< A lease stands for the keys that are attached to it.
   Access access;
 };
 
@@ -54,8 +53,8 @@ struct Demand {
   void operator()(const TxnRequest& request) {
     raise(Rank::user);
     for (const Compare& compare : request.compare) need(compare.range, Access::read);
-    for (const Operation& operation : request.success) std::visit(*this, operation.request);
-    for (const Operation& operation : request.failure) std::visit(*this, operation.request);
+    for (const Operation& operation : request.success) visit(*this, operation.request);
+    for (const Operation& operation : request.failure) visit(*this, operation.request);
   }
   void operator()(const LeaseGrantRequest&) { raise(Rank::user); }
   void operator()(const LeaseRevokeRequest& request) { need(LeaseId(request.id), Access::write); }
@@ -92,8 +91,8 @@ struct Demand {
 /// Jumps from one permitted interval to the next, so the cost does not grow with the number of keys.
 bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, const lease::Lessor& lessor) {
   const auto first_needed = [&](BytesView from) -> std::optional<BytesView> {
-    if (const auto* lease = std::get_if<LeaseId>(&need.keys)) return lessor.first_key(*lease, from);
-    const auto& range = std::get<mvcc::KeyRange>(need.keys);
+    if (const auto* lease = get_if<LeaseId>(&need.keys)) return lessor.first_key(*lease, from);
+    const auto& range = get_as<mvcc::KeyRange>(need.keys);
     if (from.empty()) return range.key;
     return range.contains(from) ? std::optional(from) : std::nullopt;
   };
@@ -130,7 +129,7 @@ std::optional<ErrorCode> flatten_and_judge(const auth::Accounts& accounts, const
                                            const auth::Caller& caller, const auto& body) {
   if (!accounts.is_enabled()) return std::nullopt;
   Demand demand{lessor};
-  std::visit(demand, body);
+  visit(demand, body);
   return judge(accounts, caller, demand);
 }
 

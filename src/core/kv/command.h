@@ -7,12 +7,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/auth/caller.h"
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
+#include "core/base/variant.h"
 #include "core/kv/method.h"
 #include "core/kv/request.h"
 #include "core/lease/lessor.h"
@@ -48,8 +48,8 @@ struct LeaseCheckpoint {
 
 struct Command {
   std::uint64_t id = 0;
-  std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
-               AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest>
+  Variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
+          AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest>
       body;
   auth::Caller caller = {};
 };

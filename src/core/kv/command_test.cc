@@ -45,7 +45,7 @@ TEST_CASE("a command contains the received bytes unchanged, unknown fields inclu
   const std::optional<Command> decoded = decode_command(command.view());
   REQUIRE(decoded.has_value());
   CHECK(decoded->id == first_id + 7);
-  const auto* put = std::get_if<PutRequest>(&decoded->body);
+  const auto* put = get_if<PutRequest>(&decoded->body);
   REQUIRE(put != nullptr);
   CHECK(put->key == "a");
 }
@@ -69,13 +69,13 @@ TEST_CASE("every proposed method has its own field") {
   const auto decoded = [&](Method method, const google::protobuf::Message& message) {
     return decode_command(encoded(method, message).view()).value().body;
   };
-  CHECK(std::holds_alternative<DeleteRangeRequest>(decoded(Method::delete_range, deletion)));
-  CHECK(std::holds_alternative<TxnRequest>(decoded(Method::txn, txn)));
-  CHECK(std::holds_alternative<CompactionRequest>(decoded(Method::compact, compaction)));
+  CHECK(holds_alternative<DeleteRangeRequest>(decoded(Method::delete_range, deletion)));
+  CHECK(holds_alternative<TxnRequest>(decoded(Method::txn, txn)));
+  CHECK(holds_alternative<CompactionRequest>(decoded(Method::compact, compaction)));
   // An empty message is encoded too: it compacts at 0.
   CHECK(parsed(encode_command(first_id, Method::compact, "")).has_compaction());
-  CHECK(std::holds_alternative<CompactionRequest>(
-      decode_command(encode_command(first_id, Method::compact, "").view())->body));
+  CHECK(
+      holds_alternative<CompactionRequest>(decode_command(encode_command(first_id, Method::compact, "").view())->body));
 }
 
 TEST_CASE("command_size() gives the size of a command in advance, for every id") {
@@ -96,7 +96,7 @@ TEST_CASE("a member's attributes and the cluster version can be encoded and deco
   CHECK(seen.member_attributes().client_urls(1) == "http://b:2");
   const auto decoded_attributes = decode_command(attributes.view());
   REQUIRE(decoded_attributes.has_value());
-  CHECK(std::get<MemberAttributes>(decoded_attributes->body) ==
+  CHECK(get_as<MemberAttributes>(decoded_attributes->body) ==
         MemberAttributes{MemberId(0xfedc), "m1", {"http://a:1", "http://b:2"}, 9, "3.7.1"});
 
   const Bytes version = encode_cluster_version(first_id + 3, "3.7.0");
@@ -104,7 +104,7 @@ TEST_CASE("a member's attributes and the cluster version can be encoded and deco
   CHECK(parsed(version).header().id() == first_id + 3);
   const auto decoded_version = decode_command(version.view());
   REQUIRE(decoded_version.has_value());
-  CHECK(std::get<ClusterVersion>(decoded_version->body) == ClusterVersion{"3.7.0"});
+  CHECK(get_as<ClusterVersion>(decoded_version->body) == ClusterVersion{"3.7.0"});
   CHECK(decoded_version->id == first_id + 3);
 }
 
@@ -119,7 +119,7 @@ TEST_CASE("alarms can be encoded and decoded, a client's and a member's own") {
   CHECK(decode_command(asked.view())->caller == auth::Caller());
   CHECK(decode_command(own.view())->caller == auth::Caller::member());
   const auto decoded = decode_command(own.view());
-  const auto& body = std::get<AlarmRequest>(decoded.value().body);
+  const auto& body = get_as<AlarmRequest>(decoded.value().body);
   CHECK(body.action == AlarmAction::activate);
   CHECK(body.alarm == alarm);
 }
@@ -131,12 +131,12 @@ TEST_CASE("commands that etcd does not know are encoded in a form that its tools
   const auto decoded = decode_command(point.view());
   REQUIRE(decoded.has_value());
   CHECK(decoded->id == first_id);
-  CHECK(std::holds_alternative<StateHashPoint>(decoded->body));
+  CHECK(holds_alternative<StateHashPoint>(decoded->body));
 
   const std::vector<lease::Remaining> leases = {{LeaseId(7), 300}, {LeaseId(1'000'000), 0}, {LeaseId(-2), 1}};
   const Bytes checkpoint = encode_lease_checkpoint(first_id, leases);
   CHECK(checkpoint.view().front() == '\0');
-  CHECK(std::get<LeaseCheckpoint>(decode_command(checkpoint.view()).value().body).leases == leases);
+  CHECK(get_as<LeaseCheckpoint>(decode_command(checkpoint.view()).value().body).leases == leases);
   etcdserverpb::InternalRaftRequest seen;
   REQUIRE(seen.ParseFromArray(checkpoint.data() + 1, static_cast<int>(checkpoint.size()) - 1));
   CHECK(seen.lease_checkpoint().checkpoints(0).id() == 7);

@@ -17,7 +17,7 @@ std::uint64_t cost_as_sent(BytesView message) {
 std::uint64_t cost_of(const std::vector<Operation>& operations) {
   std::uint64_t sum = 0;
   for (const Operation& operation : operations) {
-    sum += std::visit([](const auto& request) { return cost(request); }, operation.request);
+    sum += visit([](const auto& request) { return cost(request); }, operation.request);
   }
   return sum;
 }

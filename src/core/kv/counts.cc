@@ -1,7 +1,5 @@
 #include "core/kv/counts.h"
 
-#include <variant>
-
 #include "core/base/overloaded.h"
 
 namespace metastore::kv {
@@ -20,13 +18,11 @@ void Counts::add_operations(const TxnRequest& txn, const TxnResponse& response) 
   const std::vector<Operation>& operations = response.succeeded ? txn.success : txn.failure;
   for (std::size_t i = 0; i < operations.size(); ++i) {
     const Overloaded add_one{
-        [](std::monostate) {},
-        [&](const TxnRequest& nested) {
-          add_operations(nested, std::get<TxnResponse>(response.responses[i].response));
-        },
+        [](Nothing) {},
+        [&](const TxnRequest& nested) { add_operations(nested, get_as<TxnResponse>(response.responses[i].response)); },
         [&](const auto& request) { add(request); },
     };
-    std::visit(add_one, operations[i].request);
+    visit(add_one, operations[i].request);
   }
 }
 

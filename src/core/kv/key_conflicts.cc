@@ -44,7 +44,7 @@ class Intervals {
   std::map<Bound, Bound> ends_;  ///< The ends of the intervals, by their beginnings.
 };
 
-struct Changes {
+struct KeyChanges {
   std::set<BytesView> puts;
   Intervals deletes;
 
@@ -55,18 +55,18 @@ struct Changes {
 };
 
 /// Collects what `operations` change. Returns false at a conflict.
-bool collect(const std::vector<Operation>& operations, Changes& changes) {
+bool collect(const std::vector<Operation>& operations, KeyChanges& changes) {
   for (const Operation& operation : operations) {
-    const auto* request = std::get_if<DeleteRangeRequest>(&operation.request);
+    const auto* request = get_if<DeleteRangeRequest>(&operation.request);
     if (request == nullptr) continue;
     const mvcc::KeyRange& range = request->range;
     changes.deletes.add(Bound{range.key}, range.is_single() ? Bound{range.key, true} : Bound{range.end});
   }
   for (const Operation& operation : operations) {
-    const auto* txn = std::get_if<TxnRequest>(&operation.request);
+    const auto* txn = get_if<TxnRequest>(&operation.request);
     if (txn == nullptr) continue;
-    Changes success;
-    Changes failure;
+    KeyChanges success;
+    KeyChanges failure;
     if (!collect(txn->success, success) || !collect(txn->failure, failure)) return false;
     if (changes.touches_any(success.puts) || changes.touches_any(failure.puts)) return false;
     changes.puts.merge(success.puts);
@@ -75,7 +75,7 @@ bool collect(const std::vector<Operation>& operations, Changes& changes) {
     changes.deletes.add(failure.deletes);
   }
   for (const Operation& operation : operations) {
-    const auto* put = std::get_if<PutRequest>(&operation.request);
+    const auto* put = get_if<PutRequest>(&operation.request);
     if (put == nullptr) continue;
     if (changes.touches(put->key)) return false;
     changes.puts.insert(put->key);
@@ -86,7 +86,7 @@ bool collect(const std::vector<Operation>& operations, Changes& changes) {
 }  // namespace
 
 bool changes_a_key_twice(const std::vector<Operation>& operations) {
-  Changes changes;
+  KeyChanges changes;
   return !collect(operations, changes);
 }
 

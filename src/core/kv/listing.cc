@@ -18,7 +18,7 @@ constexpr std::uint64_t looks_per_sorted_key = 16;
 }  // namespace
 
 Result<Listing> Listing::begin(const mvcc::Store& store, Request request, const Header& header) {
-  const auto* range = std::get_if<RangeRequest>(&request.body());
+  const auto* range = get_if<RangeRequest>(&request.body());
   ASSERT(range != nullptr);
   const RangeRequest range_request = *range;
   Revision revision = store.current_revision();

@@ -25,7 +25,7 @@ Request request_of(Method method, const pb::RangeRequest& range) {
 
 std::string in_one_step(const mvcc::Store& store, const pb::RangeRequest& range) {
   const Request request = request_of(Method::range, range);
-  const auto response = kv::range(View(store), *std::get_if<RangeRequest>(&request.body()));
+  const auto response = kv::range(View(store), *get_if<RangeRequest>(&request.body()));
   return std::string(encode(header, response.value()).view());
 }
 

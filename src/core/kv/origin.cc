@@ -6,16 +6,16 @@
 namespace metastore::kv {
 namespace {
 
-enum Field : std::uint32_t { member = 101, incarnation = 102, sequence = 103 };
+enum OriginField : std::uint32_t { member = 101, incarnation = 102, sequence = 103 };
 
 }  // namespace
 
 Bytes with_origin(BytesView command, const Origin& origin) {
   return build_message([&](auto& out) {
     out.raw(command);
-    out.varint(Field::member, origin.member);
-    out.varint(Field::incarnation, origin.incarnation);
-    out.varint(Field::sequence, origin.sequence);
+    out.varint(OriginField::member, origin.member);
+    out.varint(OriginField::incarnation, origin.incarnation);
+    out.varint(OriginField::sequence, origin.sequence);
   });
 }
 
@@ -23,9 +23,9 @@ std::optional<Origin> origin_of(BytesView entry) {
   Origin origin;
   WireReader reader(entry);
   while (reader.next()) {
-    if (reader.tag() == varint_tag(Field::member)) origin.member = MemberId(reader.u64());
-    if (reader.tag() == varint_tag(Field::incarnation)) origin.incarnation = reader.u64();
-    if (reader.tag() == varint_tag(Field::sequence)) origin.sequence = reader.u64();
+    if (reader.tag() == varint_tag(OriginField::member)) origin.member = MemberId(reader.u64());
+    if (reader.tag() == varint_tag(OriginField::incarnation)) origin.incarnation = reader.u64();
+    if (reader.tag() == varint_tag(OriginField::sequence)) origin.sequence = reader.u64();
   }
   if (!reader.ok() || origin.member == MemberId()) return std::nullopt;
   return origin;

@@ -19,8 +19,8 @@ TEST_CASE("a command with an origin keeps its meaning, and the origin can be rea
   const std::optional<Command> command = decode_command(entry.view());
   REQUIRE(command.has_value());
   CHECK(command->id == std::uint64_t{1} << 63);
-  REQUIRE(std::holds_alternative<PutRequest>(command->body));
-  CHECK(std::get<PutRequest>(command->body).value == "v");
+  REQUIRE(holds_alternative<PutRequest>(command->body));
+  CHECK(get_as<PutRequest>(command->body).value == "v");
 }
 
 TEST_CASE("entries of the leader itself and unreadable entries have no origin") {

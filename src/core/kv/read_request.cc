@@ -44,8 +44,8 @@ bool read_txn(BytesView message, TxnRequest& out, std::size_t depth);
 /// If a oneof occurs twice, the same member is merged and a different member replaces the first one, as in protobuf.
 template <typename Member>
 Member& choose(Operation& out) {
-  if (!std::holds_alternative<Member>(out.request)) out.request.emplace<Member>();
-  return *std::get_if<Member>(&out.request);
+  if (!holds_alternative<Member>(out.request)) out.request.emplace<Member>();
+  return *get_if<Member>(&out.request);
 }
 
 bool read_operation(BytesView message, Operation& out, std::size_t depth) {

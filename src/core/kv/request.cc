@@ -52,13 +52,13 @@ Refusal check_lists(const TxnRequest& txn, std::size_t budget) {
     if (compare.range.key.empty()) return ErrorCode::empty_key;
   }
   const Overloaded check_one{
-      [](std::monostate) -> Refusal { return ErrorCode::key_not_found; },
+      [](Nothing) -> Refusal { return ErrorCode::key_not_found; },
       [&](const TxnRequest& nested) -> Refusal { return check_lists(nested, budget - spent); },
       [](const auto& request) -> Refusal { return check(request); },
   };
   for (const std::vector<Operation>* branch : {&txn.success, &txn.failure}) {
     for (const Operation& operation : *branch) {
-      if (const Refusal refusal = std::visit(check_one, operation.request)) return refusal;
+      if (const Refusal refusal = visit(check_one, operation.request)) return refusal;
     }
   }
   return std::nullopt;
@@ -192,14 +192,13 @@ Request::Body empty_body(Method method) {
 }
 
 bool are_all_ranges(const std::vector<Operation>& operations) {
-  return std::all_of(operations.begin(), operations.end(), [](const Operation& operation) {
-    return std::holds_alternative<RangeRequest>(operation.request);
-  });
+  return std::all_of(operations.begin(), operations.end(),
+                     [](const Operation& operation) { return holds_alternative<RangeRequest>(operation.request); });
 }
 
 bool are_all_serializable(const std::vector<Operation>& operations) {
   return std::all_of(operations.begin(), operations.end(), [](const Operation& operation) {
-    const auto* range = std::get_if<RangeRequest>(&operation.request);
+    const auto* range = get_if<RangeRequest>(&operation.request);
     return range != nullptr && range->serializable;
   });
 }
@@ -245,25 +244,25 @@ Consistency Request::consistency() const {
         return reads ? Consistency::linearizable : Consistency::proposed;
       },
   };
-  return std::visit(choose, body_);
+  return visit(choose, body_);
 }
 
 void Request::on_loaded() {
   body_ = empty_body(method_);
-  ASSERT(std::visit([&](auto& out) { return read(message_.view(), out); }, body_));
+  ASSERT(visit([&](auto& out) { return read(message_.view(), out); }, body_));
 }
 
 Result<Request> decode(Method method, Bytes message, const Limits& limits) {
   Request::Body body = empty_body(method);
-  const bool is_readable = std::visit([&](auto& out) { return read(message.view(), out); }, body);
+  const bool is_readable = visit([&](auto& out) { return read(message.view(), out); }, body);
   if (!is_readable) return ErrorCode::undecodable;
   const Overloaded check_body{
       [&](const TxnRequest& txn) { return check(txn, limits); },
       [](const auto& request) { return check(request); },
   };
-  if (const Refusal refusal = std::visit(check_body, body)) return *refusal;
+  if (const Refusal refusal = visit(check_body, body)) return *refusal;
   if (method == Method::range_stream) {
-    if (const Refusal refusal = check_stream(*std::get_if<RangeRequest>(&body))) return *refusal;
+    if (const Refusal refusal = check_stream(*get_if<RangeRequest>(&body))) return *refusal;
   }
   return Request(method, std::move(message), std::move(body));
 }

@@ -5,13 +5,13 @@
 
 #include <cstdint>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/result.h"
+#include "core/base/variant.h"
 #include "core/kv/alarms.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/method.h"
@@ -60,7 +60,7 @@ struct Compare {
   mvcc::KeyRange range;
   /// The member of target_union that was sent. If it does not belong to the target, it counts as 0 or empty, as if it
   /// were absent.
-  std::variant<std::monostate, std::int64_t, BytesView> operand;
+  Variant<Nothing, std::int64_t, BytesView> operand;
   CompareTarget operand_target = CompareTarget::version;
 };
 
@@ -73,7 +73,7 @@ struct TxnRequest {
 };
 
 struct Operation {
-  std::variant<std::monostate, RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest> request;
+  Variant<Nothing, RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest> request;
 };
 
 struct CompactionRequest {
@@ -169,12 +169,11 @@ enum class Consistency : std::uint8_t {
 /// A decoded and checked request. It owns the bytes that its fields view.
 class Request {
  public:
-  using Body =
-      std::variant<RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest,
-                   LeaseRevokeRequest, LeaseTimeToLiveRequest, LeaseLeasesRequest, LeaseKeepAliveRequest,
-                   MemberListRequest, MemberAddRequest, MemberRemoveRequest, MemberUpdateRequest, MemberPromoteRequest,
-                   StatusRequest, AlarmRequest, DefragmentRequest, HashRequest, HashKvRequest, MoveLeaderRequest,
-                   DowngradeRequest, HealthCheckRequest, AuthRequest, SnapshotRequest>;
+  using Body = Variant<RangeRequest, PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest,
+                       LeaseRevokeRequest, LeaseTimeToLiveRequest, LeaseLeasesRequest, LeaseKeepAliveRequest,
+                       MemberListRequest, MemberAddRequest, MemberRemoveRequest, MemberUpdateRequest,
+                       MemberPromoteRequest, StatusRequest, AlarmRequest, DefragmentRequest, HashRequest, HashKvRequest,
+                       MoveLeaderRequest, DowngradeRequest, HealthCheckRequest, AuthRequest, SnapshotRequest>;
 
   Request() = default;
   Request(Method method, Bytes message, Body body)

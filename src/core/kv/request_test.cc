@@ -210,7 +210,7 @@ TEST_CASE("an alarm request is read completely, and an unknown alarm number is a
   request.set_alarm(pb::CORRUPT);
   const Result<Request> read = decoded(Method::alarm, request.SerializeAsString());
   REQUIRE(read.ok());
-  const auto& body = std::get<AlarmRequest>(read.value().body());
+  const auto& body = get_as<AlarmRequest>(read.value().body());
   CHECK(body.action == AlarmAction::deactivate);
   CHECK(body.alarm == Alarm{AlarmType::corrupt, MemberId(0xfedcba9876543210)});
   request.set_alarm(static_cast<pb::AlarmType>(9));
@@ -221,7 +221,7 @@ TEST_CASE("the quota counts what a write adds and the more expensive branch of a
   const auto cost_of = [](Method method, const google::protobuf::Message& message) {
     const Result<Request> request = decoded(method, message.SerializeAsString());
     REQUIRE(request.ok());
-    return std::visit([](const auto& body) { return cost(body); }, request.value().body());
+    return visit([](const auto& body) { return cost(body); }, request.value().body());
   };
   CHECK(cost_of(Method::put, put_of("key")) == 256 + 3);
   pb::PutRequest long_put = put_of("k");
@@ -284,8 +284,8 @@ pb::Compare as_protobuf(const Compare& in) {
   out.set_target(pb::Compare::CompareTarget(in.target));
   out.set_key(std::string(in.range.key));
   out.set_range_end(std::string(in.range.end));
-  if (const auto* value = std::get_if<BytesView>(&in.operand)) out.set_value(std::string(*value));
-  if (const auto* number = std::get_if<std::int64_t>(&in.operand)) {
+  if (const auto* value = get_if<BytesView>(&in.operand)) out.set_value(std::string(*value));
+  if (const auto* number = get_if<std::int64_t>(&in.operand)) {
     if (in.operand_target == CompareTarget::version) out.set_version(*number);
     if (in.operand_target == CompareTarget::create) out.set_create_revision(*number);
     if (in.operand_target == CompareTarget::mod) out.set_mod_revision(*number);
@@ -298,12 +298,12 @@ pb::TxnRequest as_protobuf(const TxnRequest& in);
 
 pb::RequestOp as_protobuf(const Operation& in) {
   pb::RequestOp out;
-  if (const auto* range = std::get_if<RangeRequest>(&in.request)) *out.mutable_request_range() = as_protobuf(*range);
-  if (const auto* put = std::get_if<PutRequest>(&in.request)) *out.mutable_request_put() = as_protobuf(*put);
-  if (const auto* deletion = std::get_if<DeleteRangeRequest>(&in.request)) {
+  if (const auto* range = get_if<RangeRequest>(&in.request)) *out.mutable_request_range() = as_protobuf(*range);
+  if (const auto* put = get_if<PutRequest>(&in.request)) *out.mutable_request_put() = as_protobuf(*put);
+  if (const auto* deletion = get_if<DeleteRangeRequest>(&in.request)) {
     *out.mutable_request_delete_range() = as_protobuf(*deletion);
   }
-  if (const auto* txn = std::get_if<TxnRequest>(&in.request)) *out.mutable_request_txn() = as_protobuf(*txn);
+  if (const auto* txn = get_if<TxnRequest>(&in.request)) *out.mutable_request_txn() = as_protobuf(*txn);
   return out;
 }
 

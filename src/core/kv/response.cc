@@ -33,14 +33,14 @@ void write(Out& out, const Header& header, const TxnResponse& response) {
   out.varint(2, response.succeeded);
   for (const OperationResponse& operation : response.responses) {
     const Overloaded write_inner{
-        [](std::monostate) {},
+        [](Nothing) {},
         [&](const auto& inner) {
           // The fields of ResponseOp are numbered like the alternatives.
           const auto field = static_cast<std::uint32_t>(operation.response.index());
           out.message(field, [&] { write(out, Header{}, inner); });
         },
     };
-    out.message(3, [&] { std::visit(write_inner, operation.response); });
+    out.message(3, [&] { visit(write_inner, operation.response); });
   }
 }
 

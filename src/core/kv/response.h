@@ -5,11 +5,11 @@
 
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
+#include "core/base/variant.h"
 #include "core/kv/alarms.h"
 #include "core/kv/wire.h"
 #include "core/mvcc/record.h"
@@ -84,7 +84,7 @@ struct TxnResponse {
 };
 
 struct OperationResponse {
-  std::variant<std::monostate, RangeResponse, PutResponse, DeleteRangeResponse, TxnResponse> response;
+  Variant<Nothing, RangeResponse, PutResponse, DeleteRangeResponse, TxnResponse> response;
 };
 
 struct CompactionResponse {

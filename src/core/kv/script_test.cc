@@ -287,7 +287,7 @@ class Machine {
 };
 
 TEST_CASE("requests get the recorded answers of their scripts") {
-  for (const std::string& path : script::files(METASTORE_TESTDATA)) {
+  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/kv/testdata")) {
     Machine machine;
     script::run(path, [&](const Command& command) { return machine.execute(command); });
   }

@@ -42,7 +42,7 @@ bool compares(CompareResult wanted, const Value& actual, const Value& expected) 
 /// The operand if it belongs to the comparison's target, otherwise 0 or the empty value.
 template <typename Value>
 Value operand(const Compare& compare) {
-  const auto* value = std::get_if<Value>(&compare.operand);
+  const auto* value = get_if<Value>(&compare.operand);
   return value != nullptr && compare.operand_target == compare.target ? *value : Value{};
 }
 
@@ -103,7 +103,7 @@ void decide(const View& before, const TxnRequest& txn, TxnWork& work, Path& path
   }
   path.push_back(succeeded);
   for (const Operation& operation : branch(txn, succeeded)) {
-    if (const auto* nested = std::get_if<TxnRequest>(&operation.request)) decide(before, *nested, work, path);
+    if (const auto* nested = get_if<TxnRequest>(&operation.request)) decide(before, *nested, work, path);
   }
 }
 
@@ -190,7 +190,7 @@ Refusal check(const Before& before, const RangeRequest& request, Sum& sum) {
 
 Refusal check(const Before& before, const TxnRequest& txn, Path::const_iterator& path, Sum& sum) {
   const Overloaded check_one{
-      [](std::monostate) -> Refusal { return std::nullopt; },
+      [](Nothing) -> Refusal { return std::nullopt; },
       [](const DeleteRangeRequest&) -> Refusal { return std::nullopt; },
       [&](const TxnRequest& nested) -> Refusal { return check(before, nested, path, sum); },
       [&](const RangeRequest& request) -> Refusal { return check(before, request, sum); },
@@ -200,7 +200,7 @@ Refusal check(const Before& before, const TxnRequest& txn, Path::const_iterator&
       },
   };
   for (const Operation& operation : branch(txn, *path++)) {
-    if (const Refusal refusal = std::visit(check_one, operation.request)) return refusal;
+    if (const Refusal refusal = visit(check_one, operation.request)) return refusal;
   }
   return std::nullopt;
 }
@@ -255,7 +255,7 @@ struct Target {
 
 TxnResponse execute(const Target& target, const TxnRequest& txn, Path::const_iterator& path) {
   const Overloaded execute_one{
-      [](std::monostate) { return OperationResponse{}; },
+      [](Nothing) { return OperationResponse{}; },
       [&](const RangeRequest& request) { return OperationResponse{range(target.view(), request).value()}; },
       [&](const TxnRequest& nested) { return OperationResponse{execute(target, nested, path)}; },
       [&](const auto& change) {
@@ -267,7 +267,7 @@ TxnResponse execute(const Target& target, const TxnRequest& txn, Path::const_ite
   const std::vector<Operation>& operations = branch(txn, response.succeeded);
   response.responses.reserve(operations.size());
   for (const Operation& operation : operations) {
-    response.responses.push_back(std::visit(execute_one, operation.request));
+    response.responses.push_back(visit(execute_one, operation.request));
   }
   return response;
 }
@@ -291,8 +291,8 @@ class Estimate {
     for (const Compare& compare : txn.compare) add(compare.range, keys_max_);
     for (const bool succeeded : {true, false}) {
       for (const Operation& operation : branch(txn, succeeded)) {
-        if (const auto* nested = std::get_if<TxnRequest>(&operation.request)) add(*nested);
-        if (const auto* range = std::get_if<RangeRequest>(&operation.request)) {
+        if (const auto* nested = get_if<TxnRequest>(&operation.request)) add(*nested);
+        if (const auto* range = get_if<RangeRequest>(&operation.request)) {
           add(range->range, range->count_only ? looks_per_count : fetch_limit(*range));
         }
       }

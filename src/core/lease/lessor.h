@@ -103,7 +103,6 @@ class Lessor {
   void all(Put&& put) const {
     for (const auto& [id, lease] : leases_) put(id, lease.ttl_seconds, lease.remaining_seconds);
   }
-  std::size_t changed_count() const { return changed_.size(); }
 
   bool exists(LeaseId id) const { return leases_.contains(id); }
   /// A hash of all leases, their times to live and their noted remaining times. Attached keys follow from the store.

@@ -198,7 +198,7 @@ class Machine {
 };
 
 TEST_CASE("the store gives the recorded output for each script") {
-  for (const std::string& path : script::files(METASTORE_TESTDATA)) {
+  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/mvcc/testdata")) {
     CAPTURE(path);
     Machine machine;
     script::run(path, [&](const script::Command& command) { return machine.execute(command); });

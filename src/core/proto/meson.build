@@ -1,5 +1,6 @@
-# etcd's protobuf messages, generated and compiled once, without warnings and debug information.
-proto_names = ['auth', 'election', 'health', 'lock', 'mvcc', 'raft', 'raft_internal', 'rpc', 'wal']
+# etcd's protobuf messages, generated and compiled once, without warnings and debug information. The request path
+# has codecs of its own, so they are not optimised.
+proto_names = ['auth', 'election', 'health', 'lock', 'mvcc', 'raft', 'raft_internal', 'rpc']
 proto_sources = []
 proto_headers = []
 foreach name : proto_names
@@ -12,7 +13,7 @@ foreach name : proto_names
   proto_headers += generated[1]
 endforeach
 proto_lib = static_library('proto', proto_sources, include_directories: root_inc, dependencies: protobuf_dep,
-  override_options: ['unity=off', 'werror=false', 'warning_level=0', 'debug=false'])
+  override_options: ['optimization=0', 'unity=off', 'werror=false', 'warning_level=0', 'debug=false'])
 proto_dep = declare_dependency(link_with: proto_lib, sources: proto_headers, include_directories: root_inc,
   dependencies: protobuf_dep)
 
@@ -21,21 +22,8 @@ grpc_dep = dependency('grpc++', required: false)
 grpc_plugin = find_program('grpc_cpp_plugin', required: false)
 have_grpc = part == 'all' and grpc_dep.found() and grpc_plugin.found()
 if have_grpc
-  stub_sources = []
-  stub_headers = []
-  foreach name : ['rpc']
-    stub = custom_target(name + '_grpc_pb',
-      input: name + '.proto',
-      output: ['@BASENAME@.grpc.pb.cc', '@BASENAME@.grpc.pb.h'],
-      command: [protoc, '-I', meson.project_source_root() / 'src',
-        '--plugin=protoc-gen-grpc=' + grpc_plugin.full_path(),
-        '--grpc_out', meson.project_build_root() / 'src', 'core/proto' / name + '.proto'])
-    stub_sources += stub
-    stub_headers += stub[1]
-  endforeach
-  stub_lib = static_library('stub', stub_sources, include_directories: root_inc,
-    dependencies: [proto_dep, grpc_dep.as_system()], build_by_default: false,
-    override_options: ['unity=off', 'werror=false', 'warning_level=0', 'optimization=0', 'debug=false'])
-  stub_dep = declare_dependency(link_with: stub_lib, sources: stub_headers, include_directories: root_inc,
-    dependencies: [proto_dep, grpc_dep.as_system()])
+  stub = custom_target('rpc_grpc_pb', input: 'rpc.proto', output: ['@BASENAME@.grpc.pb.cc', '@BASENAME@.grpc.pb.h'],
+    command: [protoc, '-I', meson.project_source_root() / 'src', '--plugin=protoc-gen-grpc=' + grpc_plugin.full_path(),
+      '--grpc_out', meson.project_build_root() / 'src', 'core/proto/rpc.proto'])
+  stub_dep = declare_dependency(sources: stub, dependencies: [proto_dep, grpc_dep.as_system()])
 endif

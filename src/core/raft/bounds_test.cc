@@ -65,7 +65,7 @@ struct SlowGroup {
   std::uint64_t bytes_in_flight() const {
     std::uint64_t all = 0;
     for (const Envelope& envelope : cluster.network) {
-      const auto* append = std::get_if<AppendRequest>(&envelope.message);
+      const auto* append = get_if<AppendRequest>(&envelope.message);
       if (append == nullptr || envelope.to != slow_member) continue;
       std::uint64_t bytes = 0;
       for (const Entry& entry : append->entries) bytes += size_bytes(entry);

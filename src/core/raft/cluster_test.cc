@@ -116,7 +116,7 @@ void Oracle::on_send(const Node& node, const Envelope& envelope) {
     }
     void operator()(const SnapshotReply& reply) { ASSERT(node.durable.hard_state.term >= reply.term); }
   };
-  std::visit(Visitor{*this, node, envelope.to}, envelope.message);
+  visit(Visitor{*this, node, envelope.to}, envelope.message);
 }
 
 void Oracle::on_committed(const Node& node, LogIndex index, const std::map<MemberId, Node>& nodes) {
@@ -190,8 +190,8 @@ void Cluster::end_step(Node& node, Output& out) {
   // Entries behind a snapshot are applied only once it is installed.
   if (!node.installs_at) node.raft->on_applied(node.raft->commit_index(), node.raft->commit_index());
   for (const MemberId peer : out.snapshots_wanted) open_image(node, peer);
-  for (const Envelope& offer : out.snapshots_offered) node.offered = std::get<SnapshotOffer>(offer.message);
-  for (TraceLine& line : out.trace) trace.push_back({id, std::move(line)});
+  for (const Envelope& offer : out.snapshots_offered) node.offered = get_as<SnapshotOffer>(offer.message);
+  for (LogLine& line : out.log_lines) log_lines.push_back({id, std::move(line)});
   for (const ReadReady& ready : out.reads_ready) {
     ASSERT(ready.index >= read_floor_.at(ready.context));
     read_floor_.erase(ready.context);
@@ -235,8 +235,8 @@ void Cluster::wake(MemberId id) {
 void Cluster::deliver(const Envelope& envelope) {
   if (!is_up(envelope.to)) return;
   Output out;
-  std::visit([&](const auto& message) { node(envelope.to).raft->on_message(now, envelope.from, message, out); },
-             envelope.message);
+  visit([&](const auto& message) { node(envelope.to).raft->on_message(now, envelope.from, message, out); },
+        envelope.message);
   end_step(node(envelope.to), out);
 }
 

@@ -83,7 +83,7 @@ class Cluster {
   Instant now;
   std::map<MemberId, Node> nodes;
   std::vector<Envelope> network;  ///< Messages that are neither delivered nor lost yet.
-  std::vector<std::pair<MemberId, TraceLine>> trace;
+  std::vector<std::pair<MemberId, LogLine>> log_lines;
   std::vector<std::pair<MemberId, ReadReady>> reads_ready;
   std::vector<std::pair<MemberId, std::uint64_t>> reads_failed;
   std::vector<std::pair<MemberId, LogWrite>> writes_begun;  ///< For transcripts.

@@ -107,7 +107,7 @@ std::string describe(const LogWrite& write) {
   return line;
 }
 
-std::string describe(const Message& message) { return std::visit(MessageText{}, message); }
+std::string describe(const Message& message) { return visit(MessageText{}, message); }
 
 std::string describe(const Envelope& envelope) {
   return describe(envelope.from) + " > " + describe(envelope.to) + " " + describe(envelope.message);

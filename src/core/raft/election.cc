@@ -64,7 +64,7 @@ void become_leader(State& state, Output& out) {
 }
 
 void refuse(State& state, MemberId from, const VoteRequest& request, std::string_view fact, Output& out) {
-  trace(out, TraceLevel::info, fact, {{"candidate", from}, {"campaign_term", request.term}, {"term", state.term}});
+  log_line(out, LogLevel::info, fact, {{"candidate", from}, {"campaign_term", request.term}, {"term", state.term}});
   send(state, from, VoteReply{state.term, request.term, request.pre_vote, false}, state.vote_write, out);
 }
 
@@ -77,10 +77,10 @@ bool may_campaign(const State& state) {
 bool can_campaign(const State& state, Output& out) {
   const bool is_stalled = state.outbox.stalled_at(state.config.election_timeout) <= state.now;
   if (is_stalled || state.is_installing) {
-    trace(out, TraceLevel::info,
-          is_stalled ? "timeout while the disk stalls -> wait, no vote could be cast"
-                     : "timeout while a snapshot is being installed -> wait",
-          {{"term", state.term}});
+    log_line(out, LogLevel::info,
+             is_stalled ? "timeout while the disk stalls -> wait, no vote could be cast"
+                        : "timeout while a snapshot is being installed -> wait",
+             {{"term", state.term}});
   }
   return !is_stalled && !state.is_installing;
 }
@@ -113,16 +113,17 @@ void on_election_deadline(State& state, Output& out) {
   reset_election_deadline(state);
   if (!can_campaign(state, out)) return;
   if (state.config.pre_vote && !state.is_only_voter()) {
-    trace(out, TraceLevel::info, "timeout -> ask for pre-votes", {{"was", describe(state.role)}, {"term", state.term}});
+    log_line(out, LogLevel::info, "timeout -> ask for pre-votes",
+             {{"was", describe(state.role)}, {"term", state.term}});
     become_pre_candidate(state, out);
   } else {
-    trace(out, TraceLevel::info, "timeout -> campaign", {{"was", describe(state.role)}, {"term", state.term.next()}});
+    log_line(out, LogLevel::info, "timeout -> campaign", {{"was", describe(state.role)}, {"term", state.term.next()}});
     become_candidate(state, Campaign::vote, out);
   }
 }
 
 void forget_leader(State& state, Output& out) {
-  trace(out, TraceLevel::info, "leader out of reach -> forget it", {{"leader", state.leader}, {"term", state.term}});
+  log_line(out, LogLevel::info, "leader out of reach -> forget it", {{"leader", state.leader}, {"term", state.term}});
   become_follower(state, state.term, MemberId(), out);
   // The delay is random, because all followers lose the leader at the same time.
   const Duration interval = state.config.heartbeat_interval;
@@ -135,7 +136,7 @@ Instant election_due_at(const State& state) { return may_campaign(state) ? state
 void hear_leader(State& state, MemberId from, Term term, Output& out) {
   ASSERT(term > state.term || state.role != Role::leader);
   if (term > state.term || state.leader != from) {
-    trace(out, TraceLevel::info, "leader found -> follow", {{"leader", from}, {"term", term}});
+    log_line(out, LogLevel::info, "leader found -> follow", {{"leader", from}, {"term", term}});
     become_follower(state, term, from, out);
   }
   state.leader_heard = state.now;
@@ -145,7 +146,7 @@ void hear_leader(State& state, MemberId from, Term term, Output& out) {
 void on_timeout_now(State& state, MemberId from, const TimeoutNow& order, Output& out) {
   if (order.term != state.term || from != state.leader || !may_campaign(state)) return;
   if (!can_campaign(state, out)) return;
-  trace(out, TraceLevel::info, "leader hands over -> campaign", {{"leader", from}, {"term", state.term.next()}});
+  log_line(out, LogLevel::info, "leader hands over -> campaign", {{"leader", from}, {"term", state.term.next()}});
   reset_election_deadline(state);
   become_candidate(state, Campaign::handed_over, out);
 }
@@ -163,10 +164,10 @@ Instant leadership_ends_at(const State& state) {
 void check_leadership(State& state, Output& out) {
   if (state.now < leadership_ends_at(state)) return;
   const bool is_stalled = state.outbox.stalled_at(state.config.election_timeout) <= state.now;
-  trace(out, TraceLevel::warn,
-        is_stalled ? "disk stalled for an election timeout -> step down"
-                   : "no quorum heard for an election timeout -> step down",
-        {{"term", state.term}});
+  log_line(out, LogLevel::warn,
+           is_stalled ? "disk stalled for an election timeout -> step down"
+                      : "no quorum heard for an election timeout -> step down",
+           {{"term", state.term}});
   if (is_stalled) hand_over_to_best(state, out);
   become_follower(state, state.term, MemberId(), out);
 }
@@ -176,8 +177,8 @@ void on_vote_request(State& state, MemberId from, const VoteRequest& request, Ou
     return refuse(state, from, request, "vote asked while the leader lives -> refuse", out);
   }
   if (!request.pre_vote && request.term > state.term) {
-    trace(out, TraceLevel::info, "higher term in a vote request -> follow it",
-          {{"from", from}, {"term", request.term}});
+    log_line(out, LogLevel::info, "higher term in a vote request -> follow it",
+             {{"from", from}, {"term", request.term}});
     become_follower(state, request.term, MemberId(), out);
   }
   if (request.pre_vote ? request.term <= state.term : request.term < state.term) {
@@ -189,8 +190,8 @@ void on_vote_request(State& state, MemberId from, const VoteRequest& request, Ou
   if (!is_up_to_date(state, request)) {
     return refuse(state, from, request, "vote asked with a shorter log -> refuse", out);
   }
-  trace(out, TraceLevel::info, request.pre_vote ? "pre-vote asked -> grant" : "vote asked -> grant",
-        {{"candidate", from}, {"campaign_term", request.term}});
+  log_line(out, LogLevel::info, request.pre_vote ? "pre-vote asked -> grant" : "vote asked -> grant",
+           {{"candidate", from}, {"campaign_term", request.term}});
   if (!request.pre_vote) {
     become_follower(state, state.term, MemberId(), out);
     if (state.vote != from) state.set_term_and_vote(state.term, from);
@@ -201,7 +202,7 @@ void on_vote_request(State& state, MemberId from, const VoteRequest& request, Ou
 
 void on_vote_reply(State& state, MemberId from, const VoteReply& reply, Output& out) {
   if (reply.term > state.term) {
-    trace(out, TraceLevel::info, "higher term in a vote reply -> follow it", {{"from", from}, {"term", reply.term}});
+    log_line(out, LogLevel::info, "higher term in a vote reply -> follow it", {{"from", from}, {"term", reply.term}});
     return become_follower(state, reply.term, MemberId(), out);
   }
   const Role asking = reply.pre_vote ? Role::pre_candidate : Role::candidate;
@@ -212,14 +213,14 @@ void on_vote_reply(State& state, MemberId from, const VoteReply& reply, Output& 
     case VoteResult::pending:
       return;
     case VoteResult::lost:
-      trace(out, TraceLevel::info, "quorum of refusals -> follow", {{"campaign_term", campaign_term}});
+      log_line(out, LogLevel::info, "quorum of refusals -> follow", {{"campaign_term", campaign_term}});
       return become_follower(state, state.term, MemberId(), out);
     case VoteResult::won:
       if (reply.pre_vote) {
-        trace(out, TraceLevel::info, "quorum of pre-votes -> campaign", {{"term", campaign_term}});
+        log_line(out, LogLevel::info, "quorum of pre-votes -> campaign", {{"term", campaign_term}});
         return become_candidate(state, Campaign::vote, out);
       }
-      trace(out, TraceLevel::info, "quorum of votes -> lead", {{"term", state.term}});
+      log_line(out, LogLevel::info, "quorum of votes -> lead", {{"term", state.term}});
       return become_leader(state, out);
   }
 }

@@ -7,7 +7,7 @@ namespace metastore::raft {
 void begin_handover(State& state, MemberId to, Output& out) {
   ASSERT(to != state.config.id);
   ASSERT(is_voter(state.conf(), to));
-  trace(out, TraceLevel::info, "asked to hand over -> take no proposals", {{"to", to}, {"term", state.term}});
+  log_line(out, LogLevel::info, "asked to hand over -> take no proposals", {{"to", to}, {"term", state.term}});
   state.leading().handover = Handover{to, state.now + state.config.election_timeout};
 }
 
@@ -15,8 +15,8 @@ void advance_handover(State& state, Output& out) {
   std::optional<Handover>& handover = state.leading().handover;
   if (!handover) return;
   if (state.now >= handover->ends_at || !is_voter(state.conf(), handover->to)) {
-    trace(out, TraceLevel::warn, "no successor has taken over -> go on leading",
-          {{"to", handover->to}, {"term", state.term}});
+    log_line(out, LogLevel::warn, "no successor has taken over -> go on leading",
+             {{"to", handover->to}, {"term", state.term}});
     return handover.reset();
   }
   const Peer& successor = state.leading().peers.at(handover->to);

@@ -14,7 +14,7 @@ namespace metastore::raft {
 namespace {
 
 Term term_of(const Message& message) {
-  return std::visit([](const auto& alternative) { return alternative.term; }, message);
+  return visit([](const auto& alternative) { return alternative.term; }, message);
 }
 
 /// Refuses if this member does not lead. A leader ignores requests from outside its configuration.
@@ -64,7 +64,7 @@ void write(State& state, Output& out) {
     state.marked = state.log.compacted();
     batch.mark = Mark{state.marked, state.log.term_at(state.marked), state.membership.at(state.marked)};
     batch.release_to = state.marked;
-    out.trace.push_back({TraceLevel::info, "saved snapshot", {{"snapshot-index", state.marked.value()}}});
+    out.log_lines.push_back({LogLevel::info, "saved snapshot", {{"snapshot-index", state.marked.value()}}});
   }
   out.log_writes.push_back(std::move(batch));
 }
@@ -116,8 +116,8 @@ void send(State& state, MemberId to, Message message, LogWriteId write, Output& 
   state.outbox.send({state.config.id, to, std::move(message)}, write, state.config.limits.raft_messages_held_max, out);
 }
 
-void trace(Output& out, TraceLevel level, std::string_view fact, std::initializer_list<Field> fields) {
-  out.trace.push_back({level, fact, std::vector<TraceField>(fields.begin(), fields.end())});
+void log_line(Output& out, LogLevel level, std::string_view fact, std::initializer_list<Field> fields) {
+  out.log_lines.push_back({level, fact, std::vector<LogField>(fields.begin(), fields.end())});
 }
 
 Raft::Raft(const Config& config, Recovered recovered, Instant now)
@@ -168,7 +168,7 @@ void Raft::on_log_written(Instant now, LogWriteId id, Output& out) {
     // Messages of an earlier term are of no use: that leader was deposed, or that campaign has ended.
     if (term_of(envelope.message) < state_->term) continue;
     if (envelope.to == state_->config.id) {
-      std::visit(Dispatch{*state_, envelope.from, out}, envelope.message);
+      visit(Dispatch{*state_, envelope.from, out}, envelope.message);
     } else {
       out.messages.push_back(std::move(envelope));
     }

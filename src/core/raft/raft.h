@@ -19,9 +19,9 @@
 
 #include "core/base/fields.h"
 #include "core/base/limits.h"
+#include "core/base/log_line.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/base/trace.h"
 #include "core/raft/types.h"
 
 namespace metastore::raft {
@@ -75,8 +75,8 @@ struct Output {
   std::vector<std::uint64_t> reads_failed;  ///< Contexts of reads that a change of leader ended.
   std::vector<MemberId> snapshots_wanted;   ///< Peers that cannot catch up from this log. See on_snapshot_opened().
   std::vector<Envelope> snapshots_offered;  ///< SnapshotOffers of the leader that this member needs.
-  std::vector<TraceLine> trace;
-  // No decision depends on the trace.
+  std::vector<LogLine> log_lines;
+  // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, reads_ready, reads_failed, snapshots_wanted, snapshots_offered);
 };
 

@@ -21,31 +21,31 @@ void track_members(State& state) {
   }
 }
 
-void trace_configuration(const State& state, std::string_view fact, Output& out) {
-  trace(out, TraceLevel::info, fact, {{"index", state.membership.index()}, {"conf_state", describe(state.conf())}});
+void log_configuration(const State& state, std::string_view fact, Output& out) {
+  log_line(out, LogLevel::info, fact, {{"index", state.membership.index()}, {"conf_state", describe(state.conf())}});
 }
 
 void append(State& state, Entry entry, Output& out) {
   const bool is_other_conf = state.membership.append(entry);
   state.log.append(std::move(entry));
-  if (is_other_conf) trace_configuration(state, "configuration change in the log -> in force", out);
+  if (is_other_conf) log_configuration(state, "configuration change in the log -> in force", out);
 }
 
 /// Removes a follower's entries from `first` on, because the leader has others.
 void truncate_from(State& state, LogIndex first, Output& out) {
-  trace(out, TraceLevel::info, "entries differ from the leader's -> replace them",
-        {{"first", first}, {"last", state.log.last_index()}, {"term", state.term}});
+  log_line(out, LogLevel::info, "entries differ from the leader's -> replace them",
+           {{"first", first}, {"last", state.log.last_index()}, {"term", state.term}});
   ASSERT(first > state.commit);
   state.log.truncate_from(first);
   if (state.membership.truncate_from(first)) {
-    trace_configuration(state, "configuration change replaced -> the previous one is in force", out);
+    log_configuration(state, "configuration change replaced -> the previous one is in force", out);
   }
 }
 
 /// A leader steps down once a configuration without it is committed (thesis 4.2.2).
 void leave_if_removed(State& state, Output& out) {
   if (state.membership.index() > state.commit || is_voter(state.conf(), state.config.id)) return;
-  trace(out, TraceLevel::info, "committed configuration without this leader -> step down", {{"term", state.term}});
+  log_line(out, LogLevel::info, "committed configuration without this leader -> step down", {{"term", state.term}});
   hand_over_to_best(state, out);
   become_follower(state, state.term, MemberId(), out);
 }
@@ -66,8 +66,8 @@ void reject(State& state, MemberId from, const AppendRequest& request, Output& o
   reply.hint_index =
       state.log.newest_not_above(std::min(request.previous_index, state.log.last_index()), request.previous_term);
   reply.hint_term = state.log.term_at(reply.hint_index);
-  trace(out, TraceLevel::debug, "append does not fit the log -> reject",
-        {{"previous_index", request.previous_index}, {"hint_index", reply.hint_index}});
+  log_line(out, LogLevel::debug, "append does not fit the log -> reject",
+           {{"previous_index", request.previous_index}, {"hint_index", reply.hint_index}});
   send(state, from, reply, state.vote_write, out);
 }
 
@@ -168,7 +168,8 @@ void on_append_request(State& state, MemberId from, const AppendRequest& request
 
 void on_append_reply(State& state, MemberId from, const AppendReply& reply, Output& out) {
   if (reply.term > state.term) {
-    trace(out, TraceLevel::info, "higher term in an append reply -> follow it", {{"from", from}, {"term", reply.term}});
+    log_line(out, LogLevel::info, "higher term in an append reply -> follow it",
+             {{"from", from}, {"term", reply.term}});
     return become_follower(state, reply.term, MemberId(), out);
   }
   if (state.role != Role::leader || reply.term < state.term) return;

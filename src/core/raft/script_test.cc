@@ -1,5 +1,5 @@
 // Runs testdata/*.txt: stories of small clusters. Time passes and messages are delivered only when a command says so.
-// The transcript is the trace of the members. cluster_test.h checks safety after every step, and every command ends
+// The transcript is the log lines of the members. cluster_test.h checks safety after every step, and every command ends
 // with a check of the invariants. Every story ends with `converge`, which checks that the cluster still works.
 #include "tests/script/script.h"
 
@@ -31,7 +31,7 @@ Duration duration(const std::string& word) {
   return word.ends_with("ms") ? Duration::milliseconds(number) : Duration::seconds(number);
 }
 
-std::string field_text(const TraceField& field) {
+std::string field_text(const LogField& field) {
   struct Visitor {
     std::string operator()(std::uint64_t value) { return std::to_string(value); }
     std::string operator()(std::int64_t value) { return std::to_string(value); }
@@ -39,7 +39,7 @@ std::string field_text(const TraceField& field) {
       return value.find(' ') == value.npos ? value : "(" + value + ")";
     }
   };
-  return " " + std::string(field.key) + "=" + std::visit(Visitor{}, field.value);
+  return " " + std::string(field.key) + "=" + visit(Visitor{}, field.value);
 }
 
 class Story {
@@ -130,12 +130,12 @@ class Story {
   /// A line of one member: [   1.250s] 2 > fact.
   void say(MemberId id, const std::string& line) { stamp(describe(id) + " > " + line); }
 
-  /// Moves the new trace lines and results of the cluster into the transcript.
+  /// Moves the new log lines and results of the cluster into the transcript.
   void tell() {
-    for (const auto& [id, line] : std::exchange(cluster_->trace, {})) {
-      if (loudness_ == quiet || (loudness_ == facts && line.level == TraceLevel::debug)) continue;
+    for (const auto& [id, line] : std::exchange(cluster_->log_lines, {})) {
+      if (loudness_ == quiet || (loudness_ == facts && line.level == LogLevel::debug)) continue;
       std::string text(line.message);
-      for (const TraceField& field : line.fields) text += field_text(field);
+      for (const LogField& field : line.fields) text += field_text(field);
       say(id, text);
     }
     for (const auto& [id, write] : std::exchange(cluster_->writes_begun, {})) {
@@ -470,7 +470,7 @@ class Story {
 };
 
 TEST_CASE("the stories of small clusters have the expected transcripts") {
-  for (const std::string& path : script::files(METASTORE_TESTDATA)) {
+  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/raft/testdata")) {
     CAPTURE(path);
     Story story;
     script::run(path, [&story](const script::Command& command) { return story.execute(command); });

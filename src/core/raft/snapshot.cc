@@ -9,8 +9,8 @@
 namespace metastore::raft {
 
 void want_snapshot(State& state, MemberId id, Peer& peer, Output& out) {
-  trace(out, TraceLevel::info, "peer needs entries that have left memory -> it gets a snapshot",
-        {{"peer", id}, {"compacted_index", state.log.compacted()}});
+  log_line(out, LogLevel::info, "peer needs entries that have left memory -> it gets a snapshot",
+           {{"peer", id}, {"compacted_index", state.log.compacted()}});
   peer.progress.await_snapshot();
   peer.snapshot_index = LogIndex();
   peer.snapshot_lost_at = Instant::never();
@@ -54,8 +54,8 @@ std::optional<LogWriteId> install(State& state, const Mark& mark, Output& out) {
     state.commit = mark.index;
     return std::nullopt;
   }
-  trace(out, TraceLevel::info, "snapshot staged -> it replaces the log",
-        {{"index", mark.index}, {"last", state.log.last_index()}, {"conf_state", describe(mark.conf_state)}});
+  log_line(out, LogLevel::info, "snapshot staged -> it replaces the log",
+           {{"index", mark.index}, {"last", state.log.last_index()}, {"conf_state", describe(mark.conf_state)}});
   become_follower(state, state.term, state.leader, out);
   state.log.restart_at(mark.index, mark.term);
   state.membership = Membership(mark.index, mark.conf_state);

@@ -105,15 +105,15 @@ struct State {
 /// Sends `message` once `write` is durable here.
 void send(State& state, MemberId to, Message message, LogWriteId write, Output& out);
 
-/// A trace field from one of our own types. A member's id becomes text, as etcd prints it.
-struct Field : TraceField {
-  Field(std::string_view key_, Term term) : TraceField{key_, term.value()} {}
-  Field(std::string_view key_, LogIndex index) : TraceField{key_, index.value()} {}
-  Field(std::string_view key_, MemberId id) : TraceField{key_, describe(id)} {}
-  Field(std::string_view key_, std::string text) : TraceField{key_, std::move(text)} {}
+/// A log field from one of our own types. A member's id becomes text, as etcd prints it.
+struct Field : LogField {
+  Field(std::string_view key_, Term term) : LogField{key_, term.value()} {}
+  Field(std::string_view key_, LogIndex index) : LogField{key_, index.value()} {}
+  Field(std::string_view key_, MemberId id) : LogField{key_, describe(id)} {}
+  Field(std::string_view key_, std::string text) : LogField{key_, std::move(text)} {}
 };
 
-void trace(Output& out, TraceLevel level, std::string_view fact, std::initializer_list<Field> fields);
+void log_line(Output& out, LogLevel level, std::string_view fact, std::initializer_list<Field> fields);
 
 /// Asserts the invariants 1 to 3 of raft.h and those of each part.
 void check_invariants(const State& state);

@@ -6,13 +6,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/fields.h"
 #include "core/base/tagged.h"
+#include "core/base/variant.h"
 
 namespace metastore::raft {
 
@@ -153,8 +153,8 @@ struct SnapshotReply {
   METASTORE_FIELDS(term, image, wanted, parts, incarnation);
 };
 
-using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, TimeoutNow, ReadIndexRequest,
-                             ReadIndexReply, SnapshotOffer, SnapshotReply>;
+using Message = Variant<VoteRequest, VoteReply, AppendRequest, AppendReply, TimeoutNow, ReadIndexRequest,
+                        ReadIndexReply, SnapshotOffer, SnapshotReply>;
 
 struct Envelope {
   MemberId from;

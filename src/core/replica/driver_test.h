@@ -118,7 +118,7 @@ struct Driver {
 
   std::optional<ErrorCode> error(std::uint64_t id) {
     for (const Reply& reply : replies) {
-      if (reply.id == RequestId(id) && reply.result.index() == 1) return std::get<ErrorCode>(reply.result);
+      if (reply.id == RequestId(id) && reply.result.index() == 1) return get_as<ErrorCode>(reply.result);
     }
     return std::nullopt;
   }
@@ -128,7 +128,7 @@ struct Driver {
     for (const Reply& reply : replies) {
       if (reply.id != RequestId(id) || reply.result.index() != 0) continue;
       Message message;
-      const Bytes& bytes = std::get<Bytes>(reply.result);
+      const Bytes& bytes = get_as<Bytes>(reply.result);
       REQUIRE(message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
       return message;
     }

@@ -5,9 +5,8 @@ namespace {
 
 std::string describe(const Reply& reply) {
   std::string line = "reply #" + std::to_string(reply.id.value()) + ": ";
-  if (const Bytes* message = std::get_if<Bytes>(&reply.result))
-    return line + std::to_string(message->size()) + " bytes";
-  return line + std::string(name(std::get<ErrorCode>(reply.result)));
+  if (const Bytes* message = get_if<Bytes>(&reply.result)) return line + std::to_string(message->size()) + " bytes";
+  return line + std::string(name(get_as<ErrorCode>(reply.result)));
 }
 
 std::string describe(const Chunk& chunk) {

@@ -6,16 +6,16 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/error.h"
 #include "core/base/fields.h"
+#include "core/base/log_line.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
-#include "core/base/trace.h"
+#include "core/base/variant.h"
 #include "core/raft/types.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/snapshots/checkpoint.h"
@@ -24,7 +24,7 @@ namespace metastore {
 
 struct Reply {
   RequestId id;
-  std::variant<Bytes, ErrorCode> result;  ///< The response's protobuf message, or the error.
+  Variant<Bytes, ErrorCode> result;  ///< The response's protobuf message, or the error.
   bool operator==(const Reply&) const = default;
   METASTORE_FIELDS(id, result);
 };
@@ -117,9 +117,9 @@ struct Effects {
   /// The check at the start has found that this member's state differs from that of its peers.
   bool stop_as_corrupt = false;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
-  std::vector<TraceLine> trace;        ///< Log lines, in order. Not part of the hash.
+  std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.
   bool operator==(const Effects&) const = default;
-  // The trace is left out.
+  // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, peers, serve, leave, stop_as_corrupt, wake_at);
 };

@@ -51,7 +51,7 @@ struct EventDescriber {
 }  // namespace
 
 std::string describe(const Input& input) {
-  return "[" + std::to_string(input.now.nanoseconds() / 1'000) + " us] " + std::visit(EventDescriber{}, input.event);
+  return "[" + std::to_string(input.now.nanoseconds() / 1'000) + " us] " + visit(EventDescriber{}, input.event);
 }
 
 }  // namespace metastore

@@ -5,7 +5,6 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "core/auth/caller.h"
 #include "core/base/bytes.h"
@@ -13,6 +12,7 @@
 #include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
+#include "core/base/variant.h"
 #include "core/kv/method.h"
 #include "core/replica/peer_messages.h"
 
@@ -173,10 +173,9 @@ struct BatchEnded {
   bool operator==(const BatchEnded&) const = default;
 };
 
-using Event =
-    std::variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
-                 StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
-                 PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead>;
+using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
+                      StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
+                      PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead>;
 
 struct Input {
   Instant now;

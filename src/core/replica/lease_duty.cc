@@ -44,7 +44,7 @@ std::set<LeaseId> LeaseDuty::await_revocations() {
   for (LogIndex index = state_.applied_index.next(); index <= state_.raft.last_index(); index = index.next()) {
     const std::optional<kv::Command> command = kv::decode_command(state_.raft.entry(index).data.view());
     if (!command) continue;
-    const auto* revoke = std::get_if<kv::LeaseRevokeRequest>(&command->body);
+    const auto* revoke = get_if<kv::LeaseRevokeRequest>(&command->body);
     if (revoke == nullptr) continue;
     leases.insert(LeaseId(revoke->id));
     last_proposed_ = index;
@@ -81,7 +81,7 @@ void LeaseDuty::keep_alive(Instant now, const StreamRequest& message, Effects& e
   if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
     return calls_.end_stream(message.id, ErrorCode::too_many_requests, effects);
   }
-  const LeaseId lease(std::get<kv::LeaseKeepAliveRequest>(request.value().body()).id);
+  const LeaseId lease(get_as<kv::LeaseKeepAliveRequest>(request.value().body()).id);
   const Waiting::Key key = calls_.waiting.add(message.id, Waiting::For::read, now, Instant::never());
   calls_.keep_alives.add(message.id, key, lease);
   const auth::Caller& caller = calls_.streams.caller(message.id);

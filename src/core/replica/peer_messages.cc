@@ -66,16 +66,16 @@ std::optional<Envelope> decode_envelope(BytesView bytes) {
   Envelope envelope;
   read_value(in, envelope);
   if (!in.ok() || !in.at_end()) return std::nullopt;
-  const auto* append = std::get_if<raft::AppendRequest>(&envelope.message);
+  const auto* append = get_if<raft::AppendRequest>(&envelope.message);
   if (append != nullptr && !is_well_formed(*append)) return std::nullopt;
-  const auto* offer = std::get_if<raft::SnapshotOffer>(&envelope.message);
+  const auto* offer = get_if<raft::SnapshotOffer>(&envelope.message);
   if (offer != nullptr && !is_well_formed(*offer)) return std::nullopt;
   return envelope;
 }
 
 std::string describe(const Envelope& envelope) {
   return raft::describe(envelope.from) + " > " + raft::describe(envelope.to) + " " +
-         std::visit(MessageText{}, envelope.message);
+         visit(MessageText{}, envelope.message);
 }
 
 }  // namespace metastore

@@ -6,13 +6,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/error.h"
 #include "core/base/fields.h"
 #include "core/base/tagged.h"
+#include "core/base/variant.h"
 #include "core/raft/types.h"
 
 namespace metastore {
@@ -83,9 +83,9 @@ struct SnapshotPart {
 
 /// New alternatives are added at the end, because the position is the message's number on the wire.
 using PeerMessage =
-    std::variant<raft::VoteRequest, raft::VoteReply, raft::AppendRequest, raft::AppendReply, raft::TimeoutNow,
-                 raft::ReadIndexRequest, raft::ReadIndexReply, ProposalForward, ProposalRefused, raft::SnapshotOffer,
-                 raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart>;
+    Variant<raft::VoteRequest, raft::VoteReply, raft::AppendRequest, raft::AppendReply, raft::TimeoutNow,
+            raft::ReadIndexRequest, raft::ReadIndexReply, ProposalForward, ProposalRefused, raft::SnapshotOffer,
+            raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart>;
 
 /// A message from one member to another. It may be lost, repeated, reordered or late.
 struct Envelope {

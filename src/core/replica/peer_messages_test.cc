@@ -86,7 +86,7 @@ class Drawn {
 
   Envelope envelope() {
     const MemberId from(number());
-    return {from, MemberId(number()), message(prng_.below(std::variant_size_v<PeerMessage>))};
+    return {from, MemberId(number()), message(prng_.below(PeerMessage::size))};
   }
 
  private:

@@ -23,7 +23,7 @@ class ReplyCost {
     // Each request costs something, even if its reply is empty.
     std::uint64_t cost = 64 + (applier_.txn_keys_read() - keys_) * bytes_a_key;
     for (std::size_t i = replies_; i < effects_.replies.size(); ++i) {
-      if (const auto* reply = std::get_if<Bytes>(&effects_.replies[i].result)) cost += reply->size();
+      if (const auto* reply = get_if<Bytes>(&effects_.replies[i].result)) cost += reply->size();
     }
     return cost;
   }
@@ -65,6 +65,8 @@ Replica::Replica(const Config& config, Recovered recovered, Instant now)
   calls_.watches.on_applied(state_.store());
 }
 
+Replica::~Replica() = default;
+
 void Replica::step(const Input& input, Effects& effects) {
   const Instant now = input.now;
   const Overloaded visitor{
@@ -104,7 +106,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
       [&](const PasswordChecked& event) { parts_.logins.on_checked(now, event, effects); },
   };
-  std::visit(visitor, input.event);
+  visit(visitor, input.event);
 }
 
 void Replica::end_turn(Instant now, Effects& effects) {
@@ -121,9 +123,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
   if (auto taken = parts_.large_transactions.take(now, are_proposing(now, parts_.proposals.proposed_at()))) {
-    std::visit(Overloaded{[&](Proposal& proposal) { parts_.proposals.append(now, std::move(proposal), effects); },
-                          [&](Read& read) { calls_.reads.serve_later(std::move(read)); }},
-               *taken);
+    visit(Overloaded{[&](Proposal& proposal) { parts_.proposals.append(now, std::move(proposal), effects); },
+                     [&](Read& read) { calls_.reads.serve_later(std::move(read)); }},
+          *taken);
   }
   parts_.compactions.propose_if_due(now, effects);
   parts_.space.raise_if_wanted(now, effects);
@@ -192,7 +194,7 @@ void Replica::take_raft_output(Effects& effects) {
   raft::Output& output = state_.raft_output;
   move_to(effects.log_writes, output.log_writes);
   move_to(effects.messages, state_.messages());
-  move_to(effects.trace, output.trace);
+  move_to(effects.log_lines, output.log_lines);
   for (const raft::ReadReady& ready : output.reads_ready) calls_.reads.confirm(ready.context, ready.index);
   output.reads_ready.clear();
   // The next leader can still confirm these reads before their deadlines.
@@ -233,7 +235,7 @@ void Replica::apply_command(Instant now, const raft::Entry& entry, std::optional
     parts_.publication.on_cluster_version(*std::move(applied.cluster_version), effects);
   }
   if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
-  if (applied.auth_line.has_value()) effects.trace.push_back(*applied.auth_line);
+  if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
   parts_.space.on_alarms(applied, effects);
   if (parts_.space.exceeds(applied, in_use_bytes, key, effects) || !key.has_value()) return;
   if (parts_.logins.awaits(*key)) return parts_.logins.on_applied(*key, applied.reply, effects);
@@ -262,11 +264,11 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   parts_.space.on_size();
   parts_.compactions.on_replaced();
   calls_.watches.on_replaced(state_.store());
-  effects.trace.push_back({TraceLevel::info,
-                           "applied snapshot",
-                           {{"index", state_.applied_index.value()},
-                            {"revision", state_.store().current_revision().value()},
-                            {"bytes", kv::size_in_use(*state_.applier)}}});
+  effects.log_lines.push_back({LogLevel::info,
+                               "applied snapshot",
+                               {{"index", state_.applied_index.value()},
+                                {"revision", state_.store().current_revision().value()},
+                                {"bytes", kv::size_in_use(*state_.applier)}}});
 }
 
 void Replica::take_confirmed_reads(Effects& effects) {
@@ -283,7 +285,7 @@ void Replica::take_confirmed_reads(Effects& effects) {
   }
   if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
   calls_.reads.take_early([&](const Read& read) {
-    const auto* asked = std::get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
+    const auto* asked = get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
     if (asked == nullptr || !state_.lessor().exists(LeaseId(asked->id))) return false;
     if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
     return true;
@@ -306,7 +308,7 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
       calls_.answer(read.key, *denial, effects);
     } else if (read.request.method() == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
-      parts_.logins.begin(read.key, std::get<kv::AuthRequest>(read.request.body()).user, effects);
+      parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (const auto id = calls_.waiting.take(read.key)) {
       serve(now, std::move(read.request), *id, read.deadline, effects);
     }
@@ -322,26 +324,26 @@ void Replica::serve(Instant now, kv::Request request, RequestId id, Instant dead
     case kv::Method::status:
       return reply(status_response(state_.header(), status()));
     case kv::Method::health_check:
-      if (!std::get<kv::HealthCheckRequest>(request.body()).service.empty()) {
+      if (!get_as<kv::HealthCheckRequest>(request.body()).service.empty()) {
         return calls_.refuse(id, ErrorCode::unknown_service, effects);
       }
       return reply(health_response(parts_.defragmentation.health()));
     case kv::Method::range_stream:
       return list(std::move(request), id, deadline, effects);
     case kv::Method::range:
-      if (std::get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
+      if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
       return list(std::move(request), id, deadline, effects);
     case kv::Method::hash:
       return reply(hash_response(state_.header(), state_.store().current_revision(), hash()));
     case kv::Method::downgrade:
       if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
       // A downgrade is refused, because no earlier release can read this one's data.
-      if (std::get<kv::DowngradeRequest>(request.body()).action != kv::DowngradeAction::cancel) {
+      if (get_as<kv::DowngradeRequest>(request.body()).action != kv::DowngradeAction::cancel) {
         return calls_.refuse(id, ErrorCode::invalid_downgrade_target_version, effects);
       }
       return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
     case kv::Method::move_leader:
-      return parts_.transfers.begin(now, std::get<kv::MoveLeaderRequest>(request.body()), id, deadline, effects);
+      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, deadline, effects);
     default:
       break;
   }

@@ -19,9 +19,9 @@
 #include "core/replica/maintenance/state_comparison.h"
 #include "core/replica/members/leader_observer.h"
 #include "core/replica/members/leader_transfers.h"
-#include "core/replica/members/member_changes.h"
 #include "core/replica/members/peer_list.h"
 #include "core/replica/members/publication.h"
+#include "core/replica/members/reconfiguration.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -56,6 +56,8 @@ struct ReplicaStatus {
 class Replica {
  public:
   Replica(const Config& config, Recovered recovered, Instant now);
+  /// Not inline, so that its many templates are compiled once.
+  ~Replica();
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
 
@@ -99,7 +101,7 @@ class Replica {
     CheckpointSchedule checkpoints;
     SnapshotExchange snapshots;
     LeaderObserver leader;
-    MemberChanges changes;
+    Reconfiguration changes;
     ProposalRouter proposals;
     LargeTransactions large_transactions;
     LeaderCalls leader_calls;

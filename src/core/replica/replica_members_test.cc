@@ -222,7 +222,7 @@ TEST_CASE("a membership change through a follower does not wait for commands tha
   }));
   std::uint64_t refused = 0;
   cluster.loses = [&](const Envelope& envelope) {
-    refused += std::holds_alternative<ProposalRefused>(envelope.message) ? 1 : 0;
+    refused += holds_alternative<ProposalRefused>(envelope.message) ? 1 : 0;
     return false;
   };
   const Instant asked = cluster.now();

@@ -46,7 +46,7 @@ TEST_CASE("an overloaded leader accepts revocations, also forwarded ones, if it 
     Cluster cluster(3, config);
     cluster.begin();
     cluster.run(Duration::seconds(1));
-    cluster.loses = [](const Envelope& sent) { return std::holds_alternative<raft::AppendReply>(sent.message); };
+    cluster.loses = [](const Envelope& sent) { return holds_alternative<raft::AppendReply>(sent.message); };
     for (std::uint64_t id = 1; id <= 8; ++id)
       cluster.ask(cluster.leader(), id, kv::Method::put, testing::put("k", "v"));
     for (const std::uint64_t n : {cluster.leader(), cluster.follower()}) {
@@ -66,7 +66,7 @@ TEST_CASE("a new leader counts the uncommitted entries of former leaders against
   cluster.begin();
   cluster.run(Duration::seconds(1));
   const LogIndex committed = cluster.at(1).replica.status().commit_index;
-  cluster.loses = [](const Envelope& sent) { return std::holds_alternative<raft::AppendReply>(sent.message); };
+  cluster.loses = [](const Envelope& sent) { return holds_alternative<raft::AppendReply>(sent.message); };
   constexpr std::uint64_t terms = 5;
   std::uint64_t id = 0;
   for (std::uint64_t term = 0; term < terms; ++term) {

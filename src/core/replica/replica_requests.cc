@@ -37,7 +37,7 @@ void Replica::admit(Instant now, RequestId id, Effects& effects) {
       [](const auto&) { UNREACHABLE(); },
   };
   const std::optional<Admissions::Held> held = calls_.admissions.take(id);
-  for (const Event& event : held->events) std::visit(resume, event);
+  for (const Event& event : held->events) visit(resume, event);
 }
 
 void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effects) {
@@ -63,7 +63,7 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
   }
   switch (consistency) {
     case kv::Consistency::local:
-      if (const auto* hash = std::get_if<kv::HashKvRequest>(&request.body())) {
+      if (const auto* hash = get_if<kv::HashKvRequest>(&request.body())) {
         return parts_.key_hashes.begin(now, client, *hash, effects);
       }
       if (request.method() == kv::Method::defragment) return parts_.defragmentation.begin(now, client, effects);
@@ -81,10 +81,10 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
       return is_local ? serve_later(std::move(read), effects) : calls_.reads.gather(std::move(read));
     }
     case kv::Consistency::proposed:
-      if (!parts_.space.has_room(std::visit([](const auto& body) { return kv::cost(body); }, request.body()))) {
+      if (!parts_.space.has_room(visit([](const auto& body) { return kv::cost(body); }, request.body()))) {
         return parts_.space.refuse(now, client, effects);
       }
-      if (const auto* grant = std::get_if<kv::LeaseGrantRequest>(&request.body())) {
+      if (const auto* grant = get_if<kv::LeaseGrantRequest>(&request.body())) {
         return propose(now, parts_.leases.complete(client, *grant), 0, effects);
       }
       return propose(now, client, parts_.large_transactions.keys_of(request, state_.store()), effects);
@@ -184,7 +184,7 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
   const auto request = watch::decode(message.message.view());
   if (!request.has_value()) return calls_.end_stream(message.id, ErrorCode::undecodable, effects);
   std::optional<ErrorCode> denial;
-  if (const auto* create = std::get_if<watch::CreateRequest>(&*request)) {
+  if (const auto* create = get_if<watch::CreateRequest>(&*request)) {
     denial = state_.denial(now, calls_.streams.caller(message.id), kv::RangeRequest{create->range()});
   }
   std::vector<watch::Response> responses;
@@ -200,7 +200,7 @@ void Replica::watch_health(const StreamRequest& message, Effects& effects) {
   const Result<kv::Request> request = kv::decode(kv::Method::health_watch, message.message, state_.config.limits);
   if (!request) return calls_.end_stream(message.id, request.error(), effects);
   // The stream stays open until the client or this member ends it.
-  const bool is_known = std::get<kv::HealthCheckRequest>(request.value().body()).service.empty();
+  const bool is_known = get_as<kv::HealthCheckRequest>(request.value().body()).service.empty();
   if (is_known) calls_.streams.follow_health(message.id);
   const Bytes response = health_response(is_known ? parts_.defragmentation.health() : HealthStatus::service_unknown);
   effects.chunks.push_back({message.id, response.size(), {response}});
@@ -224,7 +224,7 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
       [&](const SnapshotPart& part) { parts_.snapshots.on_part(envelope.from, part); },
       [&](const auto& message) { state_.raft.on_message(now, envelope.from, message, state_.raft_output); },
   };
-  std::visit(visitor, envelope.message);
+  visit(visitor, envelope.message);
 }
 
 }  // namespace metastore

@@ -35,7 +35,7 @@ struct Group : Cluster {
   explicit Group(const Config& config = small_config()) : Cluster(3, config) {
     loses = [this](const Envelope& envelope) {
       const bool is_lost = loses_also && loses_also(envelope);
-      if (const auto* part = std::get_if<SnapshotPart>(&envelope.message)) {
+      if (const auto* part = get_if<SnapshotPart>(&envelope.message)) {
         ++parts;
         images.insert(part->image);
         CHECK(part->rows.size() <= 700);
@@ -131,7 +131,7 @@ TEST_CASE("a snapshot resumes after a broken connection, and nothing is read aga
   std::size_t arrived = 0;
   bool is_broken = false;
   group.loses_also = [&](const Envelope& envelope) {
-    if (std::holds_alternative<SnapshotPart>(envelope.message) && !is_broken) ++arrived;
+    if (holds_alternative<SnapshotPart>(envelope.message) && !is_broken) ++arrived;
     return is_broken && (envelope.from == MemberId(group.away) || envelope.to == MemberId(group.away));
   };
   group.isolated.clear();
@@ -155,7 +155,7 @@ TEST_CASE("a snapshot gives the same state even if parts are lost, repeated or l
   group.repeats = true;
   int count = 0;
   group.loses_also = [&](const Envelope& envelope) {
-    return std::holds_alternative<SnapshotPart>(envelope.message) && ++count % 5 == 0;
+    return holds_alternative<SnapshotPart>(envelope.message) && ++count % 5 == 0;
   };
   REQUIRE(group.agree(Duration::seconds(60)));
   CHECK(group.images.size() == 1);
@@ -327,7 +327,7 @@ TEST_CASE("a compaction waits for a snapshot that reads the removed records, up 
     group.change(150);
     bool stops = is_stuck;
     group.loses_also = [&](const Envelope& envelope) {
-      return stops && std::holds_alternative<SnapshotPart>(envelope.message);
+      return stops && holds_alternative<SnapshotPart>(envelope.message);
     };
     group.isolated.clear();
     REQUIRE(group.run_until([&] { return group.parts >= 3; }));

@@ -40,7 +40,7 @@ struct Session : Driver {
   std::string outcome(std::uint64_t id) {
     for (const Reply& reply : replies) {
       if (reply.id == RequestId(id)) {
-        return reply.result.index() == 0 ? "ok" : std::string(name(std::get<ErrorCode>(reply.result)));
+        return reply.result.index() == 0 ? "ok" : std::string(name(get_as<ErrorCode>(reply.result)));
       }
     }
     return "waits";

@@ -87,8 +87,7 @@ LogIndex ReplicaState::propose_as_leader(Instant now, Bytes command) {
 
 std::vector<Envelope>& ReplicaState::messages() {
   for (raft::Envelope& envelope : raft_output.messages) {
-    std::visit([&](auto& message) { sent.push_back({envelope.from, envelope.to, std::move(message)}); },
-               envelope.message);
+    visit([&](auto& message) { sent.push_back({envelope.from, envelope.to, std::move(message)}); }, envelope.message);
   }
   raft_output.messages.clear();
   return sent;

@@ -46,7 +46,7 @@ void drop_put(Cluster& cluster, std::uint64_t n, const std::string& key) {
   for (raft::Entry& entry : cluster.disk(n).log.entries) {
     if (entry.data.empty() || entry.type != raft::EntryType::normal) continue;
     const auto command = kv::decode_command(entry.data.view());
-    const auto* request = std::get_if<kv::PutRequest>(&command.value().body);
+    const auto* request = get_if<kv::PutRequest>(&command.value().body);
     if (request == nullptr || request->key != key) continue;
     entry.data = Bytes();
     return;
@@ -136,7 +136,7 @@ TEST_CASE("a member whose peers tell no hash serves after a timeout") {
   Config config = often(0);
   config.corruption_checks.at_start = true;
   Cluster cluster(3, config);
-  cluster.loses = [](const Envelope& envelope) { return std::holds_alternative<StateHash>(envelope.message); };
+  cluster.loses = [](const Envelope& envelope) { return holds_alternative<StateHash>(envelope.message); };
   cluster.run(Duration::seconds(5));
   CHECK(!cluster.at(1).serves);
   cluster.run(Duration::seconds(5));

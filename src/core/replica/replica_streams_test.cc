@@ -109,7 +109,7 @@ TEST_CASE("gRPC's health check answers without a leader, and its watch stays ope
                driver.request(2, kv::Method::health_check, encoded(other))});
   CHECK(driver.answer<grpc::health::v1::HealthCheckResponse>(1)->status() ==
         grpc::health::v1::HealthCheckResponse::SERVING);
-  CHECK(driver.replies.back().result == std::variant<Bytes, ErrorCode>(ErrorCode::unknown_service));
+  CHECK(driver.replies.back().result == Variant<Bytes, ErrorCode>(ErrorCode::unknown_service));
   driver.turn({StreamOpened{watching, kv::Method::health_watch}, StreamRequest{watching, Bytes()},
                StreamRequestsEnded{watching}});
   const auto status = driver.received<grpc::health::v1::HealthCheckResponse>(watching);

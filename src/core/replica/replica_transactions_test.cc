@@ -57,7 +57,7 @@ struct Crowded : Driver {
 
   int answered(std::uint64_t from, std::uint64_t to) const {
     return static_cast<int>(std::count_if(replies.begin(), replies.end(), [&](const Reply& reply) {
-      return reply.id.value() >= from && reply.id.value() < to && std::holds_alternative<Bytes>(reply.result);
+      return reply.id.value() >= from && reply.id.value() < to && holds_alternative<Bytes>(reply.result);
     }));
   }
 };

@@ -54,7 +54,7 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
   if (found == streams_.end()) return;
   Stream& stream = found->second;
   const Overloaded execute{
-      [](const std::monostate&) {},
+      [](const Nothing&) {},
       [&](const CreateRequest& asked) { create(stream, asked, store, header, now, out); },
       [&](const CancelRequest& asked) {
         const auto watcher = stream.watchers.find(asked.watch_id);
@@ -66,7 +66,7 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
       },
       [&](const ProgressRequest&) { progress_asked_.push_back(id); },
   };
-  std::visit(execute, request);
+  visit(execute, request);
 }
 
 void Hub::deny(RequestId id, ErrorCode error, const mvcc::Store& store, const kv::Header& header,

@@ -43,8 +43,8 @@ bool read(BytesView message, ProgressRequest&) { return read_fields(message); }
 template <typename Member>
 auto member(std::uint32_t number, Request& request) {
   return part(number, [&request](BytesView bytes) {
-    if (!std::holds_alternative<Member>(request)) request.emplace<Member>();
-    return read(bytes, std::get<Member>(request));
+    if (!holds_alternative<Member>(request)) request.emplace<Member>();
+    return read(bytes, get_as<Member>(request));
   });
 }
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "core/base/bytes.h"
+#include "core/base/variant.h"
 #include "core/mvcc/key_range.h"
 
 namespace metastore::watch {
@@ -37,7 +37,7 @@ struct ProgressRequest {
 };
 
 /// monostate is an empty or unknown union, which etcd ignores.
-using Request = std::variant<std::monostate, CreateRequest, CancelRequest, ProgressRequest>;
+using Request = Variant<Nothing, CreateRequest, CancelRequest, ProgressRequest>;
 
 /// Returns none if the message is damaged.
 std::optional<Request> decode(BytesView message);

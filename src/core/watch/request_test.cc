@@ -20,15 +20,15 @@ TEST_CASE("a union member that is sent twice is merged, as in protobuf") {
   const std::string bytes = create_of("a", 7) + create_of("b", 0);
   const auto request = decode(bytes);
   REQUIRE(request.has_value());
-  CHECK(std::get<CreateRequest>(*request).key == "b");
-  CHECK(std::get<CreateRequest>(*request).start_revision == 7);
+  CHECK(get_as<CreateRequest>(*request).key == "b");
+  CHECK(get_as<CreateRequest>(*request).start_revision == 7);
 }
 
 TEST_CASE("if several members of the union are sent, the last one counts") {
   const std::string bytes = create_of("a", 7) + std::string("\x12\x02\x08\x05", 4);
   const auto request = decode(bytes);
   REQUIRE(request.has_value());
-  CHECK(std::get<CancelRequest>(*request).watch_id == 5);
+  CHECK(get_as<CancelRequest>(*request).watch_id == 5);
 }
 
 TEST_CASE("damage within any member is refused") {

@@ -53,7 +53,7 @@ void AccessChecker::on_input(std::uint64_t machine, const Input& input, const Re
       [&](const ImageInstalled&) { view.lost_up_to = applied_; },
       [](const auto&) {},
   };
-  std::visit(visitor, input.event);
+  visit(visitor, input.event);
 }
 
 void AccessChecker::begin(View& view, Call& call, Instant now, BytesView message, const Replica& replica) {
@@ -133,7 +133,7 @@ void AccessChecker::on_effects(std::uint64_t machine, Instant now, const Effects
     }
   }
   for (const Reply& reply : effects.replies) {
-    const auto* error = std::get_if<ErrorCode>(&reply.result);
+    const auto* error = get_if<ErrorCode>(&reply.result);
     end(view, reply.id, now, error == nullptr ? Ruling() : *error);
   }
   for (const Chunk& chunk : effects.chunks) {

@@ -23,7 +23,7 @@ namespace {
 constexpr Duration restored_patience = Duration::seconds(60);
 constexpr Duration restored_latency = Duration::microseconds(100);
 
-struct RestoredMachine final : port::Supervisor, port::TraceSink {
+struct RestoredMachine final : port::Supervisor, port::Logger {
   RestoredMachine(World& world, NetworkSim& all, std::uint64_t number_, std::uint64_t seed)
       : number(number_), files(Prng(seed, "disk")), loop(world, Prng(seed, "loop")), network(all.at(number)) {}
 
@@ -49,7 +49,7 @@ struct RestoredMachine final : port::Supervisor, port::TraceSink {
                                             .storage = server::StoragePorts{files, engines, worker(), worker()},
                                             .crypto = {crypto},
                                             .network = *network,
-                                            .trace = *this,
+                                            .logger = *this,
                                             .supervisor = *this});
     if (booted) {
       member = std::move(booted).value();
@@ -61,7 +61,7 @@ struct RestoredMachine final : port::Supervisor, port::TraceSink {
   void member_ready() override { is_ready = true; }
   void member_failed(const port::StorageError& error) override { failure = error.message; }
   void member_removed() override { failure = "it was removed"; }
-  void trace(const std::vector<TraceLine>&) override {}
+  void log(const std::vector<LogLine>&) override {}
 
   const std::uint64_t number;
   FilesSim files;

@@ -30,7 +30,7 @@ constexpr std::int64_t writer_backoff_entries = 32;
 /// Whether the surveyor can still read all unsettled revisions after this request. Drawn compactions allow that, but in
 /// a shrunk run a revision may be settled later or never.
 bool can_be_surveyed_behind(const Request& request, const History& history) {
-  const auto* compact = std::get_if<Compact>(&request);
+  const auto* compact = get_if<Compact>(&request);
   return compact == nullptr || compact->revision <= history.settled_revision() || compact->revision >= far_future;
 }
 
@@ -167,12 +167,12 @@ void Client::learn(const Operation& operation) {
     stage_.answered_at = stage_.world.now();
   }
   if (role_ == Role::surveyor) {
-    const auto& get = std::get<Get>(operation.request);
+    const auto& get = get_as<Get>(operation.request);
     const std::int64_t revision = get.revision != 0 ? get.revision : operation.response.revision;
-    stage_.history.add_survey(revision, {operation.invoked, std::get<GetReply>(operation.response.reply).kvs});
+    stage_.history.add_survey(revision, {operation.invoked, get_as<GetReply>(operation.response.reply).kvs});
     has_concluded_ = get.revision == 0 && stage_.history.settled_revision() == stage_.history.newest_revision();
   } else if (role_ == Role::auditor) {
-    const std::int64_t granted = std::get<TimeToLiveReply>(operation.response.reply).granted_seconds;
+    const std::int64_t granted = get_as<TimeToLiveReply>(operation.response.reply).granted_seconds;
     if (granted == 0 || granted == long_ttl_seconds) ++audited_;
   } else if (role_ == Role::writer) {
     ++written_;

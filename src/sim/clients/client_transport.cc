@@ -3,7 +3,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/assert.h"
@@ -200,11 +199,11 @@ RequestId ClientTransport::open_stream(kv::Method method, const StreamCall::Term
 void ClientTransport::reply(std::vector<Reply> replies) {
   for (const Reply& reply : replies) {
     const auto login = logins_.extract(reply.id);
-    if (const auto* message = std::get_if<Bytes>(&reply.result)) {
+    if (const auto* message = get_if<Bytes>(&reply.result)) {
       if (!login.empty()) credentials_[login.mapped()].token = decode_token(message->view());
       answer(reply.id, {*message, ""});
     } else {
-      answer(reply.id, {std::nullopt, std::string(text(std::get<ErrorCode>(reply.result)))});
+      answer(reply.id, {std::nullopt, std::string(text(get_as<ErrorCode>(reply.result)))});
     }
   }
 }

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/http2_client.h"
+#include "api/grpc/http2_client.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/network.h"
 #include "sim/world/network_sim.h"

@@ -1,6 +1,6 @@
 #include "sim/clients/lock_caller.h"
 
-#include "server/log_lines.h"
+#include "server/logging/log_lines.h"
 #include "sim/clients/client_transport.h"
 #include "sim/clients/wire.h"
 

@@ -58,8 +58,8 @@ LockClient::~LockClient() {
 
 void LockClient::on_answer(const Operation& operation) {
   if (operation.ending == Ending::done) {
-    if (const auto* txn = std::get_if<Txn>(&operation.request)) learn_entry(operation, *txn);
-    if (const auto* get = std::get_if<Get>(&operation.request)) {
+    if (const auto* txn = get_if<Txn>(&operation.request)) learn_entry(operation, *txn);
+    if (const auto* get = get_if<Get>(&operation.request)) {
       if (get->create_revision_max != 0) learn_look(operation, *get);
       if (get->keys.end.empty() && get->keys.begin == key_) learn_own(operation);
     }
@@ -74,15 +74,15 @@ void LockClient::learn_entry(const Operation& operation, const Txn& txn) {
       txn.failure.size() != 2 || txn.comparisons[0].number != 0) {
     return;
   }
-  const auto& reply = std::get<TxnReply>(operation.response.reply);
+  const auto& reply = get_as<TxnReply>(operation.response.reply);
   const std::string& key = txn.comparisons[0].keys.begin;
   std::int64_t created = operation.response.revision;
   if (!reply.succeeded) {
-    const auto* own = std::get_if<GetReply>(&reply.replies[0]);
+    const auto* own = get_if<GetReply>(&reply.replies[0]);
     if (own == nullptr || own->kvs.empty()) return forget_key();
     created = own->kvs.front().create_revision;
   }
-  const auto* first = std::get_if<GetReply>(&reply.replies[1]);
+  const auto* first = get_if<GetReply>(&reply.replies[1]);
   if (first == nullptr || first->kvs.empty()) return;
   prefix_ = prefix_of(key);
   key_ = key;
@@ -94,14 +94,14 @@ void LockClient::learn_entry(const Operation& operation, const Txn& txn) {
 
 void LockClient::learn_look(const Operation& operation, const Get& get) {
   if (key_.empty() || get.keys.begin != prefix_ || get.create_revision_max != create_revision_ - 1) return;
-  const auto& kvs = std::get<GetReply>(operation.response.reply).kvs;
+  const auto& kvs = get_as<GetReply>(operation.response.reply).kvs;
   is_first_ = kvs.empty();
   blocker_ = kvs.empty() ? "" : kvs.front().key;
   has_waited_ = has_waited_ || !kvs.empty();
 }
 
 void LockClient::learn_own(const Operation& operation) {
-  const auto& kvs = std::get<GetReply>(operation.response.reply).kvs;
+  const auto& kvs = get_as<GetReply>(operation.response.reply).kvs;
   if (kvs.empty() || kvs.front().create_revision != create_revision_) {
     if (is_first_ && !holds_) ++counts_.found_gone;
     return forget_key();
@@ -184,7 +184,7 @@ void LockClient::go_on() {
     case Step::granting:
       step_ = Step::resting;
       if (is_done) {
-        const auto& reply = std::get<GrantReply>(answered->response.reply);
+        const auto& reply = get_as<GrantReply>(answered->response.reply);
         session_ = reply.id;
         ttl_seconds_ = reply.ttl_seconds;
         keep();
@@ -216,13 +216,13 @@ void LockClient::go_on() {
     case Step::holding:
     case Step::proclaiming:
       if (step_ == Step::proclaiming && is_done) {
-        const auto& reply = std::get<TxnReply>(answered->response.reply);
+        const auto& reply = get_as<TxnReply>(answered->response.reply);
         if (reply.succeeded) ++counts_.proclaimed;
         if (!reply.succeeded) forget_key();
       }
       return hold();
     case Step::leaving:
-      if (answered != nullptr && std::holds_alternative<Revoke>(answered->request)) end_session();
+      if (answered != nullptr && holds_alternative<Revoke>(answered->request)) end_session();
       return begin();
     case Step::asking_who_leads:
       return is_done ? observe() : begin();

@@ -2,9 +2,8 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
-#include "api/lock_service.h"
+#include "api/locks/lock_service.h"
 #include "sim/clients/wire.h"
 
 namespace metastore::sim {
@@ -24,9 +23,9 @@ void RecipeSteps::on_reply(const Reply& reply, Instant now) {
   const auto step = open_.extract(reply.id);
   if (step.empty()) return;
   Operation& operation = *step.mapped();
-  if (const auto* error = std::get_if<ErrorCode>(&reply.result)) {
+  if (const auto* error = get_if<ErrorCode>(&reply.result)) {
     history_.end_failed(operation, std::string(text(*error)), now);
-  } else if (auto response = decode_response(operation.request, std::get<Bytes>(reply.result).view())) {
+  } else if (auto response = decode_response(operation.request, get_as<Bytes>(reply.result).view())) {
     history_.end_done(operation, std::move(*response), now);
   } else {
     return judge_.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});

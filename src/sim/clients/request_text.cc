@@ -65,11 +65,10 @@ std::string txn_text(const Txn& txn) {
 }
 
 std::string action_text(const TxnOp& action) {
-  return std::visit(
-      Overloaded{[](const Get& get) { return get_text(get); }, [](const Put& put) { return put_text(put); },
-                 [](const Delete& remove) { return delete_text(remove); },
-                 [](const std::vector<Txn>& nested) { return txn_text(nested.front()); }},
-      action);
+  return visit(Overloaded{[](const Get& get) { return get_text(get); }, [](const Put& put) { return put_text(put); },
+                          [](const Delete& remove) { return delete_text(remove); },
+                          [](const std::vector<Txn>& nested) { return txn_text(nested.front()); }},
+               action);
 }
 
 Get take_get(WordReader& words) {
@@ -200,7 +199,7 @@ KeyRange take_keys(WordReader& words) {
 }
 
 std::string request_text(const Request& request) {
-  return std::visit(
+  return visit(
       Overloaded{[](const Get& get) { return get_text(get); }, [](const Put& put) { return put_text(put); },
                  [](const Delete& remove) { return delete_text(remove); }, [](const Txn& txn) { return txn_text(txn); },
                  [](const Compact& compact) {

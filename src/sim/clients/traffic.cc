@@ -69,19 +69,19 @@ Txn Traffic::take_compactor_turn() const {
 
 void Traffic::learn(const Operation& operation) {
   if (plan_.traffic_percent == 0) return;
-  if (const auto* get = std::get_if<Get>(&operation.request)) learn_list(operation, *get);
+  if (const auto* get = get_if<Get>(&operation.request)) learn_list(operation, *get);
   if (operation.ending != Ending::done) return;
-  if (const auto* txn = std::get_if<Txn>(&operation.request)) learn_txn(operation, *txn);
+  if (const auto* txn = get_if<Txn>(&operation.request)) learn_txn(operation, *txn);
 }
 
 void Traffic::learn_list(const Operation& operation, const Get& get) {
   if (get.keys.end != objects().end || get.limit == 0) {
-    if (operation.ending == Ending::done) see(std::get<GetReply>(operation.response.reply));
+    if (operation.ending == Ending::done) see(get_as<GetReply>(operation.response.reply));
     return;
   }
   // If a page of the list fails, the list starts again.
   if (operation.ending != Ending::done) return;
-  const auto& reply = std::get<GetReply>(operation.response.reply);
+  const auto& reply = get_as<GetReply>(operation.response.reply);
   see(reply);
   const std::int64_t revision = get.revision != 0 ? get.revision : operation.response.revision;
   if (!reply.more || reply.kvs.empty()) {
@@ -102,8 +102,8 @@ void Traffic::see(const GetReply& reply) {
 void Traffic::learn_txn(const Operation& operation, const Txn& txn) {
   if (txn.comparisons.size() != 1 || txn.success.size() != 1 || txn.failure.size() != 1) return;
   const std::string& key = txn.comparisons[0].keys.begin;
-  const auto& reply = std::get<TxnReply>(operation.response.reply);
-  const auto* found = reply.succeeded ? nullptr : std::get_if<GetReply>(&reply.replies[0]);
+  const auto& reply = get_as<TxnReply>(operation.response.reply);
+  const auto* found = reply.succeeded ? nullptr : get_if<GetReply>(&reply.replies[0]);
   if (!reply.succeeded && found == nullptr) return;
   if (key == compactor_key) {
     if (found != nullptr) {
@@ -122,7 +122,7 @@ void Traffic::learn_txn(const Operation& operation, const Txn& txn) {
     return see(*found);
   }
   ++counts_.won;
-  if (std::holds_alternative<Delete>(txn.success[0])) {
+  if (holds_alternative<Delete>(txn.success[0])) {
     seen_.erase(key);
   } else {
     seen_[key] = operation.response.revision;

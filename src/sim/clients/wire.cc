@@ -47,14 +47,14 @@ void fill(const Delete& remove, pb::DeleteRangeRequest& out) {
 void fill(const Txn& txn, pb::TxnRequest& out);
 
 void fill(const TxnOp& action, pb::RequestOp& out) {
-  if (const auto* get = std::get_if<Get>(&action)) {
+  if (const auto* get = get_if<Get>(&action)) {
     fill(*get, *out.mutable_request_range());
-  } else if (const auto* put = std::get_if<Put>(&action)) {
+  } else if (const auto* put = get_if<Put>(&action)) {
     fill(*put, *out.mutable_request_put());
-  } else if (const auto* remove = std::get_if<Delete>(&action)) {
+  } else if (const auto* remove = get_if<Delete>(&action)) {
     fill(*remove, *out.mutable_request_delete_range());
   } else {
-    fill(std::get<std::vector<Txn>>(action).front(), *out.mutable_request_txn());
+    fill(get_as<std::vector<Txn>>(action).front(), *out.mutable_request_txn());
   }
 }
 
@@ -255,7 +255,7 @@ kv::Method method_of(const Request& request) {
   return methods[request.index()];
 }
 
-std::string encode_request(const Request& request) { return std::visit(Encoding{}, request); }
+std::string encode_request(const Request& request) { return visit(Encoding{}, request); }
 
 std::optional<Response> decode_response(const Request& request, BytesView message) {
   switch (method_of(request)) {

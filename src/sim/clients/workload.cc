@@ -130,14 +130,14 @@ void Workload::learn(const Operation& operation) {
   if (plan_.makes_room && room_steps_ == 0 && operation.error == "etcdserver: mvcc: database space exceeded") {
     room_steps_ = steps_to_room;
   }
-  if (const auto* alarm = std::get_if<Alarm>(&operation.request);
+  if (const auto* alarm = get_if<Alarm>(&operation.request);
       alarm != nullptr && alarm->disarmed == 0 && operation.ending == Ending::done) {
-    const auto& members = std::get<AlarmReply>(operation.response.reply).members;
+    const auto& members = get_as<AlarmReply>(operation.response.reply).members;
     alarming_.assign(members.begin(), members.end());
     if (!members.empty()) room_steps_ = 1;
   }
   if (operation.ending != Ending::done) return;
-  if (const auto* reply = std::get_if<GetReply>(&operation.response.reply)) {
+  if (const auto* reply = get_if<GetReply>(&operation.response.reply)) {
     for (const KeyValue& kv : reply->kvs) seen_[kv.key] = kv;
   }
 }

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace metastore::sim {
+namespace metastore::sim::message_faults_test {
 namespace {
 
 struct Link final : port::PeerExecutor {
@@ -35,7 +35,7 @@ Outcome sent(MessageFaults& message_faults, World& world, Link& link, std::uint6
   }
   std::vector<std::uint64_t> times(count);
   for (const Envelope& got : link.got) {
-    const std::uint64_t number = std::get<raft::ReadIndexRequest>(got.message).context;
+    const std::uint64_t number = get_as<raft::ReadIndexRequest>(got.message).context;
     CHECK(got == message(number));
     ++times[number];
   }
@@ -113,4 +113,4 @@ TEST_CASE("delayed messages outlive the run that sent them, and are lost if the 
 }
 
 }  // namespace
-}  // namespace metastore::sim
+}  // namespace metastore::sim::message_faults_test

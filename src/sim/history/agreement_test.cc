@@ -8,7 +8,6 @@
 #include <string>
 #include <tuple>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/prng.h"
@@ -26,31 +25,31 @@ constexpr std::uint64_t moments = 12;  ///< Clocks are coarse, so many operation
 class Store {
  public:
   std::optional<Response> answer(const Request& request) {
-    if (const auto* get = std::get_if<Get>(&request)) {
+    if (const auto* get = get_if<Get>(&request)) {
       if (get->revision > revision()) return std::nullopt;  // In reality this is an error; the test never asks for it.
       return Response{revision(), read(get->revision > 0 ? get->revision : revision(), get->keys)};
     }
     State next = states_.back();
     Response response{revision(), {}};
     bool is_change = false;
-    if (const auto* txn = std::get_if<Txn>(&request)) {
+    if (const auto* txn = get_if<Txn>(&request)) {
       const Comparison& asked = txn->comparisons.front();
       const auto found = next.find(asked.keys.begin);
       TxnReply reply{(found == next.end() ? 0 : found->second.mod_revision) == asked.number, {}};
       for (const TxnOp& action : reply.succeeded ? txn->success : txn->failure) {
-        if (const auto* put = std::get_if<Put>(&action)) {
+        if (const auto* put = get_if<Put>(&action)) {
           reply.replies.emplace_back(write(next, *put));
           is_change = true;
         } else {
-          reply.replies.emplace_back(read(revision(), std::get<Get>(action).keys));
+          reply.replies.emplace_back(read(revision(), get_as<Get>(action).keys));
         }
       }
       response.reply = std::move(reply);
-    } else if (const auto* put = std::get_if<Put>(&request)) {
+    } else if (const auto* put = get_if<Put>(&request)) {
       response.reply = write(next, *put);
       is_change = true;
     } else {
-      const auto deleted = static_cast<std::int64_t>(next.erase(std::get<Delete>(request).keys.begin));
+      const auto deleted = static_cast<std::int64_t>(next.erase(get_as<Delete>(request).keys.begin));
       response.reply = DeleteReply{deleted, {}};
       is_change = deleted > 0;
     }
@@ -215,7 +214,7 @@ class Teller {
         one.request = draw_request(1);
         break;
       case 5:
-        if (one.response && one.response->reply.index() == 0) distort(std::get<GetReply>(one.response->reply).kvs);
+        if (one.response && one.response->reply.index() == 0) distort(get_as<GetReply>(one.response->reply).kvs);
         break;
       default:
         if (!tale.surveys.empty()) distort(tale.surveys.begin()->second);

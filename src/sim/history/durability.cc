@@ -16,8 +16,8 @@ Violation lost(const Operation& operation, const std::string& why) {
 
 void collect_deletions(const std::vector<TxnOp>& actions, std::vector<KeyRange>& out) {
   for (const TxnOp& action : actions) {
-    if (const auto* remove = std::get_if<Delete>(&action)) out.push_back(remove->keys);
-    if (const auto* nested = std::get_if<std::vector<Txn>>(&action)) {
+    if (const auto* remove = get_if<Delete>(&action)) out.push_back(remove->keys);
+    if (const auto* nested = get_if<std::vector<Txn>>(&action)) {
       collect_deletions(nested->front().success, out);
       collect_deletions(nested->front().failure, out);
     }
@@ -26,8 +26,8 @@ void collect_deletions(const std::vector<TxnOp>& actions, std::vector<KeyRange>&
 
 std::vector<KeyRange> deletions(const Request& request) {
   std::vector<KeyRange> out;
-  if (const auto* remove = std::get_if<Delete>(&request)) out.push_back(remove->keys);
-  if (const auto* txn = std::get_if<Txn>(&request)) {
+  if (const auto* remove = get_if<Delete>(&request)) out.push_back(remove->keys);
+  if (const auto* txn = get_if<Txn>(&request)) {
     collect_deletions(txn->success, out);
     collect_deletions(txn->failure, out);
   }
@@ -39,12 +39,12 @@ void collect_leased(const Put& put, std::set<std::string, std::less<>>& out) {
 }
 
 void collect_leased(const Request& request, std::set<std::string, std::less<>>& out) {
-  if (const auto* put = std::get_if<Put>(&request)) collect_leased(*put, out);
-  const auto* txn = std::get_if<Txn>(&request);
+  if (const auto* put = get_if<Put>(&request)) collect_leased(*put, out);
+  const auto* txn = get_if<Txn>(&request);
   if (txn == nullptr || attached_lease(request) == 0) return;
   for (const auto* actions : {&txn->success, &txn->failure}) {
     for (const TxnOp& action : *actions) {
-      if (const auto* put = std::get_if<Put>(&action)) collect_leased(*put, out);
+      if (const auto* put = get_if<Put>(&action)) collect_leased(*put, out);
     }
   }
 }
@@ -66,7 +66,7 @@ std::optional<Violation> DurabilityChecker::on_returned(const Operation& operati
   end_deletion(operation);
   if (operation.ending != Ending::done || is_about_members(operation.request)) return std::nullopt;
   ++judged_;
-  const auto* get = std::get_if<Get>(&operation.request);
+  const auto* get = get_if<Get>(&operation.request);
   if (may_be_stale(operation.request)) return std::nullopt;
   const std::int64_t before = acknowledged_before(operation.invoked);
   const std::int64_t revision = operation.response.revision;
@@ -79,7 +79,7 @@ std::optional<Violation> DurabilityChecker::on_returned(const Operation& operati
   if (acknowledged_.empty() || acknowledged_.back().revision < revision) {
     acknowledged_.push_back({revision, operation.returned});
   }
-  if (const auto* put = std::get_if<Put>(&operation.request)) record(*put, operation);
+  if (const auto* put = get_if<Put>(&operation.request)) record(*put, operation);
   return get != nullptr ? judge_read(*get, operation) : std::nullopt;
 }
 
@@ -111,7 +111,7 @@ void DurabilityChecker::record(const Put& put, const Operation& operation) {
 
 std::optional<Violation> DurabilityChecker::judge_read(const Get& get, const Operation& operation) const {
   if (get.revision != 0 || get.limit != 0 || get.is_count_only || has_bounds(get)) return std::nullopt;
-  const auto& kvs = std::get<GetReply>(operation.response.reply).kvs;
+  const auto& kvs = get_as<GetReply>(operation.response.reply).kvs;
   for (const auto& entry : written_) {
     const std::string& key = entry.first;
     const Written& written = entry.second;

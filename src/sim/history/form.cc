@@ -40,14 +40,14 @@ std::string_view parts_error(const Txn& txn, std::uint64_t budget) {
   for (const std::vector<TxnOp>* branch : {&txn.success, &txn.failure}) {
     for (const TxnOp& action : *branch) {
       std::string_view error;
-      if (const auto* nested = std::get_if<std::vector<Txn>>(&action)) {
+      if (const auto* nested = get_if<std::vector<Txn>>(&action)) {
         error = parts_error(nested->front(), budget - operations);
-      } else if (const auto* get = std::get_if<Get>(&action)) {
+      } else if (const auto* get = get_if<Get>(&action)) {
         error = keys_error(*get);
-      } else if (const auto* put = std::get_if<Put>(&action)) {
+      } else if (const auto* put = get_if<Put>(&action)) {
         error = keys_error(*put);
       } else {
-        error = keys_error(std::get<Delete>(action));
+        error = keys_error(get_as<Delete>(action));
       }
       if (!error.empty()) return error;
     }
@@ -60,11 +60,11 @@ std::string_view parts_error(const Txn& txn, std::uint64_t budget) {
 bool has_duplicate(const std::vector<TxnOp>& branch) {
   std::set<std::string_view> puts;
   for (const TxnOp& action : branch) {
-    const auto* put = std::get_if<Put>(&action);
+    const auto* put = get_if<Put>(&action);
     if (put != nullptr && !puts.insert(put->key).second) return true;
   }
   return std::any_of(branch.begin(), branch.end(), [&puts](const TxnOp& action) {
-    const auto* remove = std::get_if<Delete>(&action);
+    const auto* remove = get_if<Delete>(&action);
     return remove != nullptr &&
            std::any_of(puts.begin(), puts.end(), [remove](std::string_view key) { return remove->keys.contains(key); });
   });
@@ -78,11 +78,11 @@ std::string_view keys_error(const Txn& txn) {
 }  // namespace
 
 std::string_view form_error(const Request& request, std::uint64_t txn_operations_max) {
-  if (const auto* txn = std::get_if<Txn>(&request)) {
+  if (const auto* txn = get_if<Txn>(&request)) {
     const std::string_view error = parts_error(*txn, txn_operations_max);
     if (!error.empty()) return error;
   }
-  return std::visit([](const auto& part) { return keys_error(part); }, request);
+  return visit([](const auto& part) { return keys_error(part); }, request);
 }
 
 }  // namespace metastore::sim

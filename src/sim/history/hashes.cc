@@ -13,7 +13,7 @@ class HashCheck {
  public:
   HashCheck(const History& history, HashCounts& counts) : counts_(counts) {
     for (const Operation& operation : history.operations()) {
-      const auto* compact = std::get_if<Compact>(&operation.request);
+      const auto* compact = get_if<Compact>(&operation.request);
       if (compact == nullptr || operation.ending == Ending::refused) continue;
       compactions_.push_back({compact->revision, operation.invoked});
     }
@@ -24,11 +24,11 @@ class HashCheck {
 
   /// Returns what is wrong with the answer, or "".
   std::string judge(const Operation& operation) {
-    const std::int64_t asked = std::get<HashKv>(operation.request).revision;
+    const std::int64_t asked = get_as<HashKv>(operation.request).revision;
     if (operation.ending == Ending::refused) return judge_error(operation, asked);
     if (operation.ending != Ending::done) return "";
     ++counts_.hashes;
-    const auto& reply = std::get<HashKvReply>(operation.response.reply);
+    const auto& reply = get_as<HashKvReply>(operation.response.reply);
     if (asked != 0 && reply.revision != asked) return "it is of another revision";
     if (reply.revision > operation.response.revision) return "it is of the future";
     if (reply.compacted > reply.revision) return "it is of what was compacted";
@@ -38,7 +38,7 @@ class HashCheck {
     const auto [known, is_new] = known_.try_emplace({reply.revision, reply.compacted}, &operation);
     if (is_new) return "";
     if (known->second->member != operation.member) ++counts_.of_several;
-    const auto& other = std::get<HashKvReply>(known->second->response.reply);
+    const auto& other = get_as<HashKvReply>(known->second->response.reply);
     return other.hash == reply.hash ? "" : "another one was told before (" + describe(*known->second) + ")";
   }
 
@@ -74,7 +74,7 @@ class HashCheck {
 std::optional<Violation> check_hashes(const History& history, HashCounts& counts) {
   HashCheck check(history, counts);
   for (const Operation& operation : history.operations()) {
-    if (!std::holds_alternative<HashKv>(operation.request)) continue;
+    if (!holds_alternative<HashKv>(operation.request)) continue;
     std::string why = check.judge(operation);
     if (!why.empty()) return Violation{"O2", operation.returned, std::move(why) + ": " + describe(operation)};
   }

@@ -23,9 +23,9 @@ bool changes(const DefragmentReply&) { return false; }
 bool changes(const HashStateReply&) { return false; }
 bool changes(const TxnReply& txn) {
   return std::any_of(txn.replies.begin(), txn.replies.end(), [](const TxnOpReply& action) {
-    if (const auto* nested = std::get_if<std::vector<TxnReply>>(&action)) return changes(nested->front());
-    if (const auto* remove = std::get_if<DeleteReply>(&action)) return changes(*remove);
-    return std::holds_alternative<PutReply>(action);
+    if (const auto* nested = get_if<std::vector<TxnReply>>(&action)) return changes(nested->front());
+    if (const auto* remove = get_if<DeleteReply>(&action)) return changes(*remove);
+    return holds_alternative<PutReply>(action);
   });
 }
 
@@ -54,7 +54,7 @@ bool History::was_learner_throughout(std::uint64_t member, Instant from, Instant
 }
 
 bool has_changed(const Response& response) {
-  return std::visit([](const auto& reply) { return changes(reply); }, response.reply);
+  return visit([](const auto& reply) { return changes(reply); }, response.reply);
 }
 
 Operation& History::begin(std::uint64_t client, std::uint64_t member, Request request, Instant now) {
@@ -63,10 +63,10 @@ Operation& History::begin(std::uint64_t client, std::uint64_t member, Request re
   operation.client = client;
   operation.member = member;
   operation.request = std::move(request);
-  if (const auto* compact = std::get_if<Compact>(&operation.request)) {
+  if (const auto* compact = get_if<Compact>(&operation.request)) {
     newest_compaction_ = std::max(newest_compaction_, compact->revision);
   }
-  if (const auto* grant = std::get_if<Grant>(&operation.request)) learn_of_lease(grant->id);
+  if (const auto* grant = get_if<Grant>(&operation.request)) learn_of_lease(grant->id);
   operation.invoked = now;
   return operation;
 }
@@ -79,7 +79,7 @@ void History::end_done(Operation& operation, Response response, Instant now) {
   ++completed_;
   ++done_by_kind_[operation.request.index()];
   newest_revision_ = std::max(newest_revision_, operation.response.revision);
-  if (const auto* grant = std::get_if<GrantReply>(&operation.response.reply)) learn_of_lease(grant->id);
+  if (const auto* grant = get_if<GrantReply>(&operation.response.reply)) learn_of_lease(grant->id);
   if (has_changed(operation.response)) settle(operation.response.revision);
 }
 
@@ -126,7 +126,7 @@ void History::count(Counts& counts) const {
   constexpr std::array names = {"get",         "put",          "delete",           "txn",         "compact",
                                 "grant lease", "revoke lease", "time to live",     "list leases", "hash",
                                 "alarm",       "defragment",   "hash of the state"};
-  static_assert(names.size() == std::variant_size_v<Request>);
+  static_assert(names.size() == Request::size);
   for (std::size_t kind = 0; kind < names.size(); ++kind) {
     counts.add("done: " + std::string(names[kind]), done_by_kind_[kind]);
   }

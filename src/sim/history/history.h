@@ -10,9 +10,9 @@
 #include <map>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/variant.h"
 #include "sim/history/operation.h"
 #include "sim/world/counts.h"
 
@@ -154,7 +154,7 @@ class History {
   std::int64_t settled_revision_ = 1;
   std::int64_t newest_compaction_ = 0;
   std::uint64_t completed_ = 0;
-  std::array<std::uint64_t, std::variant_size_v<Request>> done_by_kind_ = {};
+  std::array<std::uint64_t, Request::size> done_by_kind_ = {};
   std::uint64_t refused_ = 0;
   std::uint64_t unknown_ = 0;
   std::uint64_t in_vain_ = 0;

@@ -56,12 +56,12 @@ struct Story {
 };
 
 bool has_attached(const Operation& operation) {
-  const auto* txn = std::get_if<Txn>(&operation.request);
+  const auto* txn = get_if<Txn>(&operation.request);
   if (txn == nullptr) return true;
-  const bool succeeded = std::get<TxnReply>(operation.response.reply).succeeded;
+  const bool succeeded = get_as<TxnReply>(operation.response.reply).succeeded;
   const std::vector<TxnOp>& taken = succeeded ? txn->success : txn->failure;
   return std::any_of(taken.begin(), taken.end(), [](const TxnOp& action) {
-    const auto* put = std::get_if<Put>(&action);
+    const auto* put = get_if<Put>(&action);
     return put != nullptr && put->lease != 0;
   });
 }
@@ -86,7 +86,7 @@ class LeaseCheck {
       stories_[end.lease].gone.push_back({known, known, "its keys were deleted", 0, false});
     }
     for (const Operation& operation : history_.operations()) {
-      if (operation.ending == Ending::done && std::holds_alternative<Leases>(operation.request)) read_list(operation);
+      if (operation.ending == Ending::done && holds_alternative<Leases>(operation.request)) read_list(operation);
     }
     for (const auto& [id, story] : stories_) {
       if (!violation_ && story.is_judged()) judge(id, story);
@@ -106,7 +106,7 @@ class LeaseCheck {
 
   void gather(const Operation& operation) {
     // Only the leader knows the remaining time.
-    const bool is_of_leader = std::holds_alternative<TimeToLive>(operation.request) && !terms_.is_alone;
+    const bool is_of_leader = holds_alternative<TimeToLive>(operation.request) && !terms_.is_alone;
     const std::uint64_t member = is_of_leader ? 0 : operation.member;
     const auto alive = [&](std::int64_t id, std::string_view what) {
       stories_[id].alive.push_back({operation.invoked, operation.returned, what, member});
@@ -116,16 +116,16 @@ class LeaseCheck {
     };
     const bool is_done = operation.ending == Ending::done;
     const bool is_not_found = operation.error == "etcdserver: requested lease not found";
-    if (const auto* grant = std::get_if<Grant>(&operation.request)) {
+    if (const auto* grant = get_if<Grant>(&operation.request)) {
       gather_grant(operation, *grant);
-    } else if (const auto* revoke = std::get_if<Revoke>(&operation.request)) {
+    } else if (const auto* revoke = get_if<Revoke>(&operation.request)) {
       if (operation.ending != Ending::refused) stories_[revoke->id].revokes.push_back(&operation);
       if (is_done) gone(revoke->id, "it was revoked");
       if (is_not_found) gone(revoke->id, "a revocation did not find it");
-    } else if (const auto* asked = std::get_if<TimeToLive>(&operation.request)) {
+    } else if (const auto* asked = get_if<TimeToLive>(&operation.request)) {
       if (!is_done) return;
       stories_[asked->id].times.push_back(&operation);
-      const auto& reply = std::get<TimeToLiveReply>(operation.response.reply);
+      const auto& reply = get_as<TimeToLiveReply>(operation.response.reply);
       if (reply.granted_seconds == 0) return gone(asked->id, "it had no time to live");
       alive(asked->id, "it had a time to live");
     } else if (const std::int64_t id = attached_lease(operation.request); id != 0) {
@@ -144,7 +144,7 @@ class LeaseCheck {
       if (grant.id == 0) has_unknown_ids_ = true;
       return stories_[grant.id].grants.push_back(&operation);
     }
-    const auto& reply = std::get<GrantReply>(operation.response.reply);
+    const auto& reply = get_as<GrantReply>(operation.response.reply);
     Story& story = stories_[reply.id];
     story.grants.push_back(&operation);
     story.alive.push_back({operation.invoked, operation.returned, "it was granted", operation.member});
@@ -193,7 +193,7 @@ class LeaseCheck {
   /// A list shows the state of its member, however old. But a member forgets nothing during one run.
   void read_list(const Operation& operation) {
     ++counts_.lists;
-    const auto& ids = std::get<LeasesReply>(operation.response.reply).ids;
+    const auto& ids = get_as<LeasesReply>(operation.response.reply).ids;
     const std::set<std::int64_t> listed(ids.begin(), ids.end());
     const auto& known = history_.leases();
     for (const std::int64_t id : listed) {
@@ -271,7 +271,7 @@ class LeaseCheck {
 
   std::int64_t ttl_of(const Story& story) const {
     if (!story.promises.empty()) return story.promises.front().ttl_seconds;
-    return std::max(std::get<Grant>(story.grants.front()->request).ttl_seconds, terms_.ttl_seconds_min);
+    return std::max(get_as<Grant>(story.grants.front()->request).ttl_seconds, terms_.ttl_seconds_min);
   }
 
   /// Whether the lease still existed longer than allowed after the last request that can have renewed it.
@@ -295,7 +295,7 @@ class LeaseCheck {
 
   void judge_time(std::int64_t id, const Story& story, const Operation& operation, std::int64_t ttl_seconds) {
     ++counts_.times_to_live;
-    const auto& reply = std::get<TimeToLiveReply>(operation.response.reply);
+    const auto& reply = get_as<TimeToLiveReply>(operation.response.reply);
     judge_keys(id, operation, reply.keys);
     if (reply.granted_seconds == 0) {
       if (reply.remaining_seconds != -1) fail(operation.returned, id, "it is gone, but has time left");
@@ -329,8 +329,8 @@ class LeaseCheck {
   }
 
   void judge_keys(std::int64_t id, const Operation& operation, std::vector<std::string> keys) {
-    const auto* asked = std::get_if<TimeToLive>(&operation.request);
-    const bool is_there = asked != nullptr && std::get<TimeToLiveReply>(operation.response.reply).granted_seconds != 0;
+    const auto* asked = get_if<TimeToLive>(&operation.request);
+    const bool is_there = asked != nullptr && get_as<TimeToLiveReply>(operation.response.reply).granted_seconds != 0;
     std::sort(keys.begin(), keys.end());
     std::vector<std::string> expected = truth_.model.keys_of(id, operation.response.revision);
     if (is_there && !asked->wants_keys) expected.clear();

@@ -16,7 +16,7 @@ std::string described(const Claim& claim) {
 /// Without a holder, its key is empty.
 KeyValue holder_at(const Model& truth, const std::string& name, std::int64_t revision) {
   const Response response = truth.read({.keys = {name + '/', name + '0'}, .revision = revision});
-  const std::vector<KeyValue>& kvs = std::get<GetReply>(response.reply).kvs;
+  const std::vector<KeyValue>& kvs = get_as<GetReply>(response.reply).kvs;
   return kvs.empty() ? KeyValue() : *std::ranges::min_element(kvs, {}, &KeyValue::create_revision);
 }
 

@@ -53,18 +53,18 @@ class Model::Evaluation {
 
   Response answer(const Request& request) {
     Response response;
-    if (const auto* get = std::get_if<Get>(&request)) {
+    if (const auto* get = get_if<Get>(&request)) {
       response.reply = run(*get);
-    } else if (const auto* put = std::get_if<Put>(&request)) {
+    } else if (const auto* put = get_if<Put>(&request)) {
       response.reply = run(*put);
-    } else if (const auto* remove = std::get_if<Delete>(&request)) {
+    } else if (const auto* remove = get_if<Delete>(&request)) {
       response.reply = run(*remove);
-    } else if (const auto* txn = std::get_if<Txn>(&request)) {
+    } else if (const auto* txn = get_if<Txn>(&request)) {
       // All comparisons read the state before the transaction, including those of nested transactions.
       decide(*txn);
       response.reply = run(*txn);
     } else {
-      ASSERT(std::holds_alternative<Compact>(request));
+      ASSERT(holds_alternative<Compact>(request));
       response.reply = CompactReply{};
     }
     response.revision = model_.revision_ + (touched_.empty() ? 0 : 1);
@@ -149,15 +149,15 @@ class Model::Evaluation {
     // The list also has the decisions of the branch that is not taken. They are skipped.
     if (!reply.succeeded) next_decision_ += nested_count(txn.success);
     for (const TxnOp& action : reply.succeeded ? txn.success : txn.failure) {
-      if (const auto* get = std::get_if<Get>(&action)) {
+      if (const auto* get = get_if<Get>(&action)) {
         reply.replies.emplace_back(run(*get));
-      } else if (const auto* put = std::get_if<Put>(&action)) {
+      } else if (const auto* put = get_if<Put>(&action)) {
         reply.replies.emplace_back(run(*put));
-      } else if (const auto* remove = std::get_if<Delete>(&action)) {
+      } else if (const auto* remove = get_if<Delete>(&action)) {
         reply.replies.emplace_back(run(*remove));
       } else {
         std::vector<TxnReply> nested;
-        nested.push_back(run(std::get<std::vector<Txn>>(action).front()));
+        nested.push_back(run(get_as<std::vector<Txn>>(action).front()));
         reply.replies.emplace_back(std::move(nested));
       }
     }
@@ -170,7 +170,7 @@ class Model::Evaluation {
                                      [this](const Comparison& comparison) { return holds(comparison); }));
     for (const auto* actions : {&txn.success, &txn.failure}) {
       for (const TxnOp& action : *actions) {
-        if (const auto* nested = std::get_if<std::vector<Txn>>(&action)) decide(nested->front());
+        if (const auto* nested = get_if<std::vector<Txn>>(&action)) decide(nested->front());
       }
     }
   }
@@ -178,7 +178,7 @@ class Model::Evaluation {
   static std::size_t nested_count(const std::vector<TxnOp>& actions) {
     std::size_t count = 0;
     for (const TxnOp& action : actions) {
-      if (const auto* nested = std::get_if<std::vector<Txn>>(&action)) {
+      if (const auto* nested = get_if<std::vector<Txn>>(&action)) {
         count += 1 + nested_count(nested->front().success) + nested_count(nested->front().failure);
       }
     }

@@ -22,7 +22,7 @@ Model three_keys() {
 std::string keys_of(const Model& model, const Get& get) {
   const Response response = model.read(get);
   std::string keys;
-  for (const KeyValue& kv : std::get<GetReply>(response.reply).kvs) keys += kv.key;
+  for (const KeyValue& kv : get_as<GetReply>(response.reply).kvs) keys += kv.key;
   return keys;
 }
 
@@ -47,15 +47,15 @@ TEST_CASE("bounds leave keys out, but the count includes them") {
   CHECK(keys_of(model, {.keys = all_keys(), .create_revision_max = 3}) == "ab");
   CHECK(keys_of(model, {.keys = all_keys(), .mod_revision_min = 4, .mod_revision_max = 4}) == "c");
   const Response response = model.read({.keys = all_keys(), .limit = 1, .mod_revision_max = 4});
-  CHECK(std::get<GetReply>(response.reply).count == 3);
-  CHECK(std::get<GetReply>(response.reply).more);
+  CHECK(get_as<GetReply>(response.reply).count == 3);
+  CHECK(get_as<GetReply>(response.reply).more);
 }
 
 TEST_CASE("keys without values show their leases only if the list is sorted by value") {
   const Model model = three_keys();
   const auto lease_of_c = [&model](SortBy by) {
     const Response response = model.read({.keys = {"c", ""}, .is_keys_only = true, .sorted_by = by});
-    return std::get<GetReply>(response.reply).kvs.front().lease;
+    return get_as<GetReply>(response.reply).kvs.front().lease;
   };
   CHECK(lease_of_c(SortBy::key) == 0);
   CHECK(lease_of_c(SortBy::value) == 7);
@@ -67,7 +67,7 @@ TEST_CASE("a comparison of a range must hold for all of its keys, or for a missi
     Txn txn;
     txn.comparisons.push_back(comparison);
     const Response response = model.apply(txn);
-    return std::get<TxnReply>(response.reply).succeeded;
+    return get_as<TxnReply>(response.reply).succeeded;
   };
   using Target = CompareTarget;
   using Result = CompareResult;

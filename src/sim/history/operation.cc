@@ -77,7 +77,7 @@ std::string describe_txn(const Txn& txn) {
 }
 
 std::string describe_action(const TxnOp& action) {
-  return std::visit(
+  return visit(
       Overload{[](const Get& get) { return describe_get(get); }, [](const Put& put) { return describe_put(put); },
                [](const Delete& remove) { return describe_delete(remove); },
                [](const std::vector<Txn>& nested) { return describe_txn(nested.front()); }},
@@ -143,7 +143,7 @@ std::string describe_reply(const HashStateReply& reply) { return "hash " + std::
 std::string describe_txn_reply(const TxnReply& reply) {
   std::string out = reply.succeeded ? "succeeded {" : "failed {";
   for (std::size_t i = 0; i < reply.replies.size(); ++i) {
-    out += (i > 0 ? "; " : "") + std::visit([](const auto& inner) { return describe_reply(inner); }, reply.replies[i]);
+    out += (i > 0 ? "; " : "") + visit([](const auto& inner) { return describe_reply(inner); }, reply.replies[i]);
   }
   return out + "}";
 }
@@ -152,7 +152,7 @@ std::int64_t attached_lease(const Txn& txn) {
   std::int64_t lease = 0;
   for (const auto* actions : {&txn.success, &txn.failure}) {
     for (const TxnOp& action : *actions) {
-      if (const auto* put = std::get_if<Put>(&action); put != nullptr && put->lease != 0) lease = put->lease;
+      if (const auto* put = get_if<Put>(&action); put != nullptr && put->lease != 0) lease = put->lease;
     }
   }
   return lease;
@@ -165,15 +165,15 @@ void collect_kept_keys(const Put& put, std::vector<std::string>& out) {
 void collect_kept_keys(const Txn& txn, std::vector<std::string>& out) {
   for (const auto* actions : {&txn.success, &txn.failure}) {
     for (const TxnOp& action : *actions) {
-      if (const auto* put = std::get_if<Put>(&action)) collect_kept_keys(*put, out);
-      if (const auto* nested = std::get_if<std::vector<Txn>>(&action)) collect_kept_keys(nested->front(), out);
+      if (const auto* put = get_if<Put>(&action)) collect_kept_keys(*put, out);
+      if (const auto* nested = get_if<std::vector<Txn>>(&action)) collect_kept_keys(nested->front(), out);
     }
   }
 }
 
 bool writes(const std::vector<TxnOp>& actions) {
   return std::any_of(actions.begin(), actions.end(),
-                     [](const TxnOp& action) { return !std::holds_alternative<Get>(action); });
+                     [](const TxnOp& action) { return !holds_alternative<Get>(action); });
 }
 
 }  // namespace
@@ -217,42 +217,42 @@ bool is_denial(std::string_view error) {
 }
 
 bool is_write(const Request& request) {
-  if (const auto* txn = std::get_if<Txn>(&request)) return writes(txn->success) || writes(txn->failure);
-  return std::holds_alternative<Put>(request) || std::holds_alternative<Delete>(request);
+  if (const auto* txn = get_if<Txn>(&request)) return writes(txn->success) || writes(txn->failure);
+  return holds_alternative<Put>(request) || holds_alternative<Delete>(request);
 }
 
 bool is_about_leases(const Request& request) {
-  return std::holds_alternative<Grant>(request) || std::holds_alternative<Revoke>(request) ||
-         std::holds_alternative<TimeToLive>(request) || std::holds_alternative<Leases>(request);
+  return holds_alternative<Grant>(request) || holds_alternative<Revoke>(request) ||
+         holds_alternative<TimeToLive>(request) || holds_alternative<Leases>(request);
 }
 
 bool is_about_members(const Request& request) {
-  return std::holds_alternative<HashKv>(request) || std::holds_alternative<Alarm>(request) ||
-         std::holds_alternative<Defragment>(request) || std::holds_alternative<HashState>(request);
+  return holds_alternative<HashKv>(request) || holds_alternative<Alarm>(request) ||
+         holds_alternative<Defragment>(request) || holds_alternative<HashState>(request);
 }
 
 std::int64_t attached_lease(const Request& request) {
-  if (const auto* put = std::get_if<Put>(&request)) return put->lease;
-  const auto* txn = std::get_if<Txn>(&request);
+  if (const auto* put = get_if<Put>(&request)) return put->lease;
+  const auto* txn = get_if<Txn>(&request);
   return txn != nullptr ? attached_lease(*txn) : 0;
 }
 
 std::vector<std::string> kept_keys(const Request& request) {
   std::vector<std::string> keys;
-  if (const auto* put = std::get_if<Put>(&request)) collect_kept_keys(*put, keys);
-  if (const auto* txn = std::get_if<Txn>(&request)) collect_kept_keys(*txn, keys);
+  if (const auto* put = get_if<Put>(&request)) collect_kept_keys(*put, keys);
+  if (const auto* txn = get_if<Txn>(&request)) collect_kept_keys(*txn, keys);
   return keys;
 }
 
 bool may_be_stale(const Request& request) {
-  if (std::holds_alternative<Leases>(request) || is_about_members(request)) return true;
-  if (const auto* get = std::get_if<Get>(&request)) return get->is_serializable;
-  const auto* txn = std::get_if<Txn>(&request);
+  if (holds_alternative<Leases>(request) || is_about_members(request)) return true;
+  if (const auto* get = get_if<Get>(&request)) return get->is_serializable;
+  const auto* txn = get_if<Txn>(&request);
   return txn != nullptr && txn->success.empty() && txn->failure.empty();
 }
 
 std::string describe(const Request& request) {
-  return std::visit(
+  return visit(
       Overload{[](const Get& get) { return describe_get(get); }, [](const Put& put) { return describe_put(put); },
                [](const Delete& remove) { return describe_delete(remove); },
                [](const Txn& txn) { return describe_txn(txn); },
@@ -278,7 +278,7 @@ std::string describe(const Request& request) {
 
 std::string describe(const Response& response) {
   return "revision " + std::to_string(response.revision) + ": " +
-         std::visit([](const auto& reply) { return describe_reply(reply); }, response.reply);
+         visit([](const auto& reply) { return describe_reply(reply); }, response.reply);
 }
 
 std::string describe(const Operation& operation) {

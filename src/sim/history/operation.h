@@ -8,10 +8,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/base/variant.h"
 
 namespace metastore::sim {
 
@@ -82,7 +82,7 @@ struct Comparison {
 
 struct Txn;
 /// An operation of a transaction. The vector holds one nested transaction.
-using TxnOp = std::variant<Get, Put, Delete, std::vector<Txn>>;
+using TxnOp = Variant<Get, Put, Delete, std::vector<Txn>>;
 
 struct Txn {
   std::vector<Comparison> comparisons;
@@ -127,8 +127,8 @@ struct Defragment {};
 /// Asks for the hash of the member's whole state: keys, leases, members and all.
 struct HashState {};
 
-using Request = std::variant<Get, Put, Delete, Txn, Compact, Grant, Revoke, TimeToLive, Leases, HashKv, Alarm,
-                             Defragment, HashState>;
+using Request =
+    Variant<Get, Put, Delete, Txn, Compact, Grant, Revoke, TimeToLive, Leases, HashKv, Alarm, Defragment, HashState>;
 
 struct GetReply {
   std::vector<KeyValue> kvs;
@@ -149,7 +149,7 @@ struct DeleteReply {
 };
 
 struct TxnReply;
-using TxnOpReply = std::variant<GetReply, PutReply, DeleteReply, std::vector<TxnReply>>;
+using TxnOpReply = Variant<GetReply, PutReply, DeleteReply, std::vector<TxnReply>>;
 
 struct TxnReply {
   bool succeeded = false;
@@ -206,8 +206,8 @@ struct HashStateReply {
 
 struct Response {
   std::int64_t revision = 0;  ///< From the response header.
-  std::variant<GetReply, PutReply, DeleteReply, TxnReply, CompactReply, GrantReply, RevokeReply, TimeToLiveReply,
-               LeasesReply, HashKvReply, AlarmReply, DefragmentReply, HashStateReply>
+  Variant<GetReply, PutReply, DeleteReply, TxnReply, CompactReply, GrantReply, RevokeReply, TimeToLiveReply,
+          LeasesReply, HashKvReply, AlarmReply, DefragmentReply, HashStateReply>
       reply;
   bool operator==(const Response&) const = default;
 };

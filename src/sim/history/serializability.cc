@@ -88,13 +88,13 @@ void collect_revisions(const Txn& txn, const TxnReply* reply, std::vector<std::i
     if (reply != nullptr && reply->succeeded != is_success) continue;
     const std::vector<TxnOp>& actions = is_success ? txn.success : txn.failure;
     for (std::size_t i = 0; i < actions.size(); ++i) {
-      if (const auto* get = std::get_if<Get>(&actions[i]); get != nullptr && get->revision > 0) {
+      if (const auto* get = get_if<Get>(&actions[i]); get != nullptr && get->revision > 0) {
         out.push_back(get->revision);
       }
-      if (const auto* nested = std::get_if<std::vector<Txn>>(&actions[i])) {
+      if (const auto* nested = get_if<std::vector<Txn>>(&actions[i])) {
         const TxnReply* inner = nullptr;
         if (reply != nullptr && i < reply->replies.size()) {
-          const auto* replies = std::get_if<std::vector<TxnReply>>(&reply->replies[i]);
+          const auto* replies = get_if<std::vector<TxnReply>>(&reply->replies[i]);
           if (replies != nullptr) inner = &replies->front();
         }
         collect_revisions(nested->front(), inner, out);
@@ -105,11 +105,11 @@ void collect_revisions(const Txn& txn, const TxnReply* reply, std::vector<std::i
 
 std::vector<std::int64_t> read_revisions(const Operation& operation) {
   std::vector<std::int64_t> out;
-  if (const auto* get = std::get_if<Get>(&operation.request); get != nullptr && get->revision > 0) {
+  if (const auto* get = get_if<Get>(&operation.request); get != nullptr && get->revision > 0) {
     out.push_back(get->revision);
   }
-  if (const auto* txn = std::get_if<Txn>(&operation.request)) {
-    collect_revisions(*txn, std::get_if<TxnReply>(&operation.response.reply), out);
+  if (const auto* txn = get_if<Txn>(&operation.request)) {
+    collect_revisions(*txn, get_if<TxnReply>(&operation.response.reply), out);
   }
   return out;
 }
@@ -129,7 +129,7 @@ class SerializabilityCheck {
           history_.was_learner_throughout(operation.member, operation.invoked, operation.returned)) {
         return violation(operation, "a learner must refuse it");
       }
-      if (std::holds_alternative<HashKv>(operation.request)) continue;
+      if (holds_alternative<HashKv>(operation.request)) continue;
       if (auto found = operation.ending == Ending::done ? check_revisions(operation) : check_error(operation)) {
         return found;
       }
@@ -164,7 +164,7 @@ class SerializabilityCheck {
 
   void gather() {
     for (const Operation& operation : history_.operations()) {
-      const auto* compact = std::get_if<Compact>(&operation.request);
+      const auto* compact = get_if<Compact>(&operation.request);
       if (compact != nullptr && operation.ending != Ending::refused) {
         compactions_asked_.add(operation.invoked, compact->revision, operation.id);
       }
@@ -217,7 +217,7 @@ class SerializabilityCheck {
       for (; next < placed_.size() && placed_[next].position == revision * 2 + 1; ++next) {
         const Operation& read = *placed_[next].operation;
         if (is_about_leases(read.request)) continue;
-        const auto* get = std::get_if<Get>(&read.request);
+        const auto* get = get_if<Get>(&read.request);
         const Response expected = get != nullptr ? model_.read(*get) : model_.apply(read.request);
         if (get == nullptr) model_.undo();
         if (auto found = judge(read, expected)) return found;
@@ -243,7 +243,7 @@ class SerializabilityCheck {
     const auto written = std::ranges::find(kvs, revision, &KeyValue::mod_revision);
     for (std::size_t i = 0; i < unknown_.size(); ++i) {
       // Most puts are ruled out without the model.
-      if (const auto* put = std::get_if<Put>(&unknown_[i]->request)) {
+      if (const auto* put = get_if<Put>(&unknown_[i]->request)) {
         if (written == kvs.end() || (!put->keeps_value && put->value != written->value)) continue;
       }
       model_.apply(unknown_[i]->request);
@@ -369,7 +369,7 @@ class SerializabilityCheck {
         return violation(operation, "it read what was compacted before");
       }
     }
-    if (const auto* compact = std::get_if<Compact>(&operation.request)) {
+    if (const auto* compact = get_if<Compact>(&operation.request)) {
       if (compact->revision > operation.response.revision) return violation(operation, "it compacted the future");
       if (compact->revision <= compacted) return violation(operation, "it compacted what was compacted before");
     }
@@ -398,7 +398,7 @@ class SerializabilityCheck {
       if (error == form) return std::nullopt;
       return violation(operation, "its form earns \"" + std::string(form) + "\"");
     }
-    const auto* compact = std::get_if<Compact>(&operation.request);
+    const auto* compact = get_if<Compact>(&operation.request);
     const std::int64_t seen = revisions_seen_.before(operation.invoked, 1);
     const std::int64_t compacted = compactions_asked_.before_by_others(operation.returned, -1, operation.id);
     const std::vector<std::int64_t> revisions = read_revisions(operation);
@@ -411,7 +411,7 @@ class SerializabilityCheck {
         return std::nullopt;
       }
       // A long list is aborted if a compaction passes the revision that it reads.
-      const auto* get = std::get_if<Get>(&operation.request);
+      const auto* get = get_if<Get>(&operation.request);
       const bool is_list = get != nullptr && get->revision == 0 && !get->keys.end.empty();
       if (is_list && (compacted > seen || may_be_stale(operation.request))) return std::nullopt;
       return violation(operation, "there was no compaction that far");
@@ -437,15 +437,15 @@ class SerializabilityCheck {
 
   /// Whether a learner answers this request.
   static bool is_for_learners(const Request& request) {
-    const auto* get = std::get_if<Get>(&request);
+    const auto* get = get_if<Get>(&request);
     return get != nullptr && get->is_serializable;
   }
 
   /// Whether this error is judged by the checker of leases.
   static bool is_of_leases(const Operation& operation) {
-    if (operation.error == "etcdserver: lease already exists") return std::holds_alternative<Grant>(operation.request);
+    if (operation.error == "etcdserver: lease already exists") return holds_alternative<Grant>(operation.request);
     return operation.error == "etcdserver: requested lease not found" &&
-           (std::holds_alternative<Revoke>(operation.request) || attached_lease(operation.request) != 0);
+           (holds_alternative<Revoke>(operation.request) || attached_lease(operation.request) != 0);
   }
 
   const History& history_;

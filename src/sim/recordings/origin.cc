@@ -1,6 +1,7 @@
 #include "sim/recordings/origin.h"
 
 #include "core/raft/quorum.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "storage/recovery.h"
 
 namespace metastore::sim {
@@ -13,7 +14,7 @@ std::uint64_t data_id_of(MemberId peer, const Replica& replica) {
   const raft::Raft& raft = replica.raft();
   for (LogIndex index = replica.status().applied_index.next(); index <= raft.last_index(); index = index.next()) {
     const std::optional<kv::Command> command = kv::decode_command(raft.entry(index).data.view());
-    const auto* published = command ? std::get_if<kv::MemberAttributes>(&command->body) : nullptr;
+    const auto* published = command ? get_if<kv::MemberAttributes>(&command->body) : nullptr;
     if (published != nullptr && published->member == peer) return published->data_id;
   }
   return peer.value();

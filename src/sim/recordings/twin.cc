@@ -23,7 +23,7 @@ std::string Twin::on_input(const Input& input, BytesView encoded) {
 std::string Twin::on_effects(const Effects& effects, const Replica& original) {
   if (replica_ != nullptr) {
     ++compared_;
-    effects_.trace = effects.trace;
+    effects_.log_lines = effects.log_lines;
     if (effects_ != effects)
       return "a loaded replica emits\n" + describe(effects_) + "in place of\n" + describe(effects);
     effects_ = {};

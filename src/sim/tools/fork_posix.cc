@@ -65,8 +65,8 @@ int run_fork(const Options& options) {
   const WrittenRun run{origin->plan(*options.seed, !options.is_calm && options.faults_path.empty()), *faults};
   Simulation simulation(run.plan, options.is_trace_wanted);
   for (const Action& action : run.actions) {
-    const bool is_repair = std::holds_alternative<Boot>(action.kind) || std::holds_alternative<Mend>(action.kind);
-    if ((is_repair || is_fault(action)) && !std::holds_alternative<SwapDisk>(action.kind) &&
+    const bool is_repair = holds_alternative<Boot>(action.kind) || holds_alternative<Mend>(action.kind);
+    if ((is_repair || is_fault(action)) && !holds_alternative<SwapDisk>(action.kind) &&
         simulation.can_perform(action.kind))
       continue;
     return refuse_fork(options.faults_path + ": '" + action_text(action.kind) +

@@ -18,7 +18,7 @@ class ClockShifts {
     const std::int64_t now = playback.wall_now().unix_nanoseconds;
     for (const Envelope& sent : effects.messages) see(sent, &Trip::sent, trace, now);
     for (const Input& input : playback.turn().inputs) {
-      if (const auto* arrived = std::get_if<Envelope>(&input.event)) see(*arrived, &Trip::arrived, trace, now);
+      if (const auto* arrived = get_if<Envelope>(&input.event)) see(*arrived, &Trip::arrived, trace, now);
     }
   }
 
@@ -47,8 +47,8 @@ class ClockShifts {
   };
 
   void see(const Envelope& envelope, Sighting Trip::* end, std::size_t trace, std::int64_t now) {
-    const auto* append = std::get_if<raft::AppendRequest>(&envelope.message);
-    const auto* reply = std::get_if<raft::AppendReply>(&envelope.message);
+    const auto* append = get_if<raft::AppendRequest>(&envelope.message);
+    const auto* reply = get_if<raft::AppendReply>(&envelope.message);
     if (reply != nullptr ? !reply->accepted : append == nullptr || append->entries.empty()) return;
     const auto entry = reply != nullptr ? std::pair(reply->term, reply->match_index)
                                         : std::pair(append->term, append->entries.back().index);
@@ -93,10 +93,10 @@ struct MergedTrace {
         timeline.add("network", MarkKind::network,
                      std::to_string(number) + what + (other > 0 ? std::to_string(other) : raft::describe(peer)));
       };
-      if (const auto* connected = std::get_if<PeerConnected>(&input.event)) link(connected->peer, " reaches ");
-      if (const auto* lost = std::get_if<PeerLost>(&input.event)) link(lost->peer, " no longer hears ");
-      if (const auto* gone = std::get_if<PeerUnreachable>(&input.event)) link(gone->peer, " is refused by ");
-      if (std::holds_alternative<ClientRequest>(input.event) && ++requests == 1)
+      if (const auto* connected = get_if<PeerConnected>(&input.event)) link(connected->peer, " reaches ");
+      if (const auto* lost = get_if<PeerLost>(&input.event)) link(lost->peer, " no longer hears ");
+      if (const auto* gone = get_if<PeerUnreachable>(&input.event)) link(gone->peer, " is refused by ");
+      if (holds_alternative<ClientRequest>(input.event) && ++requests == 1)
         timeline.add(lane("client"), MarkKind::ask, input_text(input));
     }
     if (requests > 1) timeline.add(lane("client"), MarkKind::ask, std::to_string(requests - 1) + " more requests");
@@ -106,7 +106,7 @@ struct MergedTrace {
     const Effects effects = replayer->step();
     if (was_exact && !replayer->is_exact()) timeline.add(lane("member"), MarkKind::violation, "the replay differs");
     timeline.on_effects(number, effects);
-    for (const TraceLine& line : effects.trace) timeline.add(lane("member"), MarkKind::note, line_text(line));
+    for (const LogLine& line : effects.log_lines) timeline.add(lane("member"), MarkKind::note, line_text(line));
     if (!effects.replies.empty())
       timeline.add(lane("client"), MarkKind::answer, "replies: " + std::to_string(effects.replies.size()));
   }

@@ -46,7 +46,7 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
 std::string input_text(const Input& input) {
   std::string text = describe(input);
   text.erase(0, text.find("] ") + 2);
-  const auto* request = std::get_if<ClientRequest>(&input.event);
+  const auto* request = get_if<ClientRequest>(&input.event);
   BytesView key;
   // The methods up to delete_range begin with a key.
   if (request != nullptr && request->method <= kv::Method::delete_range &&
@@ -115,7 +115,7 @@ Effects Replayer::step(std::uint64_t last_event) {
   }
   if (prints || differs_) {
     print(describe(effects));
-    for (const TraceLine& line : effects.trace) print("log: " + line_text(line));
+    for (const LogLine& line : effects.log_lines) print("log: " + line_text(line));
   }
   if (!turn.is_finished) say("the member failed in turn " + std::to_string(turns_) + ", and this build completes it");
   return effects;

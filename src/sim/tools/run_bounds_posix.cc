@@ -19,6 +19,12 @@ namespace metastore::sim {
 namespace {
 
 constexpr rlim_t memory_bytes_max = 4'000'000'000;
+// AddressSanitizer maps terabytes, which would count against that limit.
+#ifdef METASTORE_ADDRESS_SANITIZER
+constexpr bool has_shadow_memory = true;
+#else
+constexpr bool has_shadow_memory = false;
+#endif
 /// The exit status of a process that exceeded its memory limit.
 constexpr int out_of_memory = 77;
 
@@ -44,7 +50,7 @@ void bound_run(Duration cpu_time_max) {
   rlimit memory = {};
   ::getrlimit(RLIMIT_DATA, &memory);
   memory.rlim_cur = std::min(memory.rlim_max, memory_bytes_max);
-  ::setrlimit(RLIMIT_DATA, &memory);
+  if (!has_shadow_memory) ::setrlimit(RLIMIT_DATA, &memory);
   std::set_new_handler([] { ::_exit(out_of_memory); });
   // The limit is processor time, not real time, because a busy machine must not change a verdict.
   const std::int64_t microseconds = cpu_time_max.microseconds();

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/variant.h"
 #include "sim/drawn_limits.h"
 #include "sim/scenario.h"
 #include "sim/tools/simpler_run.h"
@@ -106,7 +106,7 @@ class Shrinker {
     const auto look = [&] {
       simpler.clear();
       for (std::size_t i = 0; i < best_.actions.size(); ++i) {
-        const auto* ask = std::get_if<Ask>(&best_.actions[i].kind);
+        const auto* ask = get_if<Ask>(&best_.actions[i].kind);
         if (ask == nullptr) continue;
         if (auto branch = unfolded(ask->request, is_success)) simpler.emplace_back(i, std::move(*branch));
       }
@@ -117,7 +117,7 @@ class Shrinker {
         [&](std::size_t begin, std::size_t end) {
           ShrinkableRun smaller = best_;
           for (std::size_t i = begin; i < end; ++i) {
-            std::get<Ask>(smaller.actions[simpler[i].first].kind).request = simpler[i].second;
+            get_as<Ask>(smaller.actions[simpler[i].first].kind).request = simpler[i].second;
           }
           return smaller;
         },
@@ -150,7 +150,7 @@ class Shrinker {
   }
 
   static std::optional<std::pair<Actor, std::uint64_t>> actor_of(const Action& action) {
-    return std::visit(
+    return visit(
         [](const auto& kind) -> std::optional<std::pair<Actor, std::uint64_t>> {
           if constexpr (requires { kind.client; }) return std::pair(Actor::client, kind.client);
           if constexpr (requires { kind.watcher; }) return std::pair(Actor::watcher, kind.watcher);
@@ -220,8 +220,8 @@ class Shrinker {
     const ShrinkableRun shorter = best_;
     ShrinkableRun longer = best_;
     for (Action& action : longer.actions) {
-      auto* ask = std::get_if<Ask>(&action.kind);
-      auto* put = ask == nullptr ? nullptr : std::get_if<Put>(&ask->request);
+      auto* ask = get_if<Ask>(&action.kind);
+      auto* put = ask == nullptr ? nullptr : get_if<Put>(&ask->request);
       if (put != nullptr && put->value.size() < long_bytes) put->value.resize(long_bytes, 'x');
     }
     if (!try_run(longer)) return;

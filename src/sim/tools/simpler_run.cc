@@ -1,7 +1,6 @@
 #include "sim/tools/simpler_run.h"
 
 #include <utility>
-#include <variant>
 
 #include "sim/scenario.h"
 
@@ -10,17 +9,17 @@ namespace {
 
 std::int64_t count_writes(const ShrinkableRun& run) {
   return std::count_if(run.actions.begin(), run.actions.end(), [](const Action& action) {
-    const auto* ask = std::get_if<Ask>(&action.kind);
+    const auto* ask = get_if<Ask>(&action.kind);
     return ask != nullptr && is_write(ask->request);
   });
 }
 
 /// The revision that an action names, or null.
 std::int64_t* revision_of(ActionKind& kind) {
-  if (auto* watch = std::get_if<AddWatch>(&kind)) return &watch->start;
-  auto* ask = std::get_if<Ask>(&kind);
+  if (auto* watch = get_if<AddWatch>(&kind)) return &watch->start;
+  auto* ask = get_if<Ask>(&kind);
   if (ask == nullptr) return nullptr;
-  return std::visit(
+  return visit(
       [](auto& request) -> std::int64_t* {
         if constexpr (requires { request.revision; }) return &request.revision;
         return nullptr;
@@ -47,7 +46,7 @@ std::optional<ShrinkableRun> with_members(const ShrinkableRun& run, std::uint64_
                 [](const std::string& line) { return line.starts_with("members=") || line.starts_with("newcomers="); });
   if (left > 1) smaller.settings.push_back("members=" + std::to_string(left));
   std::erase_if(smaller.actions, [left](Action& action) {
-    return std::visit(
+    return visit(
         [left](auto& kind) {
           if constexpr (requires { kind.member; }) kind.member = (kind.member - 1) % left + 1;
           if constexpr (requires { kind.links; }) {
@@ -77,11 +76,11 @@ std::optional<ShrinkableRun> without_revisions(const ShrinkableRun& run, const S
 }
 
 std::optional<Request> unfolded(const Request& request, bool is_success) {
-  const auto* txn = std::get_if<Txn>(&request);
+  const auto* txn = get_if<Txn>(&request);
   if (txn == nullptr) return std::nullopt;
   const std::vector<TxnOp>& branch = is_success ? txn->success : txn->failure;
   if (branch.size() == 1) {
-    return std::visit(
+    return visit(
         [](const auto& action) -> Request {
           if constexpr (requires { action.front(); }) {
             return action.front();

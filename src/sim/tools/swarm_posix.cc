@@ -10,6 +10,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <limits>
 #include <new>
 #include <optional>
@@ -121,7 +122,8 @@ class Swarm {
       for (std::uint64_t seed = next_seed_.take(); seed <= seeds_.last; seed = next_seed_.take()) {
         run_swarm_seed(with_seed(options_, seed), out);
       }
-      ::_exit(0);
+      // Not _exit: a profile is written at the exit, and AddressSanitizer looks for leaks.
+      std::exit(0);
     }
     ::close(ends[1]);
     child.in = ends[0];

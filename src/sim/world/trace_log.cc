@@ -11,12 +11,11 @@ std::string seconds_text(Instant at) {
   return std::to_string(microseconds / 1'000'000) + "." + fraction + "s";
 }
 
-std::string line_text(const TraceLine& line) {
+std::string line_text(const LogLine& line) {
   const Overloaded value_text{[](const std::string& text) { return text; },
                               [](auto number) { return std::to_string(number); }};
   std::string text(line.message);
-  for (const TraceField& field : line.fields)
-    text += " " + std::string(field.key) + "=" + std::visit(value_text, field.value);
+  for (const LogField& field : line.fields) text += " " + std::string(field.key) + "=" + visit(value_text, field.value);
   return text;
 }
 

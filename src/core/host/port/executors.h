@@ -1,4 +1,4 @@
-// The components that execute effects: the log store, the gateway, the peer link and the sink of trace lines. The host
+// The components that execute effects: the log store, the gateway, the peer link and the sink of log lines. The host
 // calls each of them once per turn. Their answers come back as events through the Inbox.
 #ifndef METASTORE_CORE_HOST_PORT_EXECUTORS_H_
 #define METASTORE_CORE_HOST_PORT_EXECUTORS_H_
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/trace.h"
+#include "core/base/log_line.h"
 #include "core/host/port/credentials.h"
 #include "core/host/port/files.h"
 #include "core/replica/effects.h"
@@ -115,10 +115,10 @@ class Supervisor {
   virtual void member_removed() = 0;
 };
 
-class TraceSink {
+class Logger {
  public:
-  virtual ~TraceSink() = default;
-  virtual void trace(const std::vector<TraceLine>& lines) = 0;
+  virtual ~Logger() = default;
+  virtual void log(const std::vector<LogLine>& lines) = 0;
 };
 
 }  // namespace metastore::port

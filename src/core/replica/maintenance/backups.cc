@@ -79,9 +79,9 @@ void Backups::begin_waiting(Instant now, Effects& effects) {
       backup.copying.emplace(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members,
                              state_.cluster_version);
     }
-    effects.trace.push_back({TraceLevel::info,
-                             "sending database snapshot to client",
-                             {{"revision", state_.store().current_revision().value()}}});
+    effects.log_lines.push_back({LogLevel::info,
+                                 "sending database snapshot to client",
+                                 {{"revision", state_.store().current_revision().value()}}});
     advance(now, id, backup, effects);
   }
 }
@@ -120,7 +120,7 @@ void Backups::advance(Instant now, RequestId id, Backup& backup, Effects& effect
   if (!backup.unsent.digest.empty()) {
     send(backup.unsent.digest);
     calls_.end_stream(id, std::nullopt, effects);
-    effects.trace.push_back({TraceLevel::info, "successfully sent database snapshot to client", {}});
+    effects.log_lines.push_back({LogLevel::info, "successfully sent database snapshot to client", {}});
   } else if (now >= backup.rests_until) {
     backup.is_reading = true;
     effects.backup_steps.push_back({BackupStep::Kind::read, id});

@@ -22,8 +22,8 @@ void Compactions::run(Instant now, Effects& effects) {
   if (has_begun || !was_compacted) {
     state_.counts.compaction_milliseconds.record(static_cast<std::uint64_t>((now - began_).milliseconds()));
     state_.counts.compacted_at = now;
-    effects.trace.push_back(
-        {TraceLevel::info, "finished scheduled compaction", {{"compact-revision", revision_.value()}}});
+    effects.log_lines.push_back(
+        {LogLevel::info, "finished scheduled compaction", {{"compact-revision", revision_.value()}}});
   }
   for (Reply& reply : std::exchange(waiting_, {})) calls_.answer(reply.key, std::move(reply.message), effects);
 }
@@ -31,7 +31,7 @@ void Compactions::run(Instant now, Effects& effects) {
 void Compactions::propose_if_due(Instant now, Effects& effects) {
   const auto revision = automatic_.due(now, state_.store().current_revision(), state_.raft.accepts_proposals());
   if (!revision.has_value()) return;
-  effects.trace.push_back({TraceLevel::info, "starting auto compaction", {{"revision", revision->value()}}});
+  effects.log_lines.push_back({LogLevel::info, "starting auto compaction", {{"revision", revision->value()}}});
   state_.propose_as_leader(now, kv::encode_compaction(state_.next_proposal_id(), *revision));
 }
 

@@ -1,7 +1,6 @@
 #include "core/replica/maintenance/defragmentation.h"
 
 #include <utility>
-#include <variant>
 
 #include "core/base/assert.h"
 #include "core/replica/requests/responses.h"
@@ -16,7 +15,7 @@ void Defragmentation::begin(Instant now, const ClientRequest& client, Effects& e
   if (std::exchange(is_under_way_, true)) return;
   began_ = now;
   announce_health(effects);
-  effects.trace.push_back({TraceLevel::info, "starting defragment", {}});
+  effects.log_lines.push_back({LogLevel::info, "starting defragment", {}});
 }
 
 void Defragmentation::run(Instant now, Effects& effects) {
@@ -28,14 +27,14 @@ void Defragmentation::on_done(Instant now, const Defragmented& event, Effects& e
   ASSERT(is_under_way_);
   is_under_way_ = is_engine_told_ = false;
   announce_health(effects);
-  std::variant<Bytes, ErrorCode> result = Bytes();  // This reply has no header (etcd: Errors).
+  Variant<Bytes, ErrorCode> result = Bytes();  // This reply has no header (etcd: Errors).
   if (event.failure.empty()) {
     space_.on_defragmented();
     state_.counts.defragment_nanoseconds.record(static_cast<std::uint64_t>((now - began_).nanoseconds()));
-    effects.trace.push_back({TraceLevel::info, "finished defragment", {}});
+    effects.log_lines.push_back({LogLevel::info, "finished defragment", {}});
   } else {
     result = ErrorCode::not_defragmented;
-    effects.trace.push_back({TraceLevel::warn, "failed to defragment", {{"error", event.failure}}});
+    effects.log_lines.push_back({LogLevel::warn, "failed to defragment", {{"error", event.failure}}});
   }
   for (const Waiting::Key key : std::exchange(waiting_, {})) calls_.answer(key, result, effects);
 }

@@ -20,12 +20,12 @@ void InitialCheck::run(Instant now, const std::optional<StateHash>& own, Effects
   const std::size_t peers = state_.members.all().size() - 1;
   if (is_confirmed_ || peers == 0) {
     is_pending_ = false;
-    effects.trace.push_back({TraceLevel::info, "initial corruption checking passed; no corruption", {}});
+    effects.log_lines.push_back({LogLevel::info, "initial corruption checking passed; no corruption", {}});
   } else if (!differing_.empty() && (differing_.size() >= peers || now >= ends_at_)) {
     effects.stop_as_corrupt = true;
   } else if (now >= ends_at_) {
     is_pending_ = false;
-    effects.trace.push_back({TraceLevel::warn, "skipped the initial corruption check: no peer told its hash", {}});
+    effects.log_lines.push_back({LogLevel::warn, "skipped the initial corruption check: no peer told its hash", {}});
   } else if (!own.has_value() || own->index <= recovered_) {
     if (calls_.waiting.contains(proposed_)) return;
     proposed_ = proposals_.propose_own(now, kv::encode_state_hash_point(state_.next_proposal_id()), effects);

@@ -23,8 +23,8 @@ bool SpaceAlarm::exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes,
                          Effects& effects) {
   if (!applied.reply.ok() || quota_.has_room(in_use_bytes, applied.cost)) return false;
   if (!is_wanted_ && !proposed_.has_value()) {
-    effects.trace.push_back(
-        {TraceLevel::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", quota_.bytes()}}});
+    effects.log_lines.push_back(
+        {LogLevel::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", quota_.bytes()}}});
   }
   is_wanted_ = true;
   if (key.has_value()) refused_.push_back(*key);
@@ -33,8 +33,8 @@ bool SpaceAlarm::exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes,
 
 void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
   const auto log = [&](std::string_view fact, const kv::Alarm& alarm) {
-    effects.trace.push_back(
-        {TraceLevel::warn, fact, {{"alarm", std::string(name(alarm.type))}, {"from", raft::describe(alarm.member)}}});
+    effects.log_lines.push_back(
+        {LogLevel::warn, fact, {{"alarm", std::string(name(alarm.type))}, {"from", raft::describe(alarm.member)}}});
   };
   if (applied.raised.has_value()) {
     log("alarm raised", *applied.raised);

@@ -69,17 +69,17 @@ void StateComparison::run(Instant now, Effects& effects) {
   for (const StateHashes::Suspect& suspect : hashes_.judge(now, state_.raft.conf_state().voters)) {
     const kv::Alarm alarm{kv::AlarmType::corrupt, suspect.member};
     if (state_.members.find(suspect.member) == nullptr || state_.applier->alarms().is_raised(alarm)) continue;
-    TraceLine line{
-        TraceLevel::error,
+    LogLine line{
+        LogLevel::error,
         "found data inconsistency with peers",
         {{"member-id", raft::describe(suspect.member)}, {"index", suspect.index.value()}, {"hash", suspect.hash}}};
     if (suspect.of_majority.has_value()) line.fields.push_back({"hash-of-majority", *suspect.of_majority});
-    effects.trace.push_back(std::move(line));
+    effects.log_lines.push_back(std::move(line));
     state_.propose_as_leader(now, kv::encode_alarm(state_.next_proposal_id(), alarm));
   }
   if (!compaction_point_.has_value() || hashes_.agreed() < *compaction_point_) return;
   compaction_point_.reset();
-  effects.trace.push_back({TraceLevel::info, "finished compaction hash check", {{"revision", compacted_.value()}}});
+  effects.log_lines.push_back({LogLevel::info, "finished compaction hash check", {{"revision", compacted_.value()}}});
 }
 
 Instant StateComparison::wake_at(Instant) const {

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
 #include "core/mvcc/hash.h"
-#include "core/replica/members/membership_changes.h"
+#include "core/replica/members/conf_change.h"
 
 namespace metastore {
 

@@ -43,17 +43,16 @@ void Publication::on_attributes(kv::MemberAttributes attributes, Effects& effect
   const bool was_published = state_.is_published();
   state_.members.publish(std::move(attributes));
   if (was_published || !state_.is_published()) return;
-  effects.trace.push_back({TraceLevel::info,
-                           "published local member to cluster through raft",
-                           {{"local-member-name", state_.config.name}}});
+  effects.log_lines.push_back(
+      {LogLevel::info, "published local member to cluster through raft", {{"local-member-name", state_.config.name}}});
 }
 
 void Publication::on_cluster_version(std::string version, Effects& effects) {
   if (state_.cluster_version.empty()) {
-    effects.trace.push_back({TraceLevel::info, "set initial cluster version", {{"cluster-version", version}}});
+    effects.log_lines.push_back({LogLevel::info, "set initial cluster version", {{"cluster-version", version}}});
   } else if (state_.cluster_version != version) {
-    effects.trace.push_back(
-        {TraceLevel::info, "updated cluster version", {{"from", state_.cluster_version}, {"to", version}}});
+    effects.log_lines.push_back(
+        {LogLevel::info, "updated cluster version", {{"from", state_.cluster_version}, {"to", version}}});
   }
   state_.cluster_version = std::move(version);
 }
@@ -61,7 +60,7 @@ void Publication::on_cluster_version(std::string version, Effects& effects) {
 void Publication::serve_if_ready(Effects& effects) {
   if (serves_ || !state_.is_published() || !state_.has_leader()) return;
   serves_ = effects.serve = true;
-  effects.trace.push_back({TraceLevel::info, "ready to serve client requests", {}});
+  effects.log_lines.push_back({LogLevel::info, "ready to serve client requests", {}});
 }
 
 }  // namespace metastore

@@ -6,7 +6,7 @@ namespace metastore {
 
 void Admissions::add(RequestId id, Event event) {
   Held& held = calls_.find(id)->second;
-  if (const auto* request = std::get_if<StreamRequest>(&event)) {
+  if (const auto* request = get_if<StreamRequest>(&event)) {
     // Even an empty request takes a place in the list.
     const std::uint64_t bytes = 256 + request->message.size();
     held.bytes += bytes;

@@ -10,10 +10,10 @@ Calls::Calls(const Config& config)
       watches(config.limits, config.watch_progress_interval, config.seed),
       ranges(config.limits) {}
 
-void Calls::answer(Waiting::Key key, std::variant<Bytes, ErrorCode> result, Effects& effects) {
+void Calls::answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects) {
   const auto id = waiting.take(key);
   if (!id.has_value()) return;
-  if (const auto* error = std::get_if<ErrorCode>(&result)) return refuse(*id, *error, effects);
+  if (const auto* error = get_if<ErrorCode>(&result)) return refuse(*id, *error, effects);
   if (*id == own_request) return;
   effects.replies.push_back({*id, std::move(result)});
 }

@@ -4,10 +4,10 @@
 #define METASTORE_CORE_REPLICA_REQUESTS_CALLS_H_
 
 #include <optional>
-#include <variant>
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/base/variant.h"
 #include "core/replica/config.h"
 #include "core/replica/effects.h"
 #include "core/replica/requests/admissions.h"
@@ -27,7 +27,7 @@ struct Calls {
   explicit Calls(const Config& config);
 
   /// Replies to the request behind `key`, unless it has been answered.
-  void answer(Waiting::Key key, std::variant<Bytes, ErrorCode> result, Effects& effects);
+  void answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects);
   /// Fails a unary call or ends a stream.
   void refuse(RequestId id, ErrorCode error, Effects& effects);
   void end_stream(RequestId id, std::optional<ErrorCode> error, Effects& effects);

@@ -7,7 +7,7 @@
 namespace metastore {
 
 std::uint64_t LargeTransactions::keys_of(const kv::Request& request, const mvcc::Store& store) const {
-  const auto* txn = std::get_if<kv::TxnRequest>(&request.body());
+  const auto* txn = get_if<kv::TxnRequest>(&request.body());
   if (txn == nullptr) return 0;
   // A transaction that will be refused need not be counted to its end.
   return kv::keys_to_look_at(store, *txn, is_full() ? limits_.txn_keys_at_once + 1 : kv::TxnWork::keys_max);
@@ -24,7 +24,7 @@ std::optional<LargeTransactions::Transaction> LargeTransactions::take(Instant no
 
 void LargeTransactions::forget_late(const Waiting& waiting) {
   const auto key = [](const auto& one) { return one.key; };
-  std::erase_if(waiting_, [&](const Turn& turn) { return !waiting.contains(std::visit(key, turn.transaction)); });
+  std::erase_if(waiting_, [&](const Turn& turn) { return !waiting.contains(visit(key, turn.transaction)); });
 }
 
 }  // namespace metastore

@@ -7,11 +7,11 @@
 #include <deque>
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/base/variant.h"
 #include "core/kv/request.h"
 #include "core/mvcc/store.h"
 #include "core/replica/requests/proposals.h"
@@ -21,7 +21,7 @@ namespace metastore {
 
 class LargeTransactions {
  public:
-  using Transaction = std::variant<Proposal, Read>;
+  using Transaction = Variant<Proposal, Read>;
 
   explicit LargeTransactions(const Limits& limits) : limits_(limits) {}
 

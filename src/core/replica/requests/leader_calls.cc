@@ -102,15 +102,15 @@ void LeaderCalls::reply_to_peers(Effects& effects) {
   });
 }
 
-void LeaderCalls::reply(RequestId id, const std::variant<Bytes, ErrorCode>& result, Effects& effects) {
+void LeaderCalls::reply(RequestId id, const Variant<Bytes, ErrorCode>& result, Effects& effects) {
   const auto found = peer_calls_.find(id);
   if (found == peer_calls_.end()) return;
   LeaderReply reply{.term = found->second.term, .id = found->second.id};
-  if (const Bytes* message = std::get_if<Bytes>(&result)) {
+  if (const Bytes* message = get_if<Bytes>(&result)) {
     reply.ok = true;
     reply.message = *message;
   } else {
-    reply.error = std::get<ErrorCode>(result);
+    reply.error = get_as<ErrorCode>(result);
   }
   effects.messages.push_back({state_.config.member, found->second.from, std::move(reply)});
   peer_calls_.erase(found);

@@ -8,10 +8,10 @@
 #include <map>
 #include <optional>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/base/variant.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -49,7 +49,7 @@ class LeaderCalls {
   Instant wake_at(Instant now) const;
 
  private:
-  void reply(RequestId id, const std::variant<Bytes, ErrorCode>& result, Effects& effects);
+  void reply(RequestId id, const Variant<Bytes, ErrorCode>& result, Effects& effects);
 
   ReplicaState& state_;
   Calls& calls_;

@@ -51,9 +51,9 @@ void Logins::accept(Waiting::Key key, Effects& effects) {
 
 void Logins::refuse(Waiting::Key key, ErrorCode error, Effects& effects) {
   if (error == ErrorCode::auth_failed || error == ErrorCode::no_password_user) {
-    effects.trace.push_back({TraceLevel::warn,
-                             "invalid authentication was requested",
-                             {{"user", users_[key]}, {"error", std::string(text(error))}}});
+    effects.log_lines.push_back({LogLevel::warn,
+                                 "invalid authentication was requested",
+                                 {{"user", users_[key]}, {"error", std::string(text(error))}}});
   }
   users_.erase(key);
   calls_.answer(key, error, effects);

@@ -111,7 +111,7 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
   if (forward.type == raft::EntryType::normal) {
     if (is_overloaded(1)) {
       const auto command = kv::decode_command(forward.data.view());
-      const bool is_revocation = command && std::holds_alternative<kv::LeaseRevokeRequest>(command.value().body);
+      const bool is_revocation = command && holds_alternative<kv::LeaseRevokeRequest>(command.value().body);
       if (is_overloaded(allowance(is_revocation))) return refuse(from, forward, ErrorCode::too_many_requests);
     }
     append_as_leader(now, forward.data);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/members/member_changes.h"
+#include "core/replica/members/reconfiguration.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -22,7 +22,8 @@ namespace metastore {
 
 class ProposalRouter {
  public:
-  ProposalRouter(ReplicaState& state, Calls& calls, const MemberChanges& changes, const CheckpointSchedule& checkpoints)
+  ProposalRouter(ReplicaState& state, Calls& calls, const Reconfiguration& changes,
+                 const CheckpointSchedule& checkpoints)
       : state_(state), calls_(calls), changes_(changes), checkpoints_(checkpoints) {}
 
   /// Appends, forwards or holds a command or a membership change.
@@ -69,7 +70,7 @@ class ProposalRouter {
 
   ReplicaState& state_;
   Calls& calls_;
-  const MemberChanges& changes_;
+  const Reconfiguration& changes_;
   const CheckpointSchedule& checkpoints_;
   Proposals proposals_;
   /// The uncommitted entries that this leader has appended for clients. Their number is bounded, because an entry stays

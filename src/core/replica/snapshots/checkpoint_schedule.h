@@ -10,7 +10,7 @@
 #include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/replica_state.h"
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/checkpoint_builder.h"
 
 namespace metastore {
 
@@ -27,7 +27,7 @@ class CheckpointSchedule {
   void on_replaced();
   bool is_paused() const { return is_paused_; }
 
-  /// For a reader of the engine's rows; see Checkpoints.
+  /// For a reader of the engine's rows; see CheckpointBuilder.
   void keep_erases(bool is_on) { checkpoints_.keep_erases(is_on); }
   std::size_t kept_erases() const { return checkpoints_.kept_erases(); }
   bool may_free() const { return checkpoints_.may_free(state_.store(), state_.config.erases_wait); }
@@ -45,7 +45,7 @@ class CheckpointSchedule {
   void take(Instant now, Effects& effects);
 
   ReplicaState& state_;
-  Checkpoints checkpoints_;
+  CheckpointBuilder checkpoints_;
   bool is_paused_ = false;
   METASTORE_FIELDS(checkpoints_, is_paused_);
 };

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/replica/snapshots/checkpoints.h"
+#include "core/replica/snapshots/state_rows.h"
 
 namespace metastore {
 namespace {

@@ -69,7 +69,7 @@ void SnapshotExchange::receive(Instant now, Effects& effects) {
     return;
   }
   for (const raft::Envelope& envelope : offers) {
-    receiver_.on_offer(envelope.from, std::get<raft::SnapshotOffer>(envelope.message));
+    receiver_.on_offer(envelope.from, get_as<raft::SnapshotOffer>(envelope.message));
   }
   // Drop a snapshot that the log has overtaken.
   if (receiver_.image() != 0 && receiver_.index() <= state_.raft.commit_index()) receiver_.drop(effects);

@@ -49,13 +49,13 @@ struct Exchange {
     sender.run(now, applier.store(), out);
     sent_bytes = 0;
     for (Envelope& envelope : out) {
-      if (auto* part = std::get_if<SnapshotPart>(&envelope.message)) {
+      if (auto* part = get_if<SnapshotPart>(&envelope.message)) {
         sent_bytes += part->rows.size();
         largest_part = std::max<std::uint64_t>(largest_part, part->rows.size());
         if (change) change(*part);
         receiver.on_part(sending, *part);
       } else {
-        const auto& offer = std::get<raft::SnapshotOffer>(envelope.message);
+        const auto& offer = get_as<raft::SnapshotOffer>(envelope.message);
         image = offer.image;
         receiver.on_offer(sending, offer);
       }
@@ -75,13 +75,13 @@ struct Exchange {
         receiver.on_staged({step.image, step.parts});
       }
     }
-    for (const TraceLine& line : effects.trace) {
-      for (const TraceField& field : line.fields) {
-        if (field.key == "error") refusal = std::get<std::string>(field.value);
+    for (const LogLine& line : effects.log_lines) {
+      for (const LogField& field : line.fields) {
+        if (field.key == "error") refusal = get_as<std::string>(field.value);
       }
     }
     for (const Envelope& envelope : out) {
-      is_unwanted = sender.on_reply(now, receiving, std::get<raft::SnapshotReply>(envelope.message)) || is_unwanted;
+      is_unwanted = sender.on_reply(now, receiving, get_as<raft::SnapshotReply>(envelope.message)) || is_unwanted;
     }
   }
   /// Runs both sides until the image is complete or refused.
@@ -259,18 +259,18 @@ struct TwoLeaders {
     std::vector<Envelope> out;
     sender.run(now, applier.store(), out);
     for (const Envelope& envelope : out) {
-      if (const auto* part = std::get_if<SnapshotPart>(&envelope.message)) {
+      if (const auto* part = get_if<SnapshotPart>(&envelope.message)) {
         receiver.on_part(from, *part);
       } else {
-        offered.push_back(std::get<raft::SnapshotOffer>(envelope.message).image);
-        receiver.on_offer(from, std::get<raft::SnapshotOffer>(envelope.message));
+        offered.push_back(get_as<raft::SnapshotOffer>(envelope.message).image);
+        receiver.on_offer(from, get_as<raft::SnapshotOffer>(envelope.message));
       }
     }
     Effects effects;
     out.clear();
     receiver.run(effects, out);
     for (const Envelope& envelope : out) {
-      CHECK_FALSE(sender.on_reply(now, receiving, std::get<raft::SnapshotReply>(envelope.message)));
+      CHECK_FALSE(sender.on_reply(now, receiving, get_as<raft::SnapshotReply>(envelope.message)));
     }
     return effects.image_steps;
   }

@@ -105,8 +105,8 @@ Result<bool, std::string> SnapshotReceiver::finish_some() {
 }
 
 void SnapshotReceiver::refuse(const std::string& why, Effects& effects) {
-  effects.trace.push_back(
-      {TraceLevel::error, "refused a snapshot", {{"from", raft::describe(transfer_->from)}, {"error", why}}});
+  effects.log_lines.push_back(
+      {LogLevel::error, "refused a snapshot", {{"from", raft::describe(transfer_->from)}, {"error", why}}});
   const MemberId from = transfer_->from;
   const raft::SnapshotOffer offer = transfer_->offer;
   drop(effects);

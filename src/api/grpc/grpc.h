@@ -1,0 +1,118 @@
+// What gRPC adds to HTTP/2: messages with a five-byte prefix, timeouts in a header, a status in the trailers. It knows
+// neither frames nor streams. Error messages are grpc-go's, because etcd's clients know them.
+// Source: gRPC over HTTP2 (grpc/doc/PROTOCOL-HTTP2.md).
+#ifndef METASTORE_API_GRPC_GRPC_H_
+#define METASTORE_API_GRPC_GRPC_H_
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/error.h"
+#include "core/base/result.h"
+#include "core/base/time.h"
+
+namespace metastore::api {
+
+/// How a call ends.
+struct GrpcStatus {
+  StatusCode code = StatusCode::ok;
+  std::string message;
+  int http_status = 200;  ///< Another one if the request is not gRPC.
+  bool operator==(const GrpcStatus&) const = default;
+};
+
+inline GrpcStatus status_of(ErrorCode error) { return {status_code(error), std::string(text(error))}; }
+GrpcStatus message_too_large(std::uint64_t bytes, std::uint64_t bytes_max);
+
+/// One byte that is 1 for a compressed message, and the length as four bytes, big-endian.
+constexpr std::size_t message_prefix_bytes = 5;
+using MessagePrefix = std::array<char, message_prefix_bytes>;
+
+/// The unsent part of a stream's body: messages with their prefixes, in pieces of any size. Bytes are shared, not
+/// copied.
+class OutgoingBody {
+ public:
+  /// Begins a message of this size. Requires: the last one is complete; the size fits in 32 bits.
+  void begin_message(std::uint64_t bytes);
+  /// The message's next part. Requires: it does not exceed the message's size.
+  void add(Bytes part);
+  /// A part of a body that is not gRPC, and so has no prefixes.
+  void add_unframed(Bytes part);
+  void clear();
+
+  /// With prefixes.
+  std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  /// Whether the last message has all its bytes.
+  bool is_complete() const { return expected_bytes_ == 0; }
+  /// Appends the next `bytes` bytes to `out`, and returns how many of them belong to messages.
+  /// Requires: bytes <= unsent_bytes().
+  std::uint64_t send(std::uint64_t bytes, std::string& out);
+
+ private:
+  struct Piece {
+    MessagePrefix prefix;
+    std::size_t prefix_size = 0;  ///< 0 for a part that continues a message.
+    Bytes bytes;
+  };
+
+  void drop_pieces();
+
+  std::vector<Piece> pieces_;
+  std::size_t first_ = 0;         ///< The piece that is being sent.
+  std::uint64_t sent_bytes_ = 0;  ///< Of that piece.
+  std::uint64_t unsent_bytes_ = 0;
+  std::uint64_t expected_bytes_ = 0;
+  MessagePrefix next_prefix_{};
+  bool has_next_prefix_ = false;
+};
+
+/// Reads the messages of one stream's body, however the body is split into frames.
+class MessageReader {
+ public:
+  explicit MessageReader(std::uint64_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
+
+  void clear();
+  /// Whether messages may be compressed from here on.
+  void accept_gzip(bool is_accepted) { is_gzip_ = is_accepted; }
+  /// Appends the messages that `bytes` complete. After an error nothing more may be read.
+  [[nodiscard]] std::optional<GrpcStatus> read(BytesView bytes, std::vector<Bytes>& messages);
+  /// Of an incomplete message.
+  std::uint64_t held_bytes() const { return filled_; }
+  /// Whether the bytes so far end with a complete message.
+  bool at_boundary() const { return prefix_filled_ == 0; }
+
+ private:
+  std::optional<GrpcStatus> check_prefix();
+  void append(BytesView piece);
+
+  std::uint64_t message_bytes_max_;
+  bool is_gzip_ = false;
+  MessagePrefix prefix_{};
+  std::size_t prefix_filled_ = 0;
+  std::size_t message_bytes_ = 0;
+  Bytes message_;  ///< Not shared until it is complete. Then it is handed out, so an idle stream keeps no buffer.
+  char* buffer_ = nullptr;  ///< Of `message_`.
+  std::size_t filled_ = 0;
+};
+
+/// Parses a grpc-timeout header: up to eight digits and a unit. The error is grpc-go's message.
+Result<Duration, std::string> parse_timeout(std::string_view value);
+/// The shortest value not below `timeout`, at most 99,999,999 hours.
+std::string format_timeout(Duration timeout);
+
+/// Encodes a grpc-message header: every byte that is not printable ASCII becomes %XX, and '%' too.
+std::string percent_encode(std::string_view text);
+/// The inverse. Invalid escapes stay as they are.
+std::string percent_decode(std::string_view text);
+
+/// As Go's %q for printable ASCII. Other bytes become \xNN.
+std::string quoted(std::string_view text);
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_GRPC_GRPC_H_

@@ -1,0 +1,95 @@
+// The gRPC calls of one HTTP/2 connection, between its protocol and the table of calls. Requests beyond the
+// connection's share of a turn wait here, and so do those of a client that does not take its replies. Requests that are
+// not gRPC are passed on to Http2Exchanges.
+#ifndef METASTORE_API_GRPC_HTTP2_CALLS_H_
+#define METASTORE_API_GRPC_HTTP2_CALLS_H_
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/call_table.h"
+#include "api/http/http2_exchanges.h"
+#include "api/http/http2_session.h"
+#include "api/session_options.h"
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "core/host/port/call_sink.h"
+
+namespace metastore::api {
+
+class Http2Calls final : public port::CallSink {
+ public:
+  explicit Http2Calls(const ConnectionContext& context)
+      : limits_(context.options.limits),
+        calls_(context.calls),
+        connection_(context.connection),
+        http2_(context.options, calls_.ids()),
+        exchanges_(context, http2_) {}
+  Http2Calls(const Http2Calls&) = delete;
+  Http2Calls& operator=(const Http2Calls&) = delete;
+
+  void refuse_all(std::string_view reason) { http2_.refuse_all(reason); }
+  void refuse_grpc(std::string_view reason) { http2_.refuse_grpc(reason); }
+  void receive(BytesView bytes, Instant now);
+  /// The connection may take a turn's worth of requests again.
+  void begin_turn(Instant now);
+  /// Submits requests that have waited for this turn.
+  void submit_waiting();
+  std::uint64_t requests_taken() const { return requests_taken_; }
+  bool has_waiting() const { return !waiting_.empty(); }
+  bool has_asked() const { return has_asked_; }
+
+  /// Appends up to `bytes_max`, and returns whether replies are among them.
+  bool write_to(std::string& out, std::uint64_t bytes_max);
+  std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes() + exchanges_.unsent_bytes(); }
+  std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
+  /// Whether reading must pause because the socket does not take what was written. Replies that wait for the client's
+  /// flow control do not count: its WINDOW_UPDATE must be read.
+  bool is_backed_up(bool is_writing) const;
+  std::optional<Instant> unfinished_since() const { return http2_.unfinished_since(); }
+  bool send_ping();
+
+  void begin_shutdown() { http2_.begin_shutdown(); }
+  void end_shutdown() { http2_.end_shutdown(); }
+  bool is_announcing_shutdown() const { return http2_.is_announcing_shutdown(); }
+  bool is_finished() const { return http2_.is_finished(); }
+  bool is_idle() const { return http2_.calls_open() == 0 && http2_.waiting_bytes() == 0; }
+  /// Cancels all calls: the connection has ended.
+  void close();
+
+ private:
+  void send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
+  void finish(port::CallTag call, std::optional<ErrorCode> error) override;
+
+  void handle_events();
+  /// Adds a new call to the table, or passes on an event that must not wait. Returns whether the event must be
+  /// submitted.
+  bool announce(CallEvent& event);
+  void submit(CallEvent& event);
+  void submit_call(CallReceived call);
+  bool holds_requests() const;
+  void release_held();
+
+  const Limits& limits_;
+  CallTable& calls_;
+  ClientConnection& connection_;
+  Http2Session http2_;
+  Http2Exchanges exchanges_;
+  Instant turn_began_;
+  std::vector<CallEvent> events_;         ///< Scratch.
+  std::deque<CallEvent> waiting_;         ///< Requests beyond this turn's share, as they arrived.
+  std::deque<CallReceived> held_;         ///< Requests behind replies that the client does not take, as they arrived.
+  std::uint64_t held_request_bytes_ = 0;  ///< Of both.
+  std::uint64_t requests_taken_ = 0;      ///< In this turn.
+  bool has_asked_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_GRPC_HTTP2_CALLS_H_

@@ -1,0 +1,26 @@
+// The RPCs of etcd's API by their gRPC paths (etcd: Services). Unknown paths get the errors of grpc-go.
+#ifndef METASTORE_API_GRPC_RPC_H_
+#define METASTORE_API_GRPC_RPC_H_
+
+#include <string>
+#include <string_view>
+
+#include "api/grpc/grpc.h"
+#include "api/json/schema.h"
+#include "core/base/result.h"
+#include "core/kv/method.h"
+
+namespace metastore::api {
+
+/// The method of `path`, or grpc-go's error.
+Result<kv::Method, GrpcStatus> find_method(std::string_view path);
+
+/// Its messages, as the .proto files declare them.
+const RpcType& rpc_type(kv::Method method);
+
+/// Its type in gRPC's metrics: "unary", "server_stream" or "bidi_stream".
+std::string_view grpc_type(kv::Method method);
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_GRPC_RPC_H_

@@ -1,0 +1,200 @@
+// Beast asserts that a last chunk arrives with at least five bytes (1.74 and 1.81, parse_chunk_header). But "0", CR, LF
+// and CR may arrive first, which is four. Without the assertion it asks for more, as it should.
+#define BOOST_DISABLE_ASSERTS
+
+#include "api/http/http1_session.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <charconv>
+#include <limits>
+#include <utility>
+
+#include "core/base/assert.h"
+
+namespace metastore::api {
+namespace {
+
+namespace http = boost::beast::http;
+
+/// The line before a chunk, or the trailers after the last one. Beast has no limit for them, and throws past 64 KiB.
+constexpr std::size_t chunk_head_bytes_max = 32'768;
+
+std::string_view view_of(boost::beast::string_view text) { return {text.data(), text.size()}; }
+
+/// "/health" for "http://host:2379/health", which a proxy's client may send (RFC 9112, 3.2.2).
+std::string origin_form(std::string_view target) {
+  const std::size_t authority = target.find("://");
+  if (target.starts_with('/') || authority == std::string_view::npos) return std::string(target);
+  const std::size_t path = target.find_first_of("/?", authority + 3);
+  if (path == std::string_view::npos) return "/";
+  return (target[path] == '?' ? "/" : "") + std::string(target.substr(path));
+}
+
+}  // namespace
+
+struct Http1Session::Parser {
+  explicit Parser(const SessionOptions& options) {
+    constexpr std::uint64_t any = std::numeric_limits<std::uint32_t>::max();
+    request.header_limit(static_cast<std::uint32_t>(std::min(options.limits.header_bytes_max, any)));
+    request.body_limit(options.body_bytes_max());
+  }
+
+  http::request_parser<http::string_body> request;
+  std::uint64_t taken_bytes = 0;
+  bool continue_sent = false;
+};
+
+Http1Session::Http1Session(const SessionOptions& options) : options_(options) {}
+
+Http1Session::~Http1Session() = default;
+
+void Http1Session::receive(BytesView bytes) {
+  if (!ending_) in_.append(bytes);
+}
+
+std::optional<HttpRequest> Http1Session::next() {
+  if (request_open_ || ending_ || in_.empty()) return std::nullopt;
+  if (parser_ == nullptr) parser_ = std::make_unique<Parser>(options_);
+  auto& request = parser_->request;
+  boost::system::error_code error;
+  std::size_t used = 0;
+  while (used < in_.size() && !request.is_done() && !error) {
+    const bool is_chunked = request.is_header_done() && request.chunked();
+    const std::size_t size = std::min(in_.size() - used, is_chunked ? chunk_head_bytes_max : in_.size());
+    used += request.put(boost::asio::const_buffer(in_.data() + used, size), error);
+    if (is_chunked && size == chunk_head_bytes_max && error == http::error::need_more) error = http::error::bad_chunk;
+  }
+  in_.erase(0, used);
+  if (in_.empty()) in_.shrink_to_fit();
+  parser_->taken_bytes += used;
+  if (error && error != http::error::need_more) {
+    if (error == http::error::header_limit) {
+      reject(431, headers_too_large(options_.limits.header_bytes_max));
+    } else if (error == http::error::body_limit) {
+      reject(413, body_too_large(options_.body_bytes_max()));
+    } else if (error == http::error::bad_version) {
+      reject(505, "this server supports HTTP/1.0, HTTP/1.1, and HTTP/2 with prior knowledge");
+    } else {
+      reject(400, "invalid HTTP request: " + error.message());
+    }
+    return std::nullopt;
+  }
+  if (!request.is_done()) {
+    if (request.is_header_done() && !std::exchange(parser_->continue_sent, true) &&
+        boost::beast::iequals(request.get()[http::field::expect], "100-continue")) {
+      out_.append("HTTP/1.1 100 Continue\r\n\r\n");
+    }
+    return std::nullopt;
+  }
+  auto message = request.release();
+  parser_.reset();
+  // Source: RFC 9112, 3.2.
+  if (message.version() == 11 && message.count(http::field::host) != 1) {
+    reject(400, "invalid HTTP request: it needs exactly one Host header");
+    return std::nullopt;
+  }
+  request_open_ = true;
+  knows_chunks_ = message.version() == 11;
+  keep_alive_ = message.keep_alive() && knows_chunks_;
+  HttpRequest complete{std::string(view_of(message.method_string())), origin_form(view_of(message.target())),
+                       std::move(message.body())};
+  for (const auto& field : message) {
+    complete.headers.emplace_back(lower_case(view_of(field.name_string())), view_of(field.value()));
+  }
+  head_only_ = complete.method == "HEAD";
+  return complete;
+}
+
+void Http1Session::reject(int status, std::string_view reason) {
+  ASSERT(!request_open_);
+  keep_alive_ = false;
+  head_only_ = false;
+  append_response({status, plain_text, std::string(reason) + '\n'});
+}
+
+void Http1Session::respond(const HttpResponse& response) {
+  ASSERT(request_open_);
+  append_response(response);
+}
+
+void Http1Session::append_head(const HttpResponse& response) {
+  out_.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
+  out_.append(http_reason(response.status)).append("\r\n");
+  out_ += header_lines(response, framing_ == Framing::length);
+  if (framing_ == Framing::chunks) out_ += "Transfer-Encoding: chunked\r\n";
+  if (!keep_alive_ && !is_web_socket()) out_ += "Connection: close\r\n";
+  out_ += "\r\n";
+}
+
+void Http1Session::append_response(const HttpResponse& response) {
+  ASSERT(framing_ == Framing::length);
+  append_head(response);
+  if (!head_only_) out_.append(response.body);
+  end_response(true);
+}
+
+void Http1Session::begin_response(const HttpResponse& head) {
+  ASSERT(request_open_);
+  ASSERT(!head_only_);
+  framing_ = head.status == 101 ? Framing::web_socket : knows_chunks_ ? Framing::chunks : Framing::end_of_connection;
+  if (framing_ != Framing::chunks) keep_alive_ = false;
+  append_head(head);
+}
+
+void Http1Session::send(std::string_view part) {
+  if (part.empty()) return;
+  if (is_web_socket()) {
+    if (part.ends_with('\n')) part.remove_suffix(1);
+    web_socket_.send(part, out_);
+  } else if (framing_ == Framing::chunks) {
+    std::array<char, 16> size{};
+    out_.append(size.data(), std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr);
+    out_.append("\r\n").append(part).append("\r\n");
+  } else {
+    out_.append(part);
+  }
+}
+
+void Http1Session::end_response(bool is_complete) {
+  if (framing_ == Framing::chunks && is_complete) out_ += "0\r\n\r\n";
+  if (is_web_socket()) web_socket_.close(out_);
+  framing_ = Framing::length;
+  request_open_ = false;
+  if (keep_alive_ && is_complete) return;
+  ending_ = true;
+  in_.clear();
+  parser_.reset();
+}
+
+std::optional<std::string> Http1Session::take_messages() {
+  std::string messages;
+  BytesView unread = in_;
+  web_socket_.read(unread, messages, out_);
+  in_.erase(0, in_.size() - unread.size());
+  if (web_socket_.is_closed()) return std::nullopt;
+  return messages;
+}
+
+std::uint64_t Http1Session::held_bytes() const {
+  return waiting_bytes() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
+}
+
+void Http1Session::write_to(std::string& out) {
+  if (out.empty()) {
+    out.swap(out_);
+    return;
+  }
+  out.append(out_);
+  out_.clear();
+}
+
+void Http1Session::begin_shutdown() {
+  keep_alive_ = false;
+  if (!request_open_) ending_ = true;
+}
+
+}  // namespace metastore::api

@@ -1,0 +1,140 @@
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "api/grpc/rpc.h"
+#include "api/json/json_gateway.h"
+#include "api/json/json_reader.h"
+#include "api/json/json_writer.h"
+#include "api/testing/test_member.h"
+#include "core/kv/message.h"
+
+namespace metastore::api::http_call_test {
+namespace {
+
+/// `json` after its way to protobuf and back, or the error.
+std::string round_trip(kv::Method method, std::string_view json) {
+  const MessageType& type = rpc_type(method).request;
+  const auto message = take_json_message(type, json);
+  if (!message) return message.error();
+  std::string out;
+  JsonWriter writer(type);
+  writer.add(message.value().view());
+  while (writer.has_input()) writer.write(out, out.size() + 1);
+  writer.end(out);
+  return out;
+}
+
+std::string http_post(const std::string& path, const std::string& body, const std::string& headers = "Host: x\r\n") {
+  return "POST " + path + " HTTP/1.1\r\n" + headers + "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
+         body;
+}
+
+TEST_CASE("every RPC has a JSON route, except those that have none in etcd") {
+  for (const RpcType& rpc : rpc_types()) {
+    const bool has_none = rpc.path.ends_with("/RangeStream") || rpc.path.starts_with("/grpc.health");
+    CHECK((std::ranges::count(json_routes(), rpc.path, &JsonRoute::rpc) == 0) == has_none);
+  }
+}
+
+TEST_CASE("a JSON number is accepted exactly if it is an integer in the field's range") {
+  const auto id = [](kv::Method method, const std::string& number) {
+    return round_trip(method, R"({"ID":)" + number + "}");
+  };
+  for (const char* twelve : {"12", R"("12")", "12.00", "1.2e1", "1200E-2", R"("0.12e+2")"}) {
+    CHECK(id(kv::Method::lease_revoke, twelve) == R"({"ID":"12"})");
+  }
+  for (const char* zero : {"0", "-0", "0e99999999999999999999", "null"})
+    CHECK(id(kv::Method::member_remove, zero) == "{}");
+  for (const char* bad : {"1.5", "01", "+1", "1e", "1e99999999999999999999", R"("")", R"(" 1")", R"("0x1")", "true",
+                          "[1]", "9223372036854775808", "-9223372036854775809"}) {
+    CHECK(id(kv::Method::lease_revoke, bad).starts_with("proto: (line 1:7): "));
+  }
+  CHECK(id(kv::Method::member_remove, "18446744073709551615") == R"({"ID":"18446744073709551615"})");
+  CHECK(id(kv::Method::member_remove, "18446744073709551616").starts_with("proto: "));
+  CHECK(id(kv::Method::member_remove, "-1").starts_with("proto: "));
+}
+
+TEST_CASE("JSON strings, lists, enumerations and nested messages keep their meaning") {
+  CHECK(round_trip(kv::Method::member_add, R"({"peerURLs":["","\"\/\n\u00e4\ud83d\ude00"],"isLearner":false})") ==
+        "{\"peerURLs\":[\"\",\"\\\"/\\u000a\xc3\xa4\xf0\x9f\x98\x80\"]}");
+  CHECK(round_trip(kv::Method::watch, R"({"createRequest":{"key":"YW\nJj","filters":["NOPUT","what",1,-7]}})") ==
+        R"({"create_request":{"key":"YWJj","filters":["NOPUT","NODELETE",-7]}})");
+  const std::string txn = R"({"compare":[{"version":"0"},{}],"success":[{"request_txn":{"failure":[{"request_put":)"
+                          R"({"key":")" +
+                          std::string(400, 'A') + R"("}}]}},{"request_range":{}}]})";
+  CHECK(round_trip(kv::Method::txn, txn) == txn);
+}
+
+TEST_CASE("invalid JSON is refused with its place") {
+  const auto error = [](const std::string& json) { return round_trip(kv::Method::txn, json); };
+  CHECK(error("{\"compare\":[],\n \"compare\":[]}") == R"(proto: (line 2:2): duplicate field "compare")");
+  CHECK(error(R"({"compare":[{"version":1,"lease":1}]})").ends_with("its oneof is already set"));
+  CHECK(error("{key:1}") == "proto: (line 1:2): syntax error, expected a name in double quotes");
+  CHECK(error(R"({"a":)" + std::string(100'000, '[')).ends_with("exceeded max recursion depth"));
+  for (const char* bad : {"[]", R"({"a":1,})", R"({"a":"\udc00"})", R"({"a":"\ud800"})", "{\"a\":\"\xff\"}"}) {
+    CHECK(error(bad).starts_with("proto: "));
+  }
+}
+
+TEST_CASE("headers of a JSON request become its credentials, deadline and need of a leader") {
+  testing::TestMember member;
+  const auto ask = [&](const std::string& header) {
+    testing::FakeSocket& socket = member.connect();
+    socket.common_name = "ann";
+    return member.exchange(socket, http_post("/v3/kv/put", "", "Host: x\r\n" + header + "\r\n"));
+  };
+  ask("Authorization: Bearer a\r\nGrpc-Timeout: 2S");
+  ask("Authorization: b\r\nOrigin: http://any.example");
+  CHECK(member.inbox.callers == std::vector<port::Credentials>{{"a", "ann"}, {"b", ""}});
+  CHECK(member.inbox.requests.at(0).deadline == member.loop.now() + Duration::seconds(2));
+  member.facts.leader = false;
+  CHECK(ask("Grpc-Metadata-Hasleader: true").starts_with("HTTP/1.1 503 "));
+}
+
+TEST_CASE("pipelined JSON requests are answered in order") {
+  testing::TestMember member;
+  testing::FakeSocket& socket = member.connect();
+  member.exchange(socket, http_post("/v3/kv/put", "") + http_post("/v3/kv/put", "?") + http_post("/v3/kv/range", ""));
+  REQUIRE(member.inbox.requests.size() == 1);
+  member.answer(RequestId(1), Bytes());
+  CHECK(member.exchange(socket).find("\r\n\r\n{}HTTP/1.1 400 ") != std::string::npos);
+  CHECK(member.inbox.requests.at(1).method == kv::Method::range);
+}
+
+TEST_CASE("a JSON watch may be silent for days, gets credit only as its client reads, and ends with the connection") {
+  testing::TestMember member;
+  testing::FakeSocket& socket = member.connect();
+  member.exchange(socket, http_post("/v3/watch", R"({"create_request":{}})"));
+  member.loop.advance(Duration::seconds(200'000));
+  REQUIRE(!socket.destroyed);
+  member.inbox.stream_events.clear();
+  const RequestId id(1);
+  const Bytes created = kv::build_message([](auto& out) { out.varint(3, true); });
+  for (int i = 0; i < 3; ++i) {
+    member.gateway.stream({{id, created.size(), {created}}}, {});
+    member.loop.settle();
+  }
+  CHECK(member.inbox.stream_events.size() == 1);
+  member.settle();
+  member.close(socket);
+  CHECK(member.inbox.stream_events == std::vector<Event>{StreamDrained{id, 2}, StreamDrained{id, 4}, StreamClosed{id}});
+}
+
+TEST_CASE("hosts and origins that are not allowed reach no key") {
+  testing::TestMember member({.allowed_origins = {"http://a.example"}, .allowed_hosts = {"x", "::1"}});
+  const auto ask = [&](const std::string& path, const std::string& headers) {
+    return member.exchange(member.connect(), http_post(path, "", headers + "\r\n"));
+  };
+  CHECK(ask("/v3/kv/put", "Host: y").starts_with("HTTP/1.1 421 "));
+  CHECK(ask("/v3/kv/put", "Host: x\r\nOrigin: http://b.example").starts_with("HTTP/1.1 403 "));
+  CHECK(member.inbox.requests.empty());
+  CHECK(ask("/", "Host: x:1\r\nOrigin: http://b.example").find("Allow-Origin") == std::string::npos);
+  CHECK(ask("/", "Host: [::1]:1\r\nOrigin: http://a.example").find("Allow-Origin: http://a.example\r\n") !=
+        std::string::npos);
+}
+
+}  // namespace
+}  // namespace metastore::api::http_call_test

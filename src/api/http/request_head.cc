@@ -1,0 +1,136 @@
+#include "api/http/request_head.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/grpc/rpc.h"
+#include "core/base/utf8.h"
+
+namespace metastore::api {
+namespace {
+
+/// SETTINGS_MAX_HEADER_LIST_SIZE counts this for each header besides its bytes (RFC 9113, 6.5.2).
+constexpr std::uint64_t header_overhead_bytes = 32;
+/// How much memory a string keeps for the next request. Usual headers fit.
+constexpr std::size_t text_bytes_kept = 256;
+
+/// Messages are protobuf, whatever format the client names after a '+' (grpc-go: ContentSubtype).
+bool is_grpc(std::string_view content_type) {
+  constexpr std::string_view grpc = "application/grpc";
+  if (!content_type.starts_with(grpc)) return false;
+  content_type.remove_prefix(grpc.size());
+  return content_type.empty() || content_type.front() == '+' || content_type.front() == ';';
+}
+
+/// Source: RFC 9113, 8.2.1 and 8.2.2.
+bool is_allowed_header(std::string_view name, std::string_view value) {
+  const auto is_forbidden = [](char c) { return c == '\0' || c == '\r' || c == '\n'; };
+  const auto is_forbidden_in_name = [&](char c) { return is_forbidden(c) || (c >= 'A' && c <= 'Z'); };
+  return std::ranges::none_of(name, is_forbidden_in_name) && std::ranges::none_of(value, is_forbidden) &&
+         name != "connection" && name != "upgrade";
+}
+
+std::string_view take_line(std::string_view& lines) {
+  const std::string_view line = lines.substr(0, lines.find('\n'));
+  lines.remove_prefix(line.size() + 1);
+  return line;
+}
+
+}  // namespace
+
+void RequestHead::clear() {
+  header_bytes_ = 0;
+  for (std::string* text : {&method_, &authority_, &path_, &content_type_, &encoding_, &timeout_, &token_, &lines_}) {
+    text->clear();
+    if (text->capacity() > text_bytes_kept) text->shrink_to_fit();
+  }
+  context_ = {};
+  is_version_text_ = true;
+  has_invalid_line_ = false;
+}
+
+void RequestHead::add(std::string_view name, std::string_view value) {
+  header_bytes_ += name.size() + value.size() + header_overhead_bytes;
+  if (header_bytes_ > header_bytes_max_) return;
+  if (!name.starts_with(':') && !is_grpc(content_type_)) keep_for_http(name, value);
+  if (name == ":path") {
+    path_.assign(value);
+  } else if (name == ":method") {
+    method_.assign(value);
+  } else if (name == ":authority") {
+    authority_.assign(value);
+  } else if (name == "content-type") {
+    content_type_.assign(value);
+  } else if (name == "grpc-timeout") {
+    timeout_.assign(value);
+  } else if (name == "grpc-encoding") {
+    encoding_.assign(value);
+  } else if (name == "token" || (name == "authorization" && token_.empty())) {
+    token_.assign(bare_token(value));
+  } else if (name == "hasleader") {
+    context_.require_leader = value == "true";
+  } else if (name == "client-api-version") {
+    is_version_text_ = is_utf8(value);
+    if (is_version_text_) context_.client_version = ClientVersion(value);
+  }
+}
+
+void RequestHead::keep_for_http(std::string_view name, std::string_view value) {
+  has_invalid_line_ |= !is_allowed_header(name, value);
+  lines_.append(name).append(1, '\n').append(value).append(1, '\n');
+}
+
+bool RequestHead::is_http() const { return !is_grpc(content_type_) && !find_method(path_); }
+
+Result<HttpRequest, GrpcStatus> RequestHead::http_request() const {
+  if (header_bytes_ > header_bytes_max_) {
+    return GrpcStatus{StatusCode::resource_exhausted, headers_too_large(header_bytes_max_), 431};
+  }
+  if (has_invalid_line_ || !is_allowed_header("host", authority_) || method_.empty() || path_.empty()) {
+    return GrpcStatus{StatusCode::invalid_argument, "invalid HTTP request: a header is missing or not allowed", 400};
+  }
+  HttpRequest request{method_, path_, ""};
+  if (!authority_.empty()) request.headers.emplace_back("host", authority_);
+  for (std::string_view rest = lines_; !rest.empty();) {
+    const std::string_view name = take_line(rest);
+    request.headers.emplace_back(name, take_line(rest));
+  }
+  return request;
+}
+
+Result<CallHead, GrpcStatus> RequestHead::parse(Instant now) const {
+  if (header_bytes_ > header_bytes_max_) {
+    return GrpcStatus{StatusCode::resource_exhausted,
+                      "grpc: received headers larger than max (" + std::to_string(header_bytes_) + " vs. " +
+                          std::to_string(header_bytes_max_) + ")",
+                      431};
+  }
+  if (!is_grpc(content_type_)) {
+    return GrpcStatus{StatusCode::invalid_argument, "invalid gRPC request content-type " + quoted(content_type_), 415};
+  }
+  if (method_ != "POST") {
+    return GrpcStatus{StatusCode::internal,
+                      "Received a HEADERS frame with :method " + quoted(method_) + " which should be POST", 405};
+  }
+  CallHead head{.context = context_};
+  head.context.credentials.token = token_;
+  if (!timeout_.empty()) {
+    const auto timeout = parse_timeout(timeout_);
+    if (!timeout) return GrpcStatus{StatusCode::internal, "malformed grpc-timeout: " + timeout.error(), 400};
+    if (timeout.value() < Duration::max()) head.context.deadline = now + timeout.value();
+  }
+  const auto method = find_method(path_);
+  if (!method) return method.error();
+  head.method = method.value();
+  head.is_gzip = encoding_ == "gzip";
+  if (!encoding_.empty() && encoding_ != "identity" && !head.is_gzip) {
+    return GrpcStatus{StatusCode::unimplemented,
+                      "grpc: Decompressor is not installed for grpc-encoding " + quoted(encoding_)};
+  }
+  if (!is_version_text_) {
+    return GrpcStatus{StatusCode::invalid_argument, "etcdserver: invalid client api version"};
+  }
+  return head;
+}
+
+}  // namespace metastore::api

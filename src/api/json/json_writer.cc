@@ -1,0 +1,144 @@
+#include "api/json/json_writer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "core/base/assert.h"
+#include "core/base/base64.h"
+#include "core/base/utf8.h"
+#include "core/kv/message.h"
+
+namespace metastore::api {
+namespace {
+
+/// `response` with its headers merged into one. Empty if it has at most one.
+Bytes merge_headers(BytesView response) {
+  constexpr std::uint32_t header_tag = kv::bytes_tag(1);
+  int headers = 0;
+  for (kv::WireReader field(response); field.next();) headers += field.tag() == header_tag ? 1 : 0;
+  if (headers < 2) return {};
+  std::map<std::uint32_t, std::uint64_t> numbers;
+  for (kv::WireReader field(response); field.next();) {
+    if (field.tag() != header_tag) continue;
+    for (kv::WireReader inner(field.bytes()); inner.next();) numbers[inner.tag() >> 3] = inner.u64();
+  }
+  return kv::build_message([&](auto& out) {
+    out.message(1, [&] {
+      for (const auto& [number, value] : numbers) out.varint(number, value);
+    });
+    for (kv::WireReader field(response); field.next();) {
+      const std::uint32_t number = field.tag() >> 3;
+      if (field.tag() == kv::varint_tag(number)) out.varint(number, field.u64());
+      if (field.tag() == kv::bytes_tag(number) && number != 1) out.part(number, field.bytes());
+    }
+  });
+}
+
+void append_in_quotes(std::string& out, std::string_view text) { ((out += '"') += text) += '"'; }
+
+void append_scalar(std::string& out, const FieldType& field, const kv::WireReader& value) {
+  switch (field.kind) {
+    case FieldKind::int64:
+      return append_in_quotes(out, std::to_string(value.i64()));
+    case FieldKind::uint64:
+      return append_in_quotes(out, std::to_string(value.u64()));
+    case FieldKind::uint32:
+      out += std::to_string(value.u64());
+      return;
+    case FieldKind::boolean:
+      out += value.boolean() ? "true" : "false";
+      return;
+    case FieldKind::string:
+      return append_json_string(out, value.bytes());
+    case FieldKind::bytes:
+      return append_in_quotes(out, encode_base64(value.bytes()));
+    case FieldKind::enumeration:
+      for (const EnumValue& known : field.values) {
+        if (known.number == value.i32()) return append_in_quotes(out, known.name);
+      }
+      out += std::to_string(value.i32());
+      return;
+    case FieldKind::message:
+      break;
+  }
+  UNREACHABLE();
+}
+
+}  // namespace
+
+void JsonWriter::add(BytesView fields) {
+  ASSERT(!has_input_);
+  Level& top = levels_.front();
+  const bool has_header = !top.type->fields.empty() && top.type->fields.front().name == "header";
+  if (has_header) merged_ = merge_headers(fields);
+  top.fields = kv::WireReader(merged_.empty() ? fields : merged_.view());
+  has_input_ = true;
+}
+
+void JsonWriter::write(std::string& out, std::size_t bytes_max) {
+  while (has_input_ && out.size() < bytes_max) {
+    if (levels_.back().fields.next()) {
+      write_field(out);
+      continue;
+    }
+    ASSERT(levels_.back().fields.ok());
+    has_input_ = levels_.size() > 1;
+    if (has_input_) close_level(out);
+  }
+}
+
+void JsonWriter::write_field(std::string& out) {
+  Level& level = levels_.back();
+  const kv::WireReader& value = level.fields;
+  const auto found = std::find_if(level.type->fields.begin(), level.type->fields.end(),
+                                  [&](const FieldType& one) { return one.number == value.tag() >> 3; });
+  // A leader of a later version may have added a field.
+  if (found == level.type->fields.end()) return;
+  const FieldType& field = *found;
+  if (!field.keeps_zero() && (field.has_length() ? value.bytes().empty() : value.u64() == 0)) return;
+  if (level.last == &field && field.is_repeated) {
+    out += ',';
+  } else {
+    out += level.last == nullptr ? "{" : level.last->is_repeated ? "]," : ",";
+    append_in_quotes(out, field.name);
+    out += field.is_repeated ? ":[" : ":";
+  }
+  level.last = &field;
+  if (field.kind != FieldKind::message) return append_scalar(out, field, value);
+  levels_.push_back({.type = field.message, .fields = kv::WireReader(value.bytes())});
+}
+
+void JsonWriter::close_level(std::string& out) {
+  const FieldType* last = levels_.back().last;
+  out += last == nullptr ? "{}" : last->is_repeated ? "]}" : "}";
+  levels_.pop_back();
+}
+
+void append_json(std::string& out, const MessageType& type, BytesView message) {
+  JsonWriter writer(type);
+  writer.add(message);
+  writer.write(out, std::string::npos);
+  writer.end(out);
+}
+
+void append_json_string(std::string& out, std::string_view text) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  out += '"';
+  while (!text.empty()) {
+    const auto byte = static_cast<unsigned char>(text.front());
+    const std::size_t length = utf8_length(text);
+    if (length == 0) {
+      out += "\\ufffd";
+    } else if (byte < ' ') {
+      ((out += "\\u00") += digits[byte >> 4]) += digits[byte & 15];
+    } else {
+      if (byte == '"' || byte == '\\') out += '\\';
+      out += text.substr(0, length);
+    }
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  out += '"';
+}
+
+}  // namespace metastore::api

@@ -1,0 +1,72 @@
+#include "core/replica/snapshots/checkpoint_builder.h"
+
+#include "core/base/assert.h"
+#include "core/replica/snapshots/state_rows.h"
+
+namespace metastore {
+
+void CheckpointBuilder::on_written(LogIndex applied_index) {
+  ASSERT(is_under_way());
+  ASSERT(applied_index == emitted_);
+  written_ = applied_index;
+  is_under_way_ = false;
+}
+
+void CheckpointBuilder::on_replaced(LogIndex applied_index) {
+  ASSERT(!is_under_way());
+  written_ = emitted_ = applied_index;
+  kept_erases_.clear();
+  members_version_ = 0;
+  cluster_version_.clear();
+}
+
+bool CheckpointBuilder::is_due(Instant now, LogIndex applied, const mvcc::Store& store) const {
+  if (is_under_way() || applied == emitted_) return false;
+  return now >= due_at(applied) || store.unsaved_bytes() >= limits_.checkpoint_bytes;
+}
+
+Instant CheckpointBuilder::due_at(LogIndex applied) const {
+  return is_under_way() || applied == emitted_ ? Instant::never() : emitted_at_ + interval_;
+}
+
+bool CheckpointBuilder::is_overdue(const mvcc::Store& store) const {
+  return is_under_way() && store.unsaved_bytes() > limits_.checkpoint_waiting_bytes_max;
+}
+
+Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,
+                                   std::string_view cluster_version) {
+  ASSERT(!is_under_way());
+  ASSERT(applied.index >= emitted_);
+  is_under_way_ = true;
+  revision_ = applier.store().current_revision();
+  emitted_ = applied.index;
+  emitted_at_ = now;
+  put_applied(rows_, applied);
+  put_revisions(rows_, applier.store());
+  if (cluster_version_ != cluster_version) {
+    cluster_version_ = cluster_version;
+    put_cluster_version(rows_, cluster_version);
+  }
+  applier.store().take_changes([&](mvcc::Record record) { put_record(rows_, record); },
+                               [&](mvcc::RevisionPair revision) { kept_erases_.push_back(revision); });
+  applier.lessor().take_changes(
+      [&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
+        put_lease(rows_, id, ttl_seconds, remaining_seconds);
+      },
+      [&](LeaseId id) { erase_lease(rows_, id); });
+  applier.alarms().take_changes([&](const kv::Alarm& alarm) { put_alarm(rows_, alarm); },
+                                [&](const kv::Alarm& alarm) { rows_.erase(Table::alarms, NumberKey(alarm).view()); });
+  put_account_changes(rows_, applier.accounts());
+  if (members_version_ != members.version()) {
+    members_version_ = members.version();
+    put_members(rows_, members);
+  }
+  const std::size_t before_erases = rows_.size();
+  for (; !keeps_erases_ && !kept_erases_.empty(); kept_erases_.pop_front()) {
+    rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
+  }
+  const Bytes rows = rows_.take();
+  return {emitted_, rows, rows.size() - before_erases, keeps_erases_ ? Erases::must_wait : Erases::may_wait};
+}
+
+}  // namespace metastore

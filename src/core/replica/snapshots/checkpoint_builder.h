@@ -1,0 +1,78 @@
+// Takes checkpoints: all rows that changed since the last one, together with the last applied entry (decisions: LMDB
+// for checkpoints). At most one checkpoint is under way. state_rows.h defines the rows.
+#ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_BUILDER_H_
+#define METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_BUILDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "core/base/fields.h"
+#include "core/base/limits.h"
+#include "core/base/time.h"
+#include "core/kv/applier.h"
+#include "core/mvcc/revision.h"
+#include "core/raft/types.h"
+#include "core/replica/members/members.h"
+#include "core/replica/snapshots/checkpoint.h"
+
+namespace metastore {
+
+class CheckpointBuilder {
+ public:
+  CheckpointBuilder(Duration interval, const Limits& limits, LogIndex recovered)
+      : interval_(interval), limits_(limits), written_(recovered), emitted_(recovered) {}
+
+  /// The last applied entry in the engine's durable state.
+  LogIndex written() const { return written_; }
+  void on_written(LogIndex applied_index);
+  bool is_under_way() const { return is_under_way_; }
+  /// The last applied entry in the newest checkpoint, durable or not.
+  LogIndex emitted() const { return emitted_; }
+  /// A snapshot has replaced the engine's state. Requires: !is_under_way().
+  void on_replaced(LogIndex applied_index);
+
+  /// Whether a checkpoint is due, `applied` being the last applied entry.
+  bool is_due(Instant now, LogIndex applied, const mvcc::Store& store) const;
+  /// When the next checkpoint is due if no further entry is applied.
+  Instant due_at(LogIndex applied) const;
+  /// Whether too many changes wait for the checkpoint under way, so that new proposals must be refused.
+  bool is_overdue(const mvcc::Store& store) const;
+
+  /// While this is on, checkpoints erase no records, so that a reader of the engine finds all that it began with. The
+  /// first checkpoint after that erases them. Requires, to turn it on: nothing was applied or freed since take().
+  void keep_erases(bool is_on) { keeps_erases_ = is_on; }
+  std::size_t kept_erases() const { return kept_erases_.size(); }
+  /// Whether a compaction may free records. While erases are kept, a tombstone must be in a checkpoint before it is
+  /// freed. Otherwise the engine would keep the records before it without it, and a restart would bring the key back.
+  bool may_free(const mvcc::Store& store, bool do_erases_wait = false) const {
+    return (!keeps_erases_ && !do_erases_wait) || store.compact_revision() <= revision_;
+  }
+
+  /// Requires: !is_under_way().
+  Checkpoint take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,
+                  std::string_view cluster_version);
+
+ private:
+  const Duration interval_;
+  const Limits limits_;
+  LogIndex written_;
+  LogIndex emitted_;
+  Instant emitted_at_;
+  bool is_under_way_ = false;
+  Revision revision_;  ///< Of the last checkpoint.
+  bool keeps_erases_ = false;
+  std::deque<mvcc::RevisionPair> kept_erases_;
+  RowWriter rows_;
+  std::uint64_t members_version_ = 0;
+  std::string cluster_version_;
+  // Empty between turns: rows_.
+  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, keeps_erases_, kept_erases_,
+                   members_version_, cluster_version_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_SNAPSHOTS_CHECKPOINT_BUILDER_H_

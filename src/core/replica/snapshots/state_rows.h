@@ -1,0 +1,71 @@
+// The keys and values of the rows that hold a replica's state. Checkpoints, snapshots and restores write them, and
+// Image reads them. docs/disk_format.md describes the format.
+#ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_STATE_ROWS_H_
+#define METASTORE_CORE_REPLICA_SNAPSHOTS_STATE_ROWS_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/kv/applier.h"
+#include "core/mvcc/revision.h"
+#include "core/raft/types.h"
+#include "core/replica/members/members.h"
+#include "core/replica/snapshots/checkpoint.h"
+
+namespace metastore {
+
+/// The keys of the rows in Table::state.
+namespace row_keys {
+inline constexpr std::string_view applied = "applied";
+inline constexpr std::string_view revisions = "revisions";
+inline constexpr std::string_view cluster_version = "cluster version";
+inline constexpr std::string_view auth = "auth";
+/// The name follows.
+inline constexpr std::string_view user = "user ";
+inline constexpr std::string_view role = "role ";
+}  // namespace row_keys
+
+/// A row key made of numbers. They are big-endian, so that keys sort as the numbers do.
+class NumberKey {
+ public:
+  explicit NumberKey(std::uint64_t number) { add(number); }
+  explicit NumberKey(mvcc::RevisionPair revision) {
+    add(static_cast<std::uint64_t>(revision.main.value()));
+    add(static_cast<std::uint64_t>(revision.sub));
+  }
+  explicit NumberKey(const kv::Alarm& alarm) {
+    add(static_cast<std::uint64_t>(alarm.type));
+    add(alarm.member.value());
+  }
+  BytesView view() const { return BytesView(bytes_.data(), size_); }
+
+ private:
+  void add(std::uint64_t number) {
+    for (int shift = 56; shift >= 0; shift -= 8) bytes_[size_++] = static_cast<char>(number >> shift);
+  }
+
+  std::array<char, 16> bytes_;
+  std::size_t size_ = 0;
+};
+std::optional<std::uint64_t> decode_number(BytesView key);
+std::optional<mvcc::RevisionPair> decode_revision(BytesView key);
+
+/// These write one kind of row each.
+void put_applied(RowWriter& rows, const raft::Mark& applied);
+void put_revisions(RowWriter& rows, const mvcc::Store& store);
+void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
+void put_record(RowWriter& rows, mvcc::Record record);
+void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds);
+void erase_lease(RowWriter& rows, LeaseId id);
+void put_alarm(RowWriter& rows, const kv::Alarm& alarm);
+void put_members(RowWriter& rows, const Members& members);
+void put_accounts(RowWriter& rows, const auth::Accounts& accounts);
+/// Writes or erases the users and roles that have changed since the last call.
+void put_account_changes(RowWriter& rows, auth::Accounts& accounts);
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_SNAPSHOTS_STATE_ROWS_H_

@@ -1,0 +1,151 @@
+#include "net/peer/incoming_connection.h"
+
+#include <utility>
+
+#include "core/base/encoder.h"
+
+namespace metastore::net {
+
+PeerAcceptor::IncomingConnection::IncomingConnection(PeerAcceptor& acceptor,
+                                                     std::unique_ptr<port::Connection> connection)
+    : acceptor_(acceptor),
+      connection_(std::move(connection)),
+      address_(connection_->remote_address()),
+      reader_(acceptor.context_.budget, greeting_bytes_max) {
+  connection_->set_user(*this);
+  loop().run_at(*this, loop().now() + milliseconds(acceptor_.context_.limits.peer_hello_ms));
+}
+
+PeerTraffic* PeerAcceptor::IncomingConnection::traffic() const {
+  auto& peers = acceptor_.context_.counts.peers;
+  const auto found = state_ == State::admitted ? peers.find(hello_.from.member) : peers.end();
+  return found == peers.end() ? nullptr : &found->second;
+}
+
+Duration PeerAcceptor::IncomingConnection::silence_max() const {
+  return milliseconds(acceptor_.context_.limits.peer_silence_ms) * (hello_.lane == Lane::bulk ? 4 : 1);
+}
+
+void PeerAcceptor::IncomingConnection::run() {
+  if (state_ == State::admitted && loop().now() - heard_ < silence_max()) {
+    return loop().run_at(*this, heard_ + silence_max());
+  }
+  if (state_ == State::silent) {
+    return refuse(
+        {RefusalReason::not_a_peer, "this is the peer port of a MetaStore member, and no hello came in time"});
+  }
+  end();
+}
+
+void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
+  acceptor_.context_.counts.received_bytes += bytes.size();
+  if (PeerTraffic* counted = traffic()) counted->received_bytes += bytes.size();
+  while (state_ == State::silent || state_ == State::admitted || state_ == State::unknown) {
+    const auto frame = reader_.next(bytes);
+    if (!frame) {
+      const bool is_stranger = state_ == State::silent;
+      return refuse({is_stranger ? RefusalReason::not_a_peer : RefusalReason::damaged,
+                     is_stranger ? "this is the peer port of a MetaStore member; clients use --listen-client-urls"
+                                 : std::string(describe(frame.error()))});
+    }
+    if (!frame.value().has_value()) return;
+    heard_ = loop().now();
+    on_frame(*frame.value());
+  }
+}
+
+void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
+  if (state_ == State::unknown) return on_introduction(frame);
+  if (state_ == State::silent && frame.kind == FrameKind::hello) return on_hello(frame);
+  if (state_ == State::silent && frame.kind == FrameKind::inquiry) return on_inquiry(frame);
+  if (state_ == State::admitted && frame.kind == FrameKind::message) return on_message(frame);
+  if (state_ == State::admitted && frame.kind == FrameKind::ping) {
+    Decoder in(frame.payload);
+    owed_pong_ = in.u64();
+    return flush();
+  }
+  refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
+}
+
+void PeerAcceptor::IncomingConnection::on_hello(const Frame& frame) {
+  const auto hello = decode_hello(frame.payload);
+  if (!hello) return refuse({RefusalReason::not_a_peer, "a hello of another protocol, or of another version of it"});
+  hello_ = *hello;
+  if (const auto refusal = acceptor_.judge(hello_)) return refuse(*refusal);
+  acceptor_.admit(*this, hello_);
+  state_ = State::admitted;
+  reader_.set_payload_bytes_max(frame_bytes_max(acceptor_.context_.limits));
+  loop().run_at(*this, heard_ + silence_max());
+  append_frame(outgoing_, FrameKind::welcome, encode(Welcome{acceptor_.context_.self}));
+  flush();
+}
+
+void PeerAcceptor::IncomingConnection::on_inquiry(const Frame& frame) {
+  if (!is_inquiry(frame.payload)) return refuse({RefusalReason::not_a_peer, "an inquiry of another protocol"});
+  append_frame(outgoing_, FrameKind::roster, encode(Roster{acceptor_.context_.self, acceptor_.context_.members}));
+  leave();
+}
+
+void PeerAcceptor::IncomingConnection::on_message(const Frame& frame) {
+  auto message = decode_envelope(frame.payload);
+  if (!message) return refuse({RefusalReason::damaged, "a message that cannot be read"});
+  if (message->from != hello_.from.member || message->to != acceptor_.context_.self.member) {
+    return refuse({RefusalReason::damaged, "a message from or to another member"});
+  }
+  ++acceptor_.context_.counts.messages_received;
+  acceptor_.context_.ports.inbox.post(*std::move(message));
+}
+
+void PeerAcceptor::IncomingConnection::on_introduction(const Frame& frame) {
+  // Messages that were on their way come first.
+  if (frame.kind != FrameKind::roster) return;
+  if (auto roster = decode_roster(frame.payload)) acceptor_.on_introduced(*std::move(roster));
+  leave();
+}
+
+void PeerAcceptor::IncomingConnection::refuse(const Refusal& refusal) {
+  if (refusal.reason == RefusalReason::damaged && traffic() != nullptr) ++traffic()->messages_damaged;
+  if (state_ == State::leaving || state_ == State::ended) return;
+  if (state_ == State::unknown) return leave();
+  acceptor_.on_refused(hello_.from.member, address_, refusal);
+  append_frame(outgoing_, FrameKind::refusal, encode(refusal));
+  if (refusal.reason != RefusalReason::unknown_member) return leave();
+  reader_.set_payload_bytes_max(roster_bytes_max);
+  leave(State::unknown);
+}
+
+void PeerAcceptor::IncomingConnection::leave(State state) {
+  state_ = state;
+  owed_pong_.reset();
+  // Time for the caller to read the last frame and close.
+  loop().run_at(*this, loop().now() + milliseconds(acceptor_.context_.limits.peer_hello_ms));
+  flush();
+}
+
+void PeerAcceptor::IncomingConnection::flush() {
+  if (is_writing_ || connection_ == nullptr) return;
+  if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
+    std::string payload;
+    append_varint(payload, *number);
+    append_frame(outgoing_, FrameKind::pong, payload);
+  }
+  if (outgoing_.empty()) return;
+  acceptor_.context_.counts.sent_bytes += outgoing_.size();
+  is_writing_ = true;
+  connection_->write(std::exchange(outgoing_, {}));
+  if (state_ == State::leaving) connection_->shut_down();
+}
+
+void PeerAcceptor::IncomingConnection::on_drained() {
+  is_writing_ = false;
+  if (state_ == State::admitted || !outgoing_.empty()) flush();
+}
+
+void PeerAcceptor::IncomingConnection::end() {
+  state_ = State::ended;
+  connection_.reset();
+  loop().cancel(*this);
+  acceptor_.clear_soon();
+}
+
+}  // namespace metastore::net

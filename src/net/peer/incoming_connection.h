@@ -1,0 +1,71 @@
+// One accepted connection on the peer port: hello and welcome, then messages and pings. Or the hello is answered with a
+// refusal, and the connection ends. It holds one unfinished frame at most, and closes when the caller is silent or
+// slow.
+#ifndef METASTORE_NET_PEER_INCOMING_CONNECTION_H_
+#define METASTORE_NET_PEER_INCOMING_CONNECTION_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/peer/peer_acceptor.h"
+
+namespace metastore::net {
+
+class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, private port::Task {
+ public:
+  IncomingConnection(PeerAcceptor& acceptor, std::unique_ptr<port::Connection> connection);
+  ~IncomingConnection() { loop().cancel(*this); }
+  IncomingConnection(const IncomingConnection&) = delete;
+  IncomingConnection& operator=(const IncomingConnection&) = delete;
+
+  bool has_ended() const { return state_ == State::ended; }
+  /// Its hello was accepted.
+  bool is_admitted() const { return state_ == State::admitted; }
+  const Hello& hello() const { return hello_; }
+
+  void refuse(const Refusal& refusal);
+  void end();
+
+ private:
+  enum class State : std::uint8_t {
+    silent,  ///< No hello yet.
+    admitted,
+    unknown,  ///< Refused as an unknown member, which may introduce itself with its roster.
+    leaving,  ///< The last frame, mostly a refusal, is being sent. Further input is discarded.
+    ended,
+  };
+
+  void on_bytes(BytesView bytes) override;
+  void on_drained() override;
+  void on_closed() override { end(); }
+  /// A timeout has passed.
+  void run() override;
+
+  void on_frame(const Frame& frame);
+  void on_hello(const Frame& frame);
+  void on_inquiry(const Frame& frame);
+  void on_message(const Frame& frame);
+  void on_introduction(const Frame& frame);
+  void leave(State state = State::leaving);
+  void flush();
+  port::Loop& loop() const { return acceptor_.context_.ports.loop; }
+  /// Null unless the caller is an admitted peer.
+  PeerTraffic* traffic() const;
+  Duration silence_max() const;
+
+  PeerAcceptor& acceptor_;
+  std::unique_ptr<port::Connection> connection_;
+  const std::string address_;
+  FrameReader reader_;
+  State state_ = State::silent;
+  Hello hello_;
+  std::string outgoing_;  ///< The welcome, roster or refusal; later only pongs.
+  std::optional<std::uint64_t> owed_pong_;
+  bool is_writing_ = false;
+  Instant heard_;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_INCOMING_CONNECTION_H_

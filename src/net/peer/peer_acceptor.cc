@@ -1,0 +1,131 @@
+#include "net/peer/peer_acceptor.h"
+
+#include <algorithm>
+
+#include "core/base/log_line.h"
+#include "net/peer/incoming_connection.h"
+
+namespace metastore::net {
+namespace {
+
+constexpr Duration between_lines = Duration::seconds(60);
+
+std::string hexadecimal(ClusterId id) { return raft::describe(MemberId(id.value())); }
+
+}  // namespace
+
+std::optional<std::uint64_t> RefusalLog::try_log(Instant now, MemberId from, bool is_member, RefusalReason reason) {
+  if (logged_.contains({from, reason})) return std::nullopt;
+  if (!is_member && now < next_) {
+    ++suppressed_;
+    return std::nullopt;
+  }
+  // Callers can invent ids, so the memory is bounded. Forgetting only costs a repeated line.
+  if (logged_.size() >= remembered_max) logged_.clear();
+  if (from != MemberId()) logged_.insert({from, reason});
+  if (is_member) return 0;
+  next_ = now + between_lines;
+  return std::exchange(suppressed_, 0);
+}
+
+void RefusalLog::forget(MemberId from) {
+  std::erase_if(logged_, [from](const auto& logged) { return logged.first == from; });
+}
+
+PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {}
+
+PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
+
+void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
+  const auto strangers = static_cast<std::uint64_t>(
+      std::count_if(connections_.begin(), connections_.end(), [](const auto& other) { return !other->is_admitted(); }));
+  if (strangers >= context_.limits.peer_strangers_max) {
+    return on_refused(MemberId(), connection->remote_address(),
+                      {RefusalReason::not_a_peer, "too many connections that do not say who they are"});
+  }
+  connections_.push_back(std::make_unique<IncomingConnection>(*this, std::move(connection)));
+}
+
+void PeerAcceptor::set_peers(const std::vector<Peer>& peers) {
+  peers_.clear();
+  for (const Peer& peer : peers) peers_.insert_or_assign(peer.id, peer);
+  std::erase_if(incarnations_, [this](const auto& known) { return !peers_.contains(known.first); });
+  for (const auto& connection : connections_) {
+    if (!connection->is_admitted()) continue;
+    if (const auto refusal = judge(connection->hello())) connection->refuse(*refusal);
+  }
+}
+
+std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
+  const PeerIdentity& self = context_.self;
+  const std::string caller = "member " + raft::describe(hello.from.member);
+  if (hello.from.cluster != self.cluster) {
+    return Refusal{RefusalReason::wrong_cluster, caller + " is of cluster " + hexadecimal(hello.from.cluster) +
+                                                     ", and this is cluster " + hexadecimal(self.cluster) +
+                                                     "; correct its --initial-cluster or its --data-dir"};
+  }
+  if (hello.to != self.member) {
+    return Refusal{RefusalReason::wrong_member, caller + " calls member " + raft::describe(hello.to) +
+                                                    ", and this is " + raft::describe(self.member) +
+                                                    "; correct the peer URLs of one of them"};
+  }
+  const auto peer = peers_.find(hello.from.member);
+  if (peer == peers_.end()) {
+    return Refusal{RefusalReason::unknown_member, caller + " is not in this cluster; add it with 'member add'"};
+  }
+  if (peer->second.is_removed) {
+    return Refusal{
+        RefusalReason::removed_member,
+        caller + " has been removed for good; delete its data directory and " + "add it again as a new member"};
+  }
+  if (peer->second.data_id != 0 && hello.from.data_id != peer->second.data_id) {
+    return Refusal{RefusalReason::other_data, caller + " runs on another data directory than the one it joined with; " +
+                                                  "remove it and add it again"};
+  }
+  const auto known = incarnations_.find(hello.from.member);
+  if (known != incarnations_.end() && hello.from.incarnation < known->second) {
+    return Refusal{RefusalReason::old_incarnation, caller +
+                                                       " has run later than this run of it; if its data directory " +
+                                                       "is an old copy, remove it and add it again"};
+  }
+  return std::nullopt;
+}
+
+void PeerAcceptor::admit(IncomingConnection& connection, const Hello& hello) {
+  for (const auto& other : connections_) {
+    if (other.get() == &connection || !other->is_admitted() || other->hello().from.member != hello.from.member)
+      continue;
+    // The newest connection of a lane replaces the former. A new run of the member replaces all connections of older
+    // runs.
+    if (other->hello().lane == hello.lane || other->hello().from.incarnation < hello.from.incarnation) other->end();
+  }
+  incarnations_[hello.from.member] = hello.from.incarnation;
+  refusals_.forget(hello.from.member);
+}
+
+void PeerAcceptor::on_introduced(Roster roster) {
+  context_.introduction = std::move(roster);
+  if (context_.unknown_called != nullptr) context_.ports.loop.run_soon(*context_.unknown_called);
+}
+
+void PeerAcceptor::on_refused(MemberId from, std::string_view address, const Refusal& refusal) {
+  if (refusal.reason == RefusalReason::unknown_member && context_.unknown_called != nullptr) {
+    context_.ports.loop.run_soon(*context_.unknown_called);
+  }
+  const bool is_invalid = refusal.reason == RefusalReason::damaged || refusal.reason == RefusalReason::not_a_peer;
+  // A caller that is accepted and then sends invalid frames is accepted again each time. So its refusals count as those
+  // of an unknown caller, which are logged at most once a minute.
+  if (is_invalid) from = MemberId();
+  const auto suppressed = refusals_.try_log(context_.ports.loop.now(), from, peers_.contains(from), refusal.reason);
+  if (!suppressed) return;
+  LogLine line{LogLevel::warn, "rejected connection on peer endpoint", {{"remote-addr", std::string(address)}}};
+  line.fields.push_back({"error", refusal.sentence});
+  if (*suppressed > 0) line.fields.push_back({"more-like-it", *suppressed});
+  context_.ports.logger.log({std::move(line)});
+}
+
+void PeerAcceptor::run() {
+  std::erase_if(connections_, [](const auto& connection) { return connection->has_ended(); });
+}
+
+}  // namespace metastore::net

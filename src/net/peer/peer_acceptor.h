@@ -1,0 +1,73 @@
+// Accepts the connections of other members on the peer port. Peers send messages on these connections, and this member
+// only answers. Each hello is checked; a refused caller gets a sentence that says why. Any program can connect here, so
+// nothing is trusted before the hello: such connections are few, hold little memory, end soon, and are logged at most
+// once a minute.
+#ifndef METASTORE_NET_PEER_PEER_ACCEPTOR_H_
+#define METASTORE_NET_PEER_PEER_ACCEPTOR_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/host/port/loop.h"
+#include "core/host/port/network.h"
+#include "net/peer/peer_channel.h"
+#include "net/peer/peer_codec.h"
+#include "net/peer/peer_frame.h"
+
+namespace metastore::net {
+
+/// Limits the log lines about refusals. A refusal of a member is logged once, until that member is accepted again.
+/// Refusals of other callers are logged at most once a minute, and each caller once.
+class RefusalLog {
+ public:
+  /// Returns nothing if this refusal is not to be logged; otherwise how many were suppressed since the last line.
+  std::optional<std::uint64_t> try_log(Instant now, MemberId from, bool is_member, RefusalReason reason);
+  void forget(MemberId from);
+
+ private:
+  static constexpr std::size_t remembered_max = 64;
+
+  std::set<std::pair<MemberId, RefusalReason>> logged_;
+  Instant next_ = Instant::from_nanoseconds(0);
+  std::uint64_t suppressed_ = 0;
+};
+
+class PeerAcceptor final : public port::Acceptor, private port::Task {
+ public:
+  explicit PeerAcceptor(PeerContext& context);
+  ~PeerAcceptor();
+  PeerAcceptor(const PeerAcceptor&) = delete;
+  PeerAcceptor& operator=(const PeerAcceptor&) = delete;
+
+  void on_accepted(std::unique_ptr<port::Connection> connection) override;
+  /// Accepted connections of members that are no longer in `peers` are refused.
+  void set_peers(const std::vector<Peer>& peers);
+
+ private:
+  class IncomingConnection;
+  friend class IncomingConnection;
+
+  /// Why the caller is refused; nothing if it is accepted.
+  std::optional<Refusal> judge(const Hello& hello) const;
+  void admit(IncomingConnection& connection, const Hello& hello);
+  void on_introduced(Roster roster);
+  void on_refused(MemberId from, std::string_view address, const Refusal& refusal);
+  /// Ended connections are destroyed in a later turn, since they may be on the call stack.
+  void clear_soon() { context_.ports.loop.run_soon(*this); }
+  void run() override;
+
+  PeerContext& context_;
+  std::map<MemberId, Peer> peers_;
+  std::map<MemberId, std::uint64_t> incarnations_;  ///< The newest accepted one of each member.
+  RefusalLog refusals_;
+  std::vector<std::unique_ptr<IncomingConnection>> connections_;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_ACCEPTOR_H_

@@ -1,0 +1,220 @@
+#include "net/peer/peer_acceptor.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/peer/peer_pair_test.h"
+
+namespace metastore::net::peer_acceptor_test {
+namespace {
+
+struct RefusalCase {
+  const char* sentence;
+  PeerIdentity caller;
+  std::uint64_t called = 1;
+};
+
+TEST_CASE("a caller that is not a member is refused with a reason, which both sides log once") {
+  const std::vector<RefusalCase> cases = {
+      {"member 2 is of cluster 8, and this is cluster 9; correct its --initial-cluster or its --data-dir",
+       {MemberId(2), ClusterId(8), 102, 1}},
+      {"member 2 runs on another data directory than the one it joined with; remove it and add it again",
+       {MemberId(2), ClusterId(9), 55, 1}},
+      {"member 7 is not in this cluster; add it with 'member add'", {MemberId(7), ClusterId(9), 107, 1}},
+      {"member 3 has been removed for good; delete its data directory and add it again as a new member",
+       {MemberId(3), ClusterId(9), 103, 1}},
+      {"member 2 calls member 5, and this is 1; correct the peer URLs of one of them",
+       {MemberId(2), ClusterId(9), 102, 1},
+       5},
+  };
+  for (const RefusalCase& refused : cases) {
+    World world;
+    NetworkSim network(world, Prng(1, "network"), chopping);
+    Member one(world, network, identity(1));
+    one.listen(port_of(1));
+    Peer removed = peer(3);
+    removed.is_removed = true;
+    one.link.set_peers({peer(2, 102), removed});
+    Member caller(world, network, refused.caller);
+    Peer called = peer(1);
+    called.id = MemberId(refused.called);
+    caller.link.set_peers({called});
+    const Instant end = one.loop.now() + Duration::seconds(130);
+    while (one.loop.now() < end) REQUIRE(world.step());
+    CHECK(caller.reasons("no connection to a peer: refused") == std::vector<std::string>{refused.sentence});
+    CHECK(one.reasons("rejected connection on peer endpoint") == std::vector<std::string>{refused.sentence});
+    // A removed member is told, so that it can stop.
+    const bool is_removed = refused.caller.member == removed.id;
+    CHECK(caller.events == (is_removed ? std::vector<Event>{Expelled{MemberId(1)}} : std::vector<Event>()));
+    CHECK(one.messages.empty());
+  }
+}
+
+TEST_CASE("a member that is removed while it is connected is refused at once") {
+  Pair pair;
+  pair.meet();
+  Peer removed = peer(2, 102);
+  removed.is_removed = true;
+  pair.one.link.set_peers({removed});
+  pair.run(Duration::seconds(1));
+  CHECK(pair.two->reasons("no connection to a peer: refused").size() == 1);
+  CHECK(std::count(pair.two->events.begin(), pair.two->events.end(), Event{Expelled{MemberId(1)}}) == 1);
+  pair.two->link.send({heartbeat(2, 1, 1)});
+  pair.run(Duration::seconds(1));
+  CHECK(pair.one.messages.empty());
+}
+
+TEST_CASE("a member that was added while this one was down is accepted once a known peer confirms it") {
+  Pair pair;
+  pair.meet();
+  Member third(pair.world, pair.network, identity(3));
+  third.listen(port_of(3));
+  pair.two->link.set_peers({peer(1, 101), peer(3, 103)});
+  third.link.set_peers({peer(1, 101), peer(2, 102)});
+  pair.run(Duration::seconds(3));
+  CHECK(pair.one.link.is_connected(MemberId(3)));
+  CHECK(third.link.is_connected(MemberId(1)));
+  CHECK(pair.one.reasons("rejected connection on peer endpoint").size() == 1);
+
+  // This member's own replica overrides the answer.
+  Peer removed = peer(3, 103);
+  removed.is_removed = true;
+  pair.one.link.set_peers({peer(2, 102), removed});
+  pair.run(Duration::seconds(3));
+  CHECK_FALSE(pair.one.link.is_connected(MemberId(3)));
+  CHECK_FALSE(third.link.is_connected(MemberId(1)));
+}
+
+TEST_CASE("a member that was added while this one was down introduces itself if no known peer is left") {
+  Pair pair;
+  pair.meet();
+  pair.two.reset();
+  Member third(pair.world, pair.network, identity(3));
+  third.listen(port_of(3));
+  third.link.set_peers({peer(1, 101), peer(3, 103)});
+  pair.run(Duration::seconds(3));
+  CHECK(pair.one.link.is_connected(MemberId(3)));
+  CHECK(third.link.is_connected(MemberId(1)));
+}
+
+TEST_CASE("a member of the cluster that was left by --force-new-cluster cannot introduce itself") {
+  Pair pair;
+  Peer removed = peer(2, 102);
+  removed.is_removed = true;
+  pair.one.link.set_peers({peer(1, 101), removed});
+  Member third(pair.world, pair.network, identity(3));
+  third.listen(port_of(3));
+  third.link.set_peers({peer(1, 101), peer(2, 102), peer(3, 103)});
+  pair.run(Duration::seconds(3));
+  CHECK_FALSE(third.link.is_connected(MemberId(1)));
+  CHECK(pair.one.link.counts().connections == 0);
+}
+
+TEST_CASE("a member that lost its data is refused on incoming and outgoing connections") {
+  Pair pair;
+  pair.one.link.set_peers({peer(2, 99)});
+  pair.run(Duration::seconds(5));
+  CHECK(pair.one.reasons("no connection to a peer: refused") ==
+        std::vector<std::string>{"it runs on another data directory than the one it joined with; remove it and add it "
+                                 "again"});
+  CHECK(pair.two->reasons("no connection to a peer: refused").size() == 1);
+  CHECK(pair.one.messages.empty());
+}
+
+TEST_CASE("an earlier run of a member is refused after a later run has connected") {
+  Pair pair;
+  pair.begin_two(5);
+  pair.meet();
+  pair.begin_two(4);
+  pair.run(Duration::seconds(5));
+  CHECK(pair.one.reasons("rejected connection on peer endpoint").size() == 1);
+  CHECK(pair.two->reasons("no connection to a peer: refused").size() == 1);
+}
+
+/// A connection to the peer port from a process that is not a peer.
+struct UnknownCaller final : port::ConnectionUser {
+  UnknownCaller(NetworkSim& network, int port, std::string says) : connection(network.connect(port)) {
+    connection->set_user(*this);
+    if (!says.empty()) connection->write(std::move(says));
+  }
+  void on_bytes(BytesView bytes) override { heard.append(bytes); }
+  void on_drained() override {}
+  void on_closed() override { is_closed = true; }
+  std::string heard;
+  bool is_closed = false;
+  std::unique_ptr<port::Connection> connection;
+};
+
+TEST_CASE("invalid bytes, clients and forged hellos are refused, and logged once a minute") {
+  Pair pair;
+  pair.meet();
+  std::string lie;
+  append_frame(lie, FrameKind::hello, std::string(2'000, 'x'));
+  std::string hello;
+  append_frame(hello, FrameKind::hello, encode(Hello{{MemberId(2), ClusterId(9), 102, 1}, MemberId(1), Lane::bulk}));
+  std::string long_message(frame_header_bytes, '\0');
+  long_message[3] = '\x7f';
+  std::string invalid_message;
+  append_frame(invalid_message, FrameKind::message, "no message");
+  const std::vector<std::string> says = {
+      "GET /version HTTP/1.1\r\nHost: x\r\n\r\n",
+      "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
+      std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11) + std::string(500, '\x01'),
+      std::string(100'000, '\0'),
+      lie,
+      hello + long_message,
+      hello + invalid_message,
+      "",
+  };
+  std::uint64_t made = 0;
+  const std::size_t lines_before = pair.one.lines.size();
+  for (int second = 0; second < 180; ++second) {
+    std::vector<std::unique_ptr<UnknownCaller>> callers;
+    for (const std::string& words : says)
+      callers.push_back(std::make_unique<UnknownCaller>(pair.network, port_of(1), words));
+    for (std::uint64_t invented = 0; invented < 3; ++invented) {
+      std::string other;
+      append_frame(other, FrameKind::hello,
+                   encode(Hello{{MemberId(1'000 + ++made), ClusterId(1'000 + made), 1, 1}, MemberId(1), Lane::urgent}));
+      callers.push_back(std::make_unique<UnknownCaller>(pair.network, port_of(1), other));
+    }
+    pair.run(Duration::seconds(1));
+    CHECK(pair.one.link.counts().sent_bytes < 10'000'000);
+    for (const auto& caller : callers) {
+      if (caller->heard.empty()) continue;
+      CHECK(caller->is_closed);
+    }
+  }
+  // The impersonated peer reconnects each time. Refusals of unknown callers are logged once a minute.
+  std::uint64_t rejected = pair.one.reasons("rejected connection on peer endpoint").size();
+  CHECK(rejected >= 3);
+  CHECK(rejected <= 4);
+  CHECK(pair.one.lines.size() - lines_before == rejected);
+  CHECK(pair.one.link.is_connected(MemberId(2)));
+  pair.two->link.send({heartbeat(2, 1, 5)});
+  pair.run(Duration::milliseconds(100));
+  CHECK(pair.one.messages == std::vector<Envelope>{heartbeat(2, 1, 5)});
+}
+
+TEST_CASE("connections without a hello are limited in number and closed after a timeout") {
+  Pair pair;
+  pair.one.link.set_peers({peer(2, 102)});
+  std::vector<std::unique_ptr<UnknownCaller>> callers;
+  for (int i = 0; i < 100; ++i) callers.push_back(std::make_unique<UnknownCaller>(pair.network, port_of(1), ""));
+  pair.run(Duration::milliseconds(100));
+  const auto closed = [&] {
+    return std::count_if(callers.begin(), callers.end(), [](const auto& caller) { return caller->is_closed; });
+  };
+  CHECK(closed() >= 68);
+  CHECK(closed() <= 70);
+  pair.run(Duration::seconds(6));
+  CHECK(closed() == 100);
+  CHECK(pair.two->link.is_connected(MemberId(1)));
+}
+
+}  // namespace
+}  // namespace metastore::net::peer_acceptor_test

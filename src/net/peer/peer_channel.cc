@@ -1,0 +1,304 @@
+#include "net/peer/peer_channel.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/encoder.h"
+
+namespace metastore::net {
+namespace {
+
+constexpr std::uint64_t message_overhead_bytes = 128;
+constexpr std::uint64_t entry_overhead_bytes = 32;
+/// More doublings exceed every possible limit.
+constexpr std::uint64_t doublings_max = 20;
+
+}  // namespace
+
+std::uint64_t size_bytes(const Envelope& message) {
+  std::uint64_t bytes = message_overhead_bytes;
+  if (const auto* append = get_if<raft::AppendRequest>(&message.message)) {
+    for (const raft::Entry& entry : append->entries) bytes += entry.data.size() + entry_overhead_bytes;
+  } else if (const auto* forward = get_if<ProposalForward>(&message.message)) {
+    bytes += forward->data.size();
+  } else if (const auto* part = get_if<SnapshotPart>(&message.message)) {
+    bytes += part->rows.size();
+  }
+  return bytes;
+}
+
+std::uint64_t frame_bytes_max(const Limits& limits) {
+  return std::max(limits.peer_frame_bytes_max, limits.append_message_bytes_max + 2 * limits.request_bytes_max);
+}
+
+PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng)
+    : context_(context),
+      peer_(peer.id),
+      lane_(lane),
+      traffic_(context.counts.peers[peer.id]),
+      data_id_(peer.data_id),
+      prng_(prng),
+      due_(now()) {
+  for (const std::string& url : peer.urls) {
+    const auto address = parse_peer_url(url);
+    if (address && context_.ports.networks.to(*address) != nullptr) {
+      addresses_.push_back(*address);
+    } else {
+      log_line(LogLevel::warn, "cannot use the URL of a peer: https needs the flags for peer TLS", url);
+    }
+  }
+  if (!addresses_.empty()) arm();
+}
+
+PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
+
+void PeerChannel::queue(Envelope message) {
+  // Messages queued while there is no connection would be stale once there is one.
+  if (state_ == State::waiting) {
+    count_dropped(1);
+    return;
+  }
+  const std::uint64_t bytes = size_bytes(message);
+  const std::uint64_t bytes_max =
+      lane_ == Lane::bulk ? context_.limits.peer_bulk_bytes_max : context_.limits.peer_urgent_bytes_max;
+  // One message always fits, however large. When the queue is full, the newest message is dropped: the first entries
+  // are useful without the last ones, but not the other way round. A peer that lacks more than the queue holds would
+  // otherwise be sent only the end of it, again and again.
+  if (!queue_.empty() && queued_bytes_ + bytes > bytes_max) {
+    count_dropped(1);
+    ++context_.counts.messages_overflowed;
+    return;
+  }
+  queue_.push_back({std::move(message), bytes});
+  queued_bytes_ += bytes;
+}
+
+PeerQueue PeerChannel::waiting() const {
+  PeerQueue queue{.lane = lane_, .messages = queue_.size(), .bytes = 0};
+  for (const Queued& queued : queue_) queue.bytes += size_bytes(queued.message);
+  return queue;
+}
+
+void PeerChannel::flush() {
+  if (state_ != State::connected || is_writing_) return;
+  std::string out;
+  const bool has_messages = !queue_.empty();
+  while (!queue_.empty() && out.size() < context_.limits.connection_write_bytes) {
+    const std::size_t begin = begin_frame(out);
+    Encoder encoder(out);
+    encode(encoder, queue_.front().message);
+    end_frame(out, begin, FrameKind::message);
+    queued_bytes_ -= queue_.front().bytes;
+    queue_.pop_front();
+    ++context_.counts.messages_sent;
+  }
+  if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
+    owes_ping_ = false;
+    settling_ping_ = next_ping_++;
+    if (lane_ == Lane::urgent && timed_ping_ <= answered_ping_) {
+      timed_ping_ = settling_ping_;
+      pinged_at_ = now();
+    }
+    std::string number;
+    append_varint(number, settling_ping_);
+    append_frame(out, FrameKind::ping, number);
+  } else if (has_messages) {
+    // No ping behind these messages has been sent yet; the next one will settle them.
+    settling_ping_ = next_ping_;
+  }
+  if (out.empty()) return;
+  context_.counts.sent_bytes += out.size();
+  traffic_.sent_bytes += out.size();
+  is_writing_ = true;
+  connection_->write(std::move(out));
+}
+
+void PeerChannel::count_dropped(std::uint64_t messages) {
+  context_.counts.messages_dropped += messages;
+  traffic_.messages_dropped += messages;
+}
+
+void PeerChannel::arm() { context_.ports.loop.run_at(*this, due_); }
+
+void PeerChannel::run() {
+  switch (state_) {
+    case State::waiting:
+      return call();
+    case State::calling:
+      return end(Ending::silent, "no answer in time from " + attempt_->waits_for());
+    case State::greeting:
+      return end(Ending::silent, "the hello was not answered in time");
+    case State::introducing:
+      return end(Ending::refused, {});
+    case State::connected: {
+      const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
+      if (now() - heard_ >= silence) return end(Ending::silent, "no word for too long");
+      owes_ping_ = true;
+      flush();
+      due_ = now() + milliseconds(context_.limits.peer_ping_ms);
+      return arm();
+    }
+  }
+}
+
+void PeerChannel::call() {
+  state_ = State::calling;
+  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
+  arm();
+  const PeerAddress& address = addresses_[next_address_++ % addresses_.size()];
+  attempt_ = context_.ports.networks.to(address)->connect(address.host, address.port, *this);
+}
+
+void PeerChannel::on_connected(std::unique_ptr<port::Connection> connection) {
+  attempt_.reset();
+  connection_ = std::move(connection);
+  connection_->set_user(*this);
+  reader_.emplace(context_.budget, greeting_bytes_max);
+  state_ = State::greeting;
+  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
+  arm();
+  std::string out;
+  append_frame(out, FrameKind::hello, encode(Hello{context_.self, peer_, lane_}));
+  is_writing_ = true;
+  connection_->write(std::move(out));
+}
+
+void PeerChannel::on_connect_failed(const port::ConnectError& error) {
+  const bool is_gone = error.kind == port::ConnectError::Kind::refused;
+  end(is_gone ? Ending::gone : Ending::silent, error.message);
+}
+
+void PeerChannel::on_bytes(BytesView bytes) {
+  context_.counts.received_bytes += bytes.size();
+  while (state_ == State::greeting || state_ == State::connected) {
+    const auto frame = reader_->next(bytes);
+    if (!frame) return refuse(RefusalReason::damaged, std::string(describe(frame.error())));
+    if (!frame.value().has_value()) return;
+    heard_ = now();
+    if (!on_frame(*frame.value())) return;
+  }
+}
+
+bool PeerChannel::on_frame(const Frame& frame) {
+  if (frame.kind == FrameKind::refusal) {
+    if (auto refusal = decode_refusal(frame.payload)) {
+      refuse(refusal->reason, refusal->sentence);
+      return false;
+    }
+  } else if (state_ == State::greeting && frame.kind == FrameKind::welcome) {
+    return on_welcome(frame);
+  } else if (state_ == State::connected && frame.kind == FrameKind::pong) {
+    Decoder in(frame.payload);
+    const bool is_timing = answered_ping_ < timed_ping_;
+    answered_ping_ = std::max(answered_ping_, std::min(in.u64(), next_ping_ - 1));
+    if (is_timing && answered_ping_ >= timed_ping_) {
+      traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
+    }
+    return true;
+  }
+  refuse(RefusalReason::not_a_peer, "it does not speak the protocol of members");
+  return false;
+}
+
+bool PeerChannel::on_welcome(const Frame& frame) {
+  const auto welcome = decode_welcome(frame.payload);
+  if (!welcome || welcome->from.member != peer_ || welcome->from.cluster != context_.self.cluster) {
+    refuse(RefusalReason::wrong_member, "another member answers at its URL; correct its peer URLs");
+    return false;
+  }
+  if (data_id_ != 0 && welcome->from.data_id != data_id_) {
+    refuse(RefusalReason::other_data,
+           "it runs on another data directory than the one it joined with; remove it and add it again");
+    return false;
+  }
+  state_ = State::connected;
+  ++context_.counts.connections;
+  failures_ = 0;
+  is_loss_logged_ = false;
+  logged_refusals_.clear();
+  settling_ping_ = answered_ping_ = next_ping_ - 1;
+  due_ = now() + milliseconds(context_.limits.peer_ping_ms);
+  arm();
+  if (lane_ == Lane::urgent) {
+    reported_connected_ = true;
+    log_line(LogLevel::info, "peer became active", {});
+    context_.ports.inbox.post(PeerConnected{peer_});
+  }
+  flush();
+  return true;
+}
+
+void PeerChannel::on_drained() {
+  is_writing_ = false;
+  if (state_ != State::introducing) return flush();
+  if (introduction_.empty()) return end(Ending::refused, {});
+  is_writing_ = true;
+  connection_->write(std::exchange(introduction_, {}));
+}
+
+void PeerChannel::on_closed() {
+  end(state_ == State::introducing ? Ending::refused : Ending::gone, "the connection broke");
+}
+
+void PeerChannel::end(Ending ending, std::string_view why) {
+  const bool was_connected = state_ == State::connected;
+  attempt_.reset();
+  connection_.reset();
+  reader_.reset();
+  is_writing_ = owes_ping_ = false;
+  introduction_.clear();
+  count_dropped(queue_.size());
+  if (was_connected && lane_ == Lane::urgent) ++traffic_.disconnections;
+  queue_.clear();
+  queued_bytes_ = 0;
+  state_ = State::waiting;
+
+  const std::uint64_t doublings = std::min(failures_++, doublings_max);
+  const Duration longest = milliseconds(context_.limits.peer_retry_max_ms);
+  const Duration pause =
+      std::min(longest, milliseconds(context_.limits.peer_retry_min_ms) * (std::int64_t{1} << doublings));
+  due_ = now() + prng_.between(pause / 2, pause);
+  arm();
+
+  if (lane_ != Lane::urgent) return;
+  if (ending != Ending::refused && !std::exchange(is_loss_logged_, true)) {
+    log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why);
+  }
+  if (ending == Ending::gone && reported_connected_ != false) {
+    reported_connected_ = false;
+    context_.ports.inbox.post(PeerUnreachable{peer_});
+  } else if (ending != Ending::gone) {
+    if (reported_connected_ == true) context_.ports.inbox.post(PeerLost{peer_});
+    reported_connected_.reset();
+  }
+}
+
+void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
+  if (lane_ == Lane::urgent && logged_refusals_.insert(reason).second) {
+    log_line(LogLevel::error, "no connection to a peer: refused", sentence);
+    if (reason == RefusalReason::removed_member) context_.ports.inbox.post(Expelled{peer_});
+  }
+  if (lane_ == Lane::urgent && reason == RefusalReason::unknown_member) return introduce();
+  end(Ending::refused, sentence);
+}
+
+void PeerChannel::introduce() {
+  state_ = State::introducing;
+  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
+  arm();
+  append_frame(introduction_, FrameKind::roster, encode(Roster{context_.self, context_.members}));
+  if (!is_writing_) on_drained();
+}
+
+void PeerChannel::log_line(LogLevel level, std::string_view fact, std::string_view why) {
+  LogLine line{level, fact, {{"remote-peer-id", raft::describe(peer_)}}};
+  if (!why.empty()) line.fields.push_back({"error", std::string(why)});
+  // The address that was called last. After a move, only this field shows which address is still in use.
+  if (next_address_ > 0) {
+    line.fields.push_back({"remote-peer-url", to_url(addresses_[(next_address_ - 1) % addresses_.size()])});
+  }
+  context_.ports.logger.log({std::move(line)});
+}
+
+}  // namespace metastore::net

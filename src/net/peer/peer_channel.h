@@ -1,0 +1,184 @@
+// One outgoing connection to one peer. It sends a hello, waits for the welcome, then sends messages in order and pings.
+// The peer's own messages arrive on connections that the peer opens (peer_acceptor). The queue is bounded by its lane's
+// limit: when it is full, the newest messages are dropped, as Raft allows. When the connection ends, it connects again
+// with a random, growing backoff.
+#ifndef METASTORE_NET_PEER_PEER_CHANNEL_H_
+#define METASTORE_NET_PEER_PEER_CHANNEL_H_
+
+#include <array>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/histogram.h"
+#include "core/base/limits.h"
+#include "core/base/prng.h"
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+#include "core/host/port/network.h"
+#include "core/replica/peer_messages.h"
+#include "net/peer/peer_address.h"
+#include "net/peer/peer_codec.h"
+#include "net/peer/peer_frame.h"
+
+namespace metastore::net {
+
+/// All of them outlive the link.
+struct PeerPorts {
+  port::Loop& loop;
+  PeerNetworks networks;
+  port::Inbox& inbox;
+  port::Logger& logger;
+};
+
+/// In nanoseconds: from 0.1 ms to 3 s.
+inline constexpr std::array<std::uint64_t, 16> round_trip_bounds = doubling_from<16>(100'000);
+
+/// The figures of one peer, for metrics.
+struct PeerTraffic {
+  std::uint64_t sent_bytes = 0;      ///< On connections to it.
+  std::uint64_t received_bytes = 0;  ///< On connections from it.
+  std::uint64_t messages_dropped = 0;
+  std::uint64_t messages_damaged = 0;
+  std::uint64_t disconnections = 0;
+  Histogram<round_trip_bounds> round_trip_nanoseconds;
+};
+
+/// For metrics; no decision depends on them.
+struct PeerCounts {
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t messages_sent = 0;
+  std::uint64_t messages_received = 0;
+  std::uint64_t messages_dropped = 0;
+  std::uint64_t messages_overflowed = 0;  ///< The dropped ones that found a full queue.
+  std::uint64_t connections = 0;          ///< To peers, each time that one could be used.
+  std::map<MemberId, PeerTraffic> peers;  ///< Those that have channels.
+};
+
+/// Messages that wait to be sent.
+struct PeerQueue {
+  Lane lane = Lane::urgent;
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;
+};
+
+/// Shared by all parts of one link.
+struct PeerContext {
+  PeerPorts ports;
+  Limits limits;
+  PeerIdentity self;
+  FrameBudget budget;
+  PeerCounts counts;
+  /// All members that this one knows, itself included.
+  std::vector<Peer> members;
+  /// From a member of this cluster that is unknown here.
+  std::optional<Roster> introduction;
+  /// Runs soon after such a member has connected, and again after it has introduced itself.
+  port::Task* unknown_called = nullptr;
+};
+
+class PeerChannel final : private port::Connector, private port::ConnectionUser, private port::Task {
+ public:
+  PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng);
+  ~PeerChannel();
+  PeerChannel(const PeerChannel&) = delete;
+  PeerChannel& operator=(const PeerChannel&) = delete;
+
+  /// Queues a message. It is sent by the next flush(), or once the connection is up.
+  void queue(Envelope message);
+  void flush();
+  bool is_connected() const { return state_ == State::connected; }
+  /// For metrics.
+  PeerQueue waiting() const;
+  /// The peer has read everything that was queued, so messages on another connection cannot overtake it.
+  bool is_settled() const { return queue_.empty() && answered_ping_ >= settling_ping_; }
+  /// The peer's data id, once it has published it.
+  void set_data_id(std::uint64_t data_id) { data_id_ = data_id; }
+
+ private:
+  enum class State : std::uint8_t {
+    waiting,
+    calling,
+    greeting,
+    connected,
+    introducing,  ///< This member is unknown there, and sends its roster.
+  };
+  enum class Ending : std::uint8_t {
+    gone,     ///< Refused or broken by the system: the peer's process has most likely ended.
+    silent,   ///< No answer: the peer's state is unknown.
+    refused,  ///< One side rejects the other one.
+  };
+
+  void on_connected(std::unique_ptr<port::Connection> connection) override;
+  void on_connect_failed(const port::ConnectError& error) override;
+  void on_bytes(BytesView bytes) override;
+  void on_drained() override;
+  void on_closed() override;
+  /// The time `due_` has come.
+  void run() override;
+
+  void call();
+  /// False if the frame ended the connection.
+  bool on_frame(const Frame& frame);
+  bool on_welcome(const Frame& frame);
+  void end(Ending ending, std::string_view why);
+  void refuse(RefusalReason reason, const std::string& sentence);
+  /// A peer that has been down does not know members that were added since. It learns them from the roster. A peer of
+  /// an older version discards it.
+  void introduce();
+  void arm();
+  void count_dropped(std::uint64_t messages);
+  void log_line(LogLevel level, std::string_view fact, std::string_view why);
+  Instant now() const { return context_.ports.loop.now(); }
+
+  struct Queued {
+    Envelope message;
+    std::uint64_t bytes = 0;
+  };
+
+  PeerContext& context_;
+  const MemberId peer_;
+  const Lane lane_;
+  PeerTraffic& traffic_;
+  std::vector<PeerAddress> addresses_;
+  std::uint64_t data_id_;
+  Prng prng_;
+
+  State state_ = State::waiting;
+  std::size_t next_address_ = 0;
+  std::uint64_t failures_ = 0;  ///< Since the last welcome.
+  Instant due_;  ///< Waiting: the next call. Calling and greeting: the timeout. Connected: the next ping.
+  std::unique_ptr<port::ConnectAttempt> attempt_;
+  std::unique_ptr<port::Connection> connection_;
+  std::optional<FrameReader> reader_;
+  bool is_writing_ = false;
+  Instant heard_;
+
+  std::deque<Queued> queue_;
+  std::uint64_t queued_bytes_ = 0;
+  std::uint64_t next_ping_ = 1;
+  std::uint64_t settling_ping_ = 0;  ///< Its pong proves that the peer has read everything before it.
+  std::uint64_t answered_ping_ = 0;
+  std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
+  Instant pinged_at_;
+  bool owes_ping_ = false;
+  std::string introduction_;  ///< The frame that is to be sent.
+
+  std::optional<bool> reported_connected_;   ///< The last report to the replica.
+  bool is_loss_logged_ = false;              ///< Since the last welcome.
+  std::set<RefusalReason> logged_refusals_;  ///< Since the last welcome.
+};
+
+/// What a message takes in memory and, nearly, on the wire.
+std::uint64_t size_bytes(const Envelope& message);
+/// The largest payload that a correct message can have.
+std::uint64_t frame_bytes_max(const Limits& limits);
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_CHANNEL_H_

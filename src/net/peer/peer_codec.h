@@ -1,0 +1,97 @@
+// What members exchange when a connection opens: their identities, or a refusal with its reason (decisions: Data id).
+// Raft's own messages are in core/raft/types.h. Decoders accept any bytes and return a value or nothing.
+#ifndef METASTORE_NET_PEER_PEER_CODEC_H_
+#define METASTORE_NET_PEER_PEER_CODEC_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/tagged.h"
+#include "core/base/time.h"
+#include "core/replica/effects.h"
+
+namespace metastore::net {
+
+/// Converts a value of `Limits`.
+constexpr Duration milliseconds(std::uint64_t count) {
+  return Duration::milliseconds(static_cast<std::int64_t>(count));
+}
+
+/// How a member identifies itself to its peers.
+struct PeerIdentity {
+  MemberId member;
+  ClusterId cluster;
+  std::uint64_t data_id = 0;
+  std::uint64_t incarnation = 0;
+  bool operator==(const PeerIdentity&) const = default;
+};
+
+/// Each peer gets two connections, so that large messages do not delay urgent ones.
+enum class Lane : std::uint8_t { urgent = 0, bulk = 1 };
+
+/// Opens a connection.
+struct Hello {
+  PeerIdentity from;
+  MemberId to;
+  Lane lane = Lane::urgent;
+  bool operator==(const Hello&) const = default;
+};
+
+/// Accepts the caller.
+struct Welcome {
+  PeerIdentity from;
+  bool operator==(const Welcome&) const = default;
+};
+
+enum class RefusalReason : std::uint8_t {
+  not_a_peer,  ///< The bytes are not this protocol, or another version of it.
+  wrong_cluster,
+  wrong_member,     ///< The caller expected another member here.
+  unknown_member,   ///< Not in the member table: never added, or not yet known here.
+  removed_member,   ///< Its id can never come back.
+  other_data,       ///< Its data directory is not the one it joined with.
+  old_incarnation,  ///< A later run of the same member has connected before.
+  damaged,          ///< It was accepted, and then sent an invalid frame or message.
+};
+inline constexpr std::uint64_t refusal_reasons = 8;
+
+/// Ends a connection. The sentence is for operators, and says what to do.
+struct Refusal {
+  RefusalReason reason = RefusalReason::not_a_peer;
+  std::string sentence;
+  bool operator==(const Refusal&) const = default;
+};
+
+/// The members of a cluster. For a process that is not a member yet, does not know whether it still is one, or does not
+/// know the sender.
+struct Roster {
+  PeerIdentity from;
+  std::vector<Peer> peers;  ///< As the member table has them, the sender included. Removed members are left out.
+  bool operator==(const Roster&) const = default;
+};
+
+/// No valid hello, welcome, inquiry or refusal is longer.
+inline constexpr std::size_t greeting_bytes_max = 1'024;
+/// Longer rosters are refused.
+inline constexpr std::size_t roster_bytes_max = 1'048'576;
+
+std::string encode(const Hello& hello);
+std::string encode(const Welcome& welcome);
+std::string encode(const Refusal& refusal);
+/// Asks for a Roster. It does not identify the caller.
+std::string encode_inquiry();
+std::string encode(const Roster& roster);
+std::optional<Hello> decode_hello(BytesView bytes);
+bool is_inquiry(BytesView bytes);
+/// Unprintable characters of URLs are replaced.
+std::optional<Roster> decode_roster(BytesView bytes);
+std::optional<Welcome> decode_welcome(BytesView bytes);
+/// Unprintable characters are replaced.
+std::optional<Refusal> decode_refusal(BytesView bytes);
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_CODEC_H_

@@ -1,0 +1,64 @@
+// Asks other members who belongs to the cluster, before this member takes part in it. A joining member must learn the
+// cluster's id, its own id and its peers. It asks all URLs at once, and again after a pause; the first useful answer
+// counts. Answers are trusted, as the flags are that name the URLs.
+#ifndef METASTORE_NET_PEER_PEER_INQUIRY_H_
+#define METASTORE_NET_PEER_PEER_INQUIRY_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/tagged.h"
+#include "core/host/port/loop.h"
+#include "core/host/port/network.h"
+#include "net/peer/peer_address.h"
+#include "net/peer/peer_codec.h"
+
+namespace metastore::net {
+
+class PeerInquiry final : private port::Task {
+ public:
+  struct Subject {
+    std::vector<std::string> urls;    ///< To ask.
+    std::vector<std::string> wanted;  ///< Sorted peer URLs: an answer is useful if it has a member with exactly these.
+    ClusterId cluster;                ///< An answer is useful if it comes from this cluster; 0: from any.
+    Duration patience;                ///< The inquiry ends after this time without a useful answer.
+    bool asks_again = true;           ///< False: it ends as soon as every URL has failed.
+  };
+
+  /// Starts at once, and runs `done` once at the end. The ports and `done` outlive it.
+  PeerInquiry(port::Loop& loop, PeerNetworks networks, Subject subject, port::Task& done);
+  ~PeerInquiry();
+  PeerInquiry(const PeerInquiry&) = delete;
+  PeerInquiry& operator=(const PeerInquiry&) = delete;
+
+  /// The useful answer, else the newest one. The member that gave it is among `peers`, with the URL that was asked.
+  const std::optional<Roster>& roster() const { return roster_; }
+  bool has_ended() const { return has_ended_; }
+
+ private:
+  class Question;
+  friend class Question;
+
+  void ask();
+  void on_answered(Roster roster, const std::string& url);
+  void on_failed();
+  bool is_helpful() const;
+  void end();
+  void run() override;
+
+  port::Loop& loop_;
+  const PeerNetworks networks_;
+  const Subject subject_;
+  const Instant ends_at_;
+  port::Task& done_;
+  std::vector<std::unique_ptr<Question>> questions_;
+  std::size_t open_ = 0;
+  bool has_ended_ = false;
+  std::optional<Roster> roster_;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_INQUIRY_H_

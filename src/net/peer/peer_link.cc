@@ -1,0 +1,131 @@
+#include "net/peer/peer_link.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metastore::net {
+namespace {
+
+/// How long known peers may take to answer who an unknown member is, and the least time between two inquiries.
+constexpr Duration inquiry_time = Duration::seconds(1);
+
+bool is_ordered(const Envelope& message) {
+  if (const auto* append = get_if<raft::AppendRequest>(&message.message)) return !append->entries.empty();
+  return holds_alternative<ProposalForward>(message.message);
+}
+
+}  // namespace
+
+PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports)
+    : context_{ports, limits, self, {limits.peer_receive_bytes_max, 0}, {}, {}, {}, this},
+      acceptor_(context_),
+      prng_(seed, "peers") {}
+
+PeerLink::~PeerLink() { context_.ports.loop.cancel(*this); }
+
+void PeerLink::send(std::vector<Envelope> messages) {
+  for (Envelope& message : messages) {
+    const auto found = peers_.find(message.to);
+    if (found == peers_.end()) {
+      ++context_.counts.messages_dropped;
+      continue;
+    }
+    Channels& channels = *found->second;
+    // The peer refuses entries that overtake others. So while a large message is being sent, entries that follow it use
+    // the same connection.
+    const bool is_bulk = size_bytes(message) > context_.limits.peer_bulk_bytes ||
+                         holds_alternative<SnapshotPart>(message.message) ||
+                         (is_ordered(message) && !channels.bulk.is_settled());
+    (is_bulk ? channels.bulk : channels.urgent).queue(std::move(message));
+  }
+  for (const auto& [id, channels] : peers_) {
+    channels->urgent.flush();
+    channels->bulk.flush();
+  }
+}
+
+void PeerLink::set_peers(std::vector<Peer> peers) {
+  replica_peers_ = std::move(peers);
+  connect();
+}
+
+void PeerLink::learn(const Roster& roster) {
+  const bool is_outdated = std::any_of(replica_peers_.begin(), replica_peers_.end(), [&](const Peer& known) {
+    return known.is_removed &&
+           std::any_of(roster.peers.begin(), roster.peers.end(), [&](const Peer& peer) { return peer.id == known.id; });
+  });
+  // After --force-new-cluster, members of the former cluster may still run. They have the same cluster id, and list
+  // members that were removed here.
+  if (is_outdated || roster.from.cluster != context_.self.cluster) return;
+  roster_peers_ = roster.peers;
+  connect();
+}
+
+void PeerLink::run() {
+  if (const auto roster = std::exchange(context_.introduction, std::nullopt)) return learn(*roster);
+  const Instant now = context_.ports.loop.now();
+  if (inquiry_ != nullptr) {
+    if (!inquiry_->has_ended()) return;
+    const std::optional<Roster> roster = inquiry_->roster();
+    inquiry_.reset();
+    if (roster) learn(*roster);
+    return;
+  }
+  if (now < asks_again_at_) return;
+  asks_again_at_ = now + inquiry_time;
+  // The cluster is given, because members of another cluster may use these URLs by now.
+  PeerInquiry::Subject subject{
+      .urls = {}, .wanted = {}, .cluster = context_.self.cluster, .patience = inquiry_time, .asks_again = false};
+  for (const Peer& peer : replica_peers_) {
+    if (peer.id == context_.self.member) continue;
+    subject.urls.insert(subject.urls.end(), peer.urls.begin(), peer.urls.end());
+  }
+  port::Task& ended = *this;
+  inquiry_ = std::make_unique<PeerInquiry>(context_.ports.loop, context_.ports.networks, std::move(subject), ended);
+}
+
+void PeerLink::connect() {
+  std::vector<Peer> peers = replica_peers_;
+  for (const Peer& peer : roster_peers_) {
+    const bool is_known = std::any_of(replica_peers_.begin(), replica_peers_.end(),
+                                      [&](const Peer& other) { return other.id == peer.id; });
+    if (!is_known) peers.push_back(peer);
+  }
+  context_.members = peers;
+  std::erase_if(peers, [this](const Peer& peer) { return peer.id == context_.self.member; });
+  acceptor_.set_peers(peers);
+  std::map<MemberId, std::unique_ptr<Channels>> next;
+  for (Peer& peer : peers) {
+    if (peer.is_removed) continue;
+    const auto found = peers_.find(peer.id);
+    std::unique_ptr<Channels> channels;
+    if (found != peers_.end() && found->second->peer.urls == peer.urls) {
+      channels = std::move(found->second);
+      channels->urgent.set_data_id(peer.data_id);
+      channels->bulk.set_data_id(peer.data_id);
+    } else {
+      channels.reset(new Channels{peer,
+                                  {context_, peer, Lane::urgent, Prng(prng_.next(), "urgent")},
+                                  {context_, peer, Lane::bulk, Prng(prng_.next(), "bulk")}});
+    }
+    next.insert_or_assign(peer.id, std::move(channels));
+  }
+  peers_ = std::move(next);
+  std::erase_if(context_.counts.peers, [this](const auto& counted) { return !peers_.contains(counted.first); });
+}
+
+std::vector<PeerQueue> PeerLink::queues() const {
+  std::vector<PeerQueue> all;
+  for (const auto& [id, channels] : peers_) {
+    all.push_back(channels->urgent.waiting());
+    all.push_back(channels->bulk.waiting());
+  }
+  return all;
+}
+
+bool PeerLink::is_connected(MemberId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second->urgent.is_connected() && found->second->bulk.is_connected();
+}
+
+}  // namespace metastore::net

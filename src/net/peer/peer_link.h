@@ -1,0 +1,68 @@
+// Sends messages to the other members and receives theirs. It opens two connections to each peer (peer_channel) and
+// accepts theirs (peer_acceptor). Received messages go to the inbox; no decision is made here. Pure: it runs on sockets
+// and in the simulator.
+#ifndef METASTORE_NET_PEER_PEER_LINK_H_
+#define METASTORE_NET_PEER_PEER_LINK_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/host/port/executors.h"
+#include "core/replica/peer_messages.h"
+#include "net/peer/peer_acceptor.h"
+#include "net/peer/peer_channel.h"
+#include "net/peer/peer_codec.h"
+#include "net/peer/peer_inquiry.h"
+
+namespace metastore::net {
+
+class PeerLink final : public port::PeerExecutor, private port::Task {
+ public:
+  /// `seed` is for the random backoff.
+  PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports);
+  ~PeerLink();
+  PeerLink(const PeerLink&) = delete;
+  PeerLink& operator=(const PeerLink&) = delete;
+
+  /// Takes the connections of every listener on a peer URL. All callers are refused before the first set_peers().
+  port::Acceptor& acceptor() { return acceptor_; }
+  void send(std::vector<Envelope> messages) override;
+  void set_peers(std::vector<Peer> peers) override;
+
+  /// Whether messages of every size reach `peer` now, as far as this member can know.
+  bool is_connected(MemberId peer) const;
+  const PeerIdentity& self() const { return context_.self; }
+  const PeerCounts& counts() const { return context_.counts; }
+  /// For metrics: what is queued for each peer and lane.
+  std::vector<PeerQueue> queues() const;
+
+ private:
+  /// An unknown member has connected. It may have been added while this member was down, and may lead by now. So the
+  /// known peers are asked who belongs to the cluster. They may have left for good by now, so the caller sends its
+  /// roster too, unless it is of an older version. Also runs when a roster has arrived.
+  void run() override;
+  void learn(const Roster& roster);
+  void connect();
+
+  struct Channels {
+    Peer peer;
+    PeerChannel urgent;
+    PeerChannel bulk;
+  };
+
+  PeerContext context_;
+  PeerAcceptor acceptor_;
+  Prng prng_;
+  std::vector<Peer> replica_peers_;  ///< From the replica.
+  std::vector<Peer> roster_peers_;   ///< From a roster, until the replica knows them.
+  std::unique_ptr<PeerInquiry> inquiry_;
+  Instant asks_again_at_ = Instant::from_nanoseconds(0);
+  std::map<MemberId, std::unique_ptr<Channels>> peers_;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_LINK_H_

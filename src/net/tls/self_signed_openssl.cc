@@ -1,0 +1,105 @@
+#include "net/tls/self_signed_openssl.h"
+
+#include <openssl/ec.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <memory>
+
+#include "core/base/assert.h"
+
+namespace metastore::net {
+namespace {
+
+constexpr std::uint64_t seconds_a_year = 365 * 24 * 3'600;
+/// Later dates than year 9999 cannot be written.
+constexpr std::uint64_t years_max = 7'000;
+
+void extend(X509& certificate, int extension, const std::string& value) {
+  X509V3_CTX context;
+  X509V3_set_ctx(&context, &certificate, &certificate, nullptr, nullptr, 0);
+  X509_EXTENSION* made = X509V3_EXT_conf_nid(nullptr, &context, extension, value.c_str());
+  ASSERT(made != nullptr && X509_add_ext(&certificate, made, -1) == 1);
+  X509_EXTENSION_free(made);
+}
+
+std::string content_of(const std::filesystem::path& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+/// The file gets its name once it is complete.
+bool store(const std::filesystem::path& path, const std::string& content) {
+  const std::filesystem::path unfinished = path.string() + ".tmp";
+  std::ofstream file(unfinished, std::ios::binary | std::ios::trunc);
+  std::error_code error;
+  std::filesystem::permissions(unfinished, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write,
+                               error);
+  file << content;
+  file.close();
+  if (!file.fail() && !error) std::filesystem::rename(unfinished, path, error);
+  return !file.fail() && !error;
+}
+
+}  // namespace
+
+std::string make_self_signed(const std::vector<std::string>& hosts, std::uint64_t years) {
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> made(X509_new(), X509_free);
+  ASSERT(key != nullptr && made != nullptr);
+  X509& certificate = *made;
+  X509_set_version(&certificate, X509_VERSION_3);
+  std::array<unsigned char, 16> serial{};
+  ASSERT(RAND_bytes(serial.data(), serial.size()) == 1);
+  serial.front() &= 0x7f;
+  BIGNUM* number = BN_bin2bn(serial.data(), serial.size(), nullptr);
+  BN_to_ASN1_INTEGER(number, X509_get_serialNumber(&certificate));
+  BN_free(number);
+  X509_gmtime_adj(X509_getm_notBefore(&certificate), 0);
+  X509_gmtime_adj(X509_getm_notAfter(&certificate), static_cast<long>(std::min(years, years_max) * seconds_a_year));
+  X509_NAME* name = X509_get_subject_name(&certificate);
+  X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, reinterpret_cast<const unsigned char*>("etcd"), -1, -1, 0);
+  X509_set_issuer_name(&certificate, name);
+  X509_set_pubkey(&certificate, key.get());
+  extend(certificate, NID_key_usage, "critical,digitalSignature,keyEncipherment");
+  extend(certificate, NID_ext_key_usage, "serverAuth,clientAuth");
+  std::string names;
+  for (const std::string& host : hosts) {
+    ASN1_OCTET_STRING* address = a2i_IPADDRESS(host.c_str());
+    names += (names.empty() ? "" : ",") + std::string(address != nullptr ? "IP:" : "DNS:") + host;
+    ASN1_OCTET_STRING_free(address);
+  }
+  if (!names.empty()) extend(certificate, NID_subject_alt_name, names);
+  ASSERT(X509_sign(&certificate, key.get(), EVP_sha256()) > 0);
+
+  const std::unique_ptr<BIO, decltype(&BIO_free_all)> out(BIO_new(BIO_s_mem()), BIO_free_all);
+  ASSERT(PEM_write_bio_X509(out.get(), &certificate) == 1);
+  ASSERT(PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
+  std::string pem(BIO_ctrl_pending(out.get()), '\0');
+  BIO_read(out.get(), pem.data(), static_cast<int>(pem.size()));
+  return pem;
+}
+
+Status<std::string> find_self_signed(const std::string& directory, const std::vector<std::string>& hosts,
+                                     std::uint64_t years, std::string& pem) {
+  const std::filesystem::path certificate = std::filesystem::path(directory) / "cert.pem";
+  const std::filesystem::path key = std::filesystem::path(directory) / "key.pem";
+  std::error_code error;
+  if (std::filesystem::exists(certificate, error) && std::filesystem::exists(key, error)) {
+    pem = content_of(certificate) + content_of(key);
+    return Done{};
+  }
+  pem = make_self_signed(hosts, years);
+  const std::size_t end = pem.find("-----BEGIN PRIVATE KEY");
+  std::filesystem::create_directories(directory, error);
+  if (!error && store(key, pem.substr(end)) && store(certificate, pem.substr(0, end))) return Done{};
+  return "cannot write the certificate of this member to " + directory;
+}
+
+}  // namespace metastore::net

@@ -1,0 +1,123 @@
+#include "net/tls/tls_connection_openssl.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <array>
+#include <utility>
+
+#include "core/base/assert.h"
+
+namespace metastore::net {
+namespace {
+
+/// Room for what one turn reads from a socket, and the rest of a record from the turn before.
+constexpr std::size_t read_bytes_max = 96 * 1024;
+
+}  // namespace
+
+std::string take_output(ssl_st* ssl) {
+  BIO* output = SSL_get_wbio(ssl);
+  std::string bytes(BIO_ctrl_pending(output), '\0');
+  if (!bytes.empty()) BIO_read(output, bytes.data(), static_cast<int>(bytes.size()));
+  return bytes;
+}
+
+TlsConnection::TlsConnection(port::Loop& loop, std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending,
+                             std::function<void(TlsConnection&)> on_end)
+    : loop_(loop), raw_(std::move(raw)), ssl_(std::move(ssl)), on_end_(std::move(on_end)), is_sending_(is_sending) {
+  raw_->set_user(*this);
+}
+
+TlsConnection::~TlsConnection() {
+  loop_.cancel(*this);
+  on_end_(*this);
+}
+
+void TlsConnection::set_user(port::ConnectionUser& user) {
+  user_ = &user;
+  raw_->pause_reading(is_paused_);
+  loop_.run_soon(*this);
+}
+
+void TlsConnection::write(std::string bytes) {
+  ASSERT(!is_writing_ && !is_shut_down_);
+  is_writing_ = true;
+  ERR_clear_error();
+  std::size_t written = 0;
+  if (SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) != 1) return cut_off();
+  send();
+}
+
+void TlsConnection::pause_reading(bool paused) {
+  is_paused_ = paused;
+  raw_->pause_reading(paused);
+  if (!paused) loop_.run_soon(*this);
+}
+
+void TlsConnection::shut_down() {
+  if (std::exchange(is_shut_down_, true)) return;
+  ERR_clear_error();
+  SSL_shutdown(ssl_.get());
+  send();
+}
+
+void TlsConnection::cut_off() {
+  has_ended_ = true;
+  loop_.run_soon(*this);
+}
+
+void TlsConnection::on_bytes(BytesView bytes) {
+  if (has_ended_ || user_ == nullptr) return;
+  BIO_write(SSL_get_rbio(ssl_.get()), bytes.data(), static_cast<int>(bytes.size()));
+  read();
+}
+
+void TlsConnection::on_drained() {
+  is_sending_ = false;
+  send();
+}
+
+void TlsConnection::on_closed() {
+  if (port::ConnectionUser* user = std::exchange(user_, nullptr)) user->on_closed();
+}
+
+void TlsConnection::run() {
+  if (has_ended_) return on_closed();
+  if (!is_paused_) read();
+}
+
+void TlsConnection::read() {
+  // One for all connections: its content is only used during the call of on_bytes.
+  static thread_local std::array<char, read_bytes_max> buffer;
+  std::size_t size = 0;
+  ERR_clear_error();
+  int status = 1;
+  while (status == 1 && size < buffer.size()) {
+    std::size_t count = 0;
+    status = SSL_read_ex(ssl_.get(), buffer.data() + size, buffer.size() - size, &count);
+    size += count;
+  }
+  if (status == 1) {
+    loop_.run_soon(*this);  // There may be more.
+  } else if (SSL_get_error(ssl_.get(), status) != SSL_ERROR_WANT_READ) {
+    cut_off();
+  }
+  // An answer to a change of keys, or an alert.
+  send();
+  // The user may destroy this connection.
+  if (size > 0 && user_ != nullptr) user_->on_bytes(BytesView(buffer.data(), size));
+}
+
+void TlsConnection::send() {
+  if (is_sending_) return;
+  std::string output = take_output(ssl_.get());
+  if (!output.empty()) {
+    is_sending_ = true;
+    return raw_->write(std::move(output));
+  }
+  if (is_shut_down_) raw_->shut_down();
+  if (std::exchange(is_writing_, false) && user_ != nullptr) user_->on_drained();
+}
+
+}  // namespace metastore::net

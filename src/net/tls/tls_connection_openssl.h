@@ -1,0 +1,67 @@
+// An encrypted connection, after its handshake. It encrypts on the loop's thread what its user writes, and decrypts
+// what arrives. OpenSSL touches no socket: the bytes come from and go to another Connection.
+#ifndef METASTORE_NET_TLS_TLS_CONNECTION_OPENSSL_H_
+#define METASTORE_NET_TLS_TLS_CONNECTION_OPENSSL_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/host/port/loop.h"
+#include "core/host/port/network.h"
+#include "net/tls/tls_context_openssl.h"
+
+namespace metastore::net {
+
+/// Removes the bytes that OpenSSL wants to send.
+std::string take_output(ssl_st* ssl);
+
+class TlsConnection final : public port::Connection, private port::ConnectionUser, private port::Task {
+ public:
+  /// Requires: reading from `raw` is paused. `is_sending`: the last bytes of the handshake are still being written.
+  /// `on_end` is called by the destructor.
+  TlsConnection(port::Loop& loop, std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending,
+                std::function<void(TlsConnection&)> on_end);
+  ~TlsConnection() override;
+  TlsConnection(const TlsConnection&) = delete;
+  TlsConnection& operator=(const TlsConnection&) = delete;
+
+  void set_user(port::ConnectionUser& user) override;
+  void write(std::string bytes) override;
+  void pause_reading(bool paused) override;
+  void shut_down() override;
+  std::string_view remote_address() const override { return raw_->remote_address(); }
+  bool is_encrypted() const override { return true; }
+  std::string_view common_name() const override { return common_name_; }
+
+  ssl_st* ssl() const { return ssl_.get(); }
+  /// Its user gets on_closed soon.
+  void cut_off();
+
+ private:
+  void on_bytes(BytesView bytes) override;
+  void on_drained() override;
+  void on_closed() override;
+  /// Delivers what had arrived before there was a user, or the end.
+  void run() override;
+
+  void read();
+  void send();
+
+  port::Loop& loop_;
+  const std::unique_ptr<port::Connection> raw_;
+  const SslPointer ssl_;
+  const std::string common_name_ = verified_common_name(ssl_.get());
+  const std::function<void(TlsConnection&)> on_end_;
+  port::ConnectionUser* user_ = nullptr;
+  bool is_paused_ = false;
+  bool is_writing_ = false;  ///< The user waits for on_drained.
+  bool is_sending_ = false;  ///< `raw_` has a write under way.
+  bool is_shut_down_ = false;
+  bool has_ended_ = false;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_TLS_TLS_CONNECTION_OPENSSL_H_

@@ -1,0 +1,101 @@
+// What TLS needs for one purpose, the clients or the peers: this member's certificate, the authorities that it trusts,
+// and the rules for the other side's certificate. A context never changes. When a file has new content, TlsContexts
+// makes a new one. Both may be used by several threads.
+#ifndef METASTORE_NET_TLS_TLS_CONTEXT_OPENSSL_H_
+#define METASTORE_NET_TLS_TLS_CONTEXT_OPENSSL_H_
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "net/tls/tls_settings.h"
+
+struct ssl_st;
+struct ssl_ctx_st;
+struct x509_store_ctx_st;
+
+namespace metastore::net {
+
+struct SslDeleter {
+  void operator()(ssl_st* ssl) const;
+};
+using SslPointer = std::unique_ptr<ssl_st, SslDeleter>;
+
+/// Why OpenSSL has not accepted a certificate, in Go's words, which people search logs for. `verdict`: X509_V_ERR_*.
+std::string describe_refusal(long verdict);
+
+/// The common name in the other side's certificate. Empty unless the handshake has verified one.
+std::string verified_common_name(ssl_st* ssl);
+
+class TlsContext {
+ public:
+  /// The content of the files that the settings name.
+  struct Files {
+    std::string certificate;
+    std::string key;
+    std::string client_certificate;
+    std::string client_key;
+    std::string authorities;
+    std::string revocations;
+    bool operator==(const Files&) const = default;
+  };
+  /// Errors: a sentence that names the file.
+  static Result<Files, std::string> read(const TlsSettings& settings);
+  static Result<std::shared_ptr<const TlsContext>, std::string> make(const TlsSettings& settings, const Files& files);
+  ~TlsContext();
+  TlsContext(const TlsContext&) = delete;
+  TlsContext& operator=(const TlsContext&) = delete;
+
+  /// For a connection that was accepted.
+  SslPointer accept() const;
+  /// For a connection to `host`, which the other side's certificate must name.
+  SslPointer connect(const std::string& host) const;
+
+  /// Judges the certificate of an open connection, which another context has accepted. Returns why it is refused now.
+  std::optional<std::string> judge_again(ssl_st* ssl) const;
+  /// Returns why a connection that was accepted from `address` ("127.0.0.1:2380") is refused: its certificate names
+  /// other hosts. This may look up names, and so take seconds.
+  std::optional<std::string> judge_address(ssl_st* ssl, std::string_view address) const;
+
+ private:
+  explicit TlsContext(const TlsSettings& settings) : settings_(settings) {}
+
+  /// OpenSSL's callback for each certificate of a chain. It adds the rules of the settings.
+  static int on_verified(int is_valid, x509_store_ctx_st* check);
+
+  const TlsSettings settings_;
+  ssl_ctx_st* server_ = nullptr;  ///< Null if there is no certificate: then nothing can be accepted.
+  ssl_ctx_st* client_ = nullptr;
+  std::set<std::string> revoked_;  ///< Serial numbers.
+};
+
+/// The newest context. Files are compared by content, because links to them may be replaced.
+class TlsContexts {
+ public:
+  static Result<std::unique_ptr<TlsContexts>, std::string> open(const TlsSettings& settings);
+
+  /// Reads the files again. May block.
+  std::shared_ptr<const TlsContext> current();
+  /// Why new content was not taken, once for each. The former context stays in force.
+  std::vector<std::string> take_warnings();
+
+ private:
+  explicit TlsContexts(const TlsSettings& settings) : settings_(settings) {}
+
+  const TlsSettings settings_;
+  std::mutex mutex_;
+  // Under the mutex:
+  std::shared_ptr<const TlsContext> context_;
+  TlsContext::Files files_;
+  std::string last_warning_;
+  std::vector<std::string> warnings_;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_TLS_TLS_CONTEXT_OPENSSL_H_

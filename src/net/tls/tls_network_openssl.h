@@ -1,0 +1,113 @@
+// TLS over another Network: what it accepts and connects is encrypted, and the other side's certificate was judged.
+// When certificates, authorities or revocations change, open connections are judged again. Callers that do not complete
+// their handshake cost bounded memory and no time of the loop.
+#ifndef METASTORE_NET_TLS_TLS_NETWORK_OPENSSL_H_
+#define METASTORE_NET_TLS_TLS_NETWORK_OPENSSL_H_
+
+#include <list>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/log_line.h"
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+#include "core/host/port/network.h"
+#include "net/tls/tls_connection_openssl.h"
+#include "net/tls/tls_context_openssl.h"
+#include "net/tls/tls_handshake_openssl.h"
+
+namespace metastore::net {
+
+/// All of them outlive the network.
+struct TlsPorts {
+  port::Loop& loop;
+  port::Network& network;
+  port::Logger& logger;
+};
+
+/// Outlives its connections, listeners and attempts.
+class TlsNetwork final : public port::Network, private port::Task {
+ public:
+  using Listening = Result<std::unique_ptr<port::Listener>, port::NetworkError>;
+
+  /// `workers`, at least one, compute handshakes. `refusal`: the log line about a caller that is refused.
+  TlsNetwork(std::unique_ptr<TlsContexts> contexts, const TlsPorts& ports,
+             std::vector<std::unique_ptr<port::Worker>> workers, std::string_view refusal);
+  ~TlsNetwork() override;
+  TlsNetwork(const TlsNetwork&) = delete;
+  TlsNetwork& operator=(const TlsNetwork&) = delete;
+
+  Listening listen(std::string_view host, int port, port::Acceptor& acceptor) override {
+    return listen_for(host, port, acceptor, false);
+  }
+  std::unique_ptr<port::ConnectAttempt> connect(std::string_view host, int port, port::Connector& connector) override;
+  /// The same network, but it also accepts connections without TLS.
+  port::Network& mixed() { return mixed_; }
+
+ private:
+  class Pending;
+  class Listener;
+  class Attempt;
+  using Stage = std::list<std::unique_ptr<Pending>>;
+
+  struct Mixed final : port::Network {
+    explicit Mixed(TlsNetwork& network) : owner(network) {}
+    Listening listen(std::string_view host, int port, port::Acceptor& acceptor) override {
+      return owner.listen_for(host, port, acceptor, true);
+    }
+    std::unique_ptr<port::ConnectAttempt> connect(std::string_view host, int port,
+                                                  port::Connector& connector) override {
+      return owner.connect(host, port, connector);
+    }
+    TlsNetwork& owner;
+  };
+
+  /// Reads the files again, away from the loop.
+  struct Reload final : port::Job {
+    explicit Reload(TlsNetwork& network) : owner(network) {}
+    void run() override { context = owner.contexts_->current(); }
+    void done() override { owner.on_reloaded(); }
+    TlsNetwork& owner;
+    std::shared_ptr<const TlsContext> context;
+  };
+
+  Listening listen_for(std::string_view host, int port, port::Acceptor& acceptor, bool accepts_plain);
+  Pending& begin(std::unique_ptr<port::Connection> raw, TlsHandshake::Options options);
+  std::unique_ptr<port::Connection> open(std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending);
+  void on_refused(const std::string& address, const std::string& why);
+  void on_reloaded();
+  void run_next();
+  /// Gives work to free workers. The newest caller comes first: in a flood, the others may have given up already.
+  void dispatch();
+  /// Time to reload, or to judge some more of the open connections.
+  void run() override;
+
+  const std::unique_ptr<TlsContexts> contexts_;
+  const TlsPorts ports_;
+  std::vector<std::unique_ptr<port::Worker>> workers_;
+  std::vector<port::Worker*> free_workers_;
+  const std::string_view refusal_;
+  Mixed mixed_{*this};
+
+  // Handshakes. The oldest is at the front.
+  Stage silent_;     ///< Nothing has arrived yet.
+  Stage ready_;      ///< They wait for a worker.
+  Stage computing_;  ///< A worker has them.
+  Stage half_open_;  ///< The other side is to answer.
+
+  std::set<TlsConnection*> connections_;
+  std::set<TlsConnection*> to_judge_;  ///< Those that the newest context has not judged yet.
+  Reload reload_{*this};
+  std::shared_ptr<const TlsContext> judge_;
+
+  Instant next_line_ = Instant::from_nanoseconds(0);  ///< When refusals are logged again.
+  std::uint64_t lines_left_ = 0;
+  std::uint64_t suppressed_ = 0;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_TLS_TLS_NETWORK_OPENSSL_H_

@@ -1,0 +1,106 @@
+#include "server/flags/config_file.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "server/flags/yaml_settings.h"
+
+namespace metastore::server {
+namespace {
+
+/// The start of a key, and what stands for it in the flag's name. The first match counts.
+/// Source: the JSON names in etcd's embed.Config.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 10> sections = {{
+    {"client-transport-security.allowed-", "client-cert-allowed-"},
+    {"client-transport-security.", ""},
+    {"peer-transport-security.allowed-", "peer-cert-allowed-"},
+    {"peer-transport-security.", "peer-"},
+    {"socket-options.", "socket-"},
+    {"discovery-config.client.auth.username", "discovery-user"},
+    {"discovery-config.client.auth.password", "discovery-password"},
+    {"discovery-config.client.secure.", "discovery-"},
+    {"discovery-config.client.", "discovery-"},
+    {"discovery-config.", "discovery-"},
+}};
+
+std::string flag_of_key(const std::string& key) {
+  for (const auto& [section, prefix] : sections) {
+    if (key.starts_with(section)) return std::string(prefix) + key.substr(section.size());
+  }
+  return key;
+}
+
+/// The value as the command line has it. YAML has more words for booleans, and durations are nanoseconds.
+std::string flag_text(const FlagRow& row, const std::string& value) {
+  if (row.is_boolean) {
+    for (const char* yes : {"y", "Y", "yes", "Yes", "YES", "on", "On", "ON"}) {
+      if (value == yes) return "true";
+    }
+    for (const char* no : {"n", "N", "no", "No", "NO", "off", "Off", "OFF"}) {
+      if (value == no) return "false";
+    }
+  }
+  return row.is_duration && value.find_first_not_of("-0123456789") == std::string::npos ? value + "ns" : value;
+}
+
+Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
+  const std::string flag = flag_of_key(setting.key);
+  const auto warn = [&](const std::string& what) {
+    flags.warnings.push_back(flags.config_file + ", " + setting.about(setting.key + what));
+  };
+  if (std::ranges::any_of(sections, [&](const auto& section) { return section.first == setting.key + "."; })) {
+    return setting.about(setting.key + " takes indented settings of the form 'name: value'");
+  }
+  if (const auto absent = std::ranges::find(absent_flags(), flag, &AbsentFlag::flag); absent != absent_flags().end()) {
+    flags.absent.push_back({&*absent, flags.config_file + ", " + setting.about(setting.key), setting.value});
+    return Done{};
+  }
+  const auto row = std::ranges::find(flag_rows(), flag.substr(0, flag.find('.')), &FlagRow::flag);
+  if (row == flag_rows().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
+    warn(" is unknown and ignored");
+    return Done{};
+  }
+  if (row->flag != flag)
+    return setting.about(std::string(row->flag) +
+                         " takes a value, not settings; check the indentation, or quote the value");
+  if (const Complaint complaint = row->set(flags, flag_text(*row, setting.value)); !complaint.empty()) {
+    return setting.about("invalid value \"" + setting.value + "\" for " + setting.key + ": " + std::string(complaint));
+  }
+  if (!flags.given.insert(row->flag).second) warn(" overrides line " + std::to_string(flags.lines[row->flag]));
+  flags.lines[row->flag] = setting.line;
+  return Done{};
+}
+
+}  // namespace
+
+Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
+  const auto wrong = [&](const std::string& what) { return bad_configuration(typed.config_file + ", " + what); };
+  const auto settings = yaml_settings(text);
+  if (!settings) return wrong(settings.error());
+  Flags flags;
+  flags.config_file = typed.config_file;
+  for (const YamlSetting& setting : settings.value()) {
+    if (const auto taken = take_setting(setting, flags); !taken) return wrong(taken.error());
+  }
+  // etcd demands this flag beside --listen-client-urls only on the command line.
+  if (flags.given.contains("listen-client-urls")) flags.given.insert("advertise-client-urls");
+  for (const std::string_view flag : typed.given) {
+    if (flag != "config-file") flags.warnings.push_back("--" + std::string(flag) + " is ignored beside --config-file");
+  }
+  return flags;
+}
+
+std::string with_lines(std::string sentence, const Flags& flags) {
+  std::string lines;
+  for (std::size_t at = sentence.find("--"); at != std::string::npos; at = sentence.find("--", at + 2)) {
+    const std::size_t end = sentence.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at);
+    const auto found = flags.lines.find(std::string_view(sentence).substr(at + 2, end - at - 2));
+    if (found != flags.lines.end()) lines += ", line " + std::to_string(found->second);
+  }
+  if (!lines.empty()) sentence += " (" + flags.config_file + lines + ")";
+  return sentence;
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,22 @@
+// The file of --config-file as flags. Its keys are the names of flags, and etcd's sections for TLS, sockets and
+// discovery (etcd: Flags). It replaces the command line and the environment.
+#ifndef METASTORE_SERVER_FLAGS_CONFIG_FILE_H_
+#define METASTORE_SERVER_FLAGS_CONFIG_FILE_H_
+
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+#include "server/flags/flags.h"
+
+namespace metastore::server {
+
+/// `text`: the contents of `typed.config_file`. The other flags of `typed` are ignored, with a warning.
+Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text);
+
+/// Adds to `sentence` the lines of the file that set the flags which it names.
+std::string with_lines(std::string sentence, const Flags& flags);
+
+}  // namespace metastore::server
+
+#endif  // METASTORE_SERVER_FLAGS_CONFIG_FILE_H_

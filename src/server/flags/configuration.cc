@@ -1,0 +1,442 @@
+#include "server/flags/configuration.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <utility>
+
+#include "core/base/utf8.h"
+#include "core/replica/config.h"
+#include "server/flags/config_file.h"
+#include "server/flags/initial_cluster.h"
+
+namespace metastore::server {
+namespace {
+
+/// The result of a check: nothing, or a sentence that says what to change.
+using Verdict = Status<std::string>;
+
+constexpr std::uint64_t election_timeout_max = 50'000;
+constexpr std::uint64_t request_bytes_max_max = 512 << 20;
+constexpr std::uint64_t streams_max = 4'294'967'295;
+constexpr Duration watch_progress_interval_min = Duration::milliseconds(100);
+constexpr Duration peer_silence_min = Duration::seconds(5);
+constexpr Duration peer_silence_max = Duration::seconds(86'400);
+
+Verdict check_timing(const Flags& flags) {
+  const std::string heartbeat = std::to_string(flags.heartbeat_interval) + "ms";
+  const std::string election = std::to_string(flags.election_timeout) + "ms";
+  if (flags.heartbeat_interval == 0) return "--heartbeat-interval must be >0 (set to " + heartbeat + ")";
+  if (flags.election_timeout > election_timeout_max) {
+    return "--election-timeout[" + election + "] is too long, and should be set less than 50000ms";
+  }
+  if (flags.heartbeat_interval > flags.election_timeout / 5) {
+    return "--election-timeout[" + election + "] should be at least as 5 times as --heartbeat-interval[" + heartbeat +
+           "]";
+  }
+  return Done{};
+}
+
+Verdict check_limits(const Flags& flags) {
+  if (flags.max_request_bytes == 0 || flags.max_request_bytes > request_bytes_max_max) {
+    return "--max-request-bytes must be from 1 to " + std::to_string(request_bytes_max_max);
+  }
+  if (flags.max_txn_ops == 0) return std::string("--max-txn-ops must be >0");
+  if (flags.max_concurrent_streams == 0 || flags.max_concurrent_streams > streams_max) {
+    return "--max-concurrent-streams must be from 1 to " + std::to_string(streams_max);
+  }
+  if (flags.snapshot_count == 0) return std::string("--snapshot-count must be >0");
+  if (flags.compaction_batch_limit == 0) return std::string("--compaction-batch-limit must be >0");
+  const std::pair<const char*, Duration> durations[] = {
+      {"--grpc-keepalive-min-time", flags.grpc_keepalive_min_time},
+      {"--grpc-keepalive-interval", flags.grpc_keepalive_interval},
+      {"--grpc-keepalive-timeout", flags.grpc_keepalive_timeout},
+      {"--watch-progress-notify-interval", flags.watch_progress_notify_interval},
+      {"--discovery-dial-timeout", flags.discovery_dial_timeout},
+      {"--discovery-request-timeout", flags.discovery_request_timeout},
+      {"--discovery-keepalive-time", flags.discovery_keepalive_time},
+      {"--discovery-keepalive-timeout", flags.discovery_keepalive_timeout},
+      {"--compaction-sleep-interval", flags.compaction_sleep_interval},
+      {"--corrupt-check-time", flags.corrupt_check_time},
+      {"--warning-apply-duration", flags.warning_apply_duration},
+      {"--warning-unary-request-duration", flags.warning_unary_request_duration},
+      {"--backend-batch-interval", flags.backend_batch_interval}};
+  for (const auto& [flag, duration] : durations) {
+    if (duration < Duration()) return std::string(flag) + " must not be negative";
+  }
+  return Done{};
+}
+
+Verdict check_engine(const Flags& flags) {
+  if (flags.engine == "lmdb" || flags.engine == "memory") return Done{};
+  return "--engine must be 'lmdb' or 'memory' (set to '" + flags.engine + "')";
+}
+
+Verdict check_choices(const Flags& flags) {
+  if (flags.backend_bbolt_freelist_type != "map" && flags.backend_bbolt_freelist_type != "array") {
+    return "--backend-bbolt-freelist-type must be 'map' or 'array' (set to '" + flags.backend_bbolt_freelist_type +
+           "')";
+  }
+  if (flags.distributed_tracing_sampling_rate > 1'000'000)
+    return std::string("--distributed-tracing-sampling-rate must be at most 1000000");
+  for (const std::string& origin : list_of(flags.cors)) {
+    if (origin == "*" || parse_url(origin) || parse_url(origin + ":443")) continue;
+    return "--cors: '" + origin + "' is no origin; write https://HOST or https://HOST:PORT";
+  }
+  if (flags.metrics != "basic" && flags.metrics != "extensive") {
+    return "--metrics must be 'basic' or 'extensive' (set to '" + flags.metrics + "')";
+  }
+  return Done{};
+}
+
+/// Settings that are ignored while the member serves.
+std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
+  std::vector<std::string> warnings = flags.warnings;
+  for (const AbsentSetting& setting : flags.absent) {
+    if (setting.flag->absence != Absence::ignored || setting.asks_for_nothing()) continue;
+    warnings.push_back(setting.spelled + " is ignored: this build has nothing like it");
+  }
+  const Flags defaults;
+  const auto ignore = [&](auto Flags::* field, const std::string& flag) {
+    if (flags.*field != defaults.*field) warnings.push_back(flag + " is ignored: this build has nothing like it");
+  };
+  ignore(&Flags::backend_bbolt_freelist_type, "--backend-bbolt-freelist-type");
+  ignore(&Flags::enable_pprof, "--enable-pprof");
+  ignore(&Flags::downgrade_check_time, "--downgrade-check-time");
+  ignore(&Flags::enable_distributed_tracing, "--enable-distributed-tracing");
+  ignore(&Flags::distributed_tracing_address, "--distributed-tracing-address");
+  ignore(&Flags::distributed_tracing_service_name, "--distributed-tracing-service-name");
+  ignore(&Flags::distributed_tracing_instance_id, "--distributed-tracing-instance-id");
+  ignore(&Flags::distributed_tracing_sampling_rate, "--distributed-tracing-sampling-rate");
+  if (log.rotation && log.files.empty())
+    warnings.emplace_back("--enable-log-rotation is ignored: --log-outputs names no file");
+  if (flags.unsafe_no_fsync) warnings.emplace_back("--unsafe-no-fsync is set: a power cut loses or damages data");
+  return warnings;
+}
+
+/// Refuses absent flags that must not be ignored.
+Verdict check_absent(const Flags& flags, Absence absence) {
+  for (const AbsentSetting& setting : flags.absent) {
+    if (setting.flag->absence == absence && !setting.asks_for_nothing()) return setting.refusal();
+  }
+  return Done{};
+}
+
+/// Whether listening at `url` includes listening at `other`, whatever their schemes are.
+bool covers(const Url& url, const Url& other) {
+  if (url.port != other.port) return false;
+  if (url.is_unix()) return url.host == other.host;
+  // Both wildcards stand for all addresses of both families.
+  return url.host == other.host || url.host == "0.0.0.0" || url.host == "::" ||
+         (url.host == "localhost" && (other.host == "127.0.0.1" || other.host == "::1"));
+}
+
+/// Parses `list` and drops duplicates.
+Result<std::vector<Url>, std::string> urls_of(std::string_view flag, const std::string& list) {
+  const Result<std::vector<Url>, std::string> urls = parse_urls(list);
+  if (!urls) return "--" + std::string(flag) + ": " + urls.error();
+  std::vector<Url> unique;
+  for (const Url& url : urls.value()) {
+    if (std::find(unique.begin(), unique.end(), url) == unique.end()) unique.push_back(url);
+  }
+  return unique;
+}
+
+/// Drops duplicates, and addresses that `others` cover with the same scheme.
+std::vector<Url> without_covered(const std::vector<Url>& urls, const std::vector<Url>& others) {
+  std::vector<Url> left;
+  for (const Url& url : urls) {
+    const auto is_covering = [&url](const Url& other) { return other.scheme == url.scheme && covers(other, url); };
+    if (std::any_of(others.begin(), others.end(), is_covering)) continue;
+    if (std::any_of(left.begin(), left.end(), is_covering)) continue;
+    std::erase_if(left, [&url](const Url& other) { return other.scheme == url.scheme && covers(url, other); });
+    left.push_back(url);
+  }
+  return left;
+}
+
+Result<std::vector<Url>, std::string> listen_urls_of(std::string_view flag, const std::string& list) {
+  Result<std::vector<Url>, std::string> urls = urls_of(flag, list);
+  if (!urls) return urls;
+  for (const Url& url : urls.value()) {
+    if (!url.is_unix() && !is_address(url.host)) {
+      return "--" + std::string(flag) + ": expected IP in URL for binding (" + to_string(url) +
+             "); use an IP address or localhost";
+    }
+  }
+  return urls;
+}
+
+struct ListenUrls {
+  std::string flag;
+  std::vector<Url> urls;
+};
+
+/// One port cannot be opened twice. Only clients can use the same address with and without TLS.
+Verdict check_ports(const ListenUrls& some, const ListenUrls& others) {
+  const bool may_share = some.flag.starts_with("--listen-client-") && others.flag == some.flag;
+  for (const Url& url : some.urls) {
+    for (const Url& other : others.urls) {
+      const bool is_same = some.flag == others.flag && url == other;
+      if (is_same || (may_share && url.host == other.host) || (!covers(url, other) && !covers(other, url))) continue;
+      return some.flag + " has " + to_string(url) + " and " + others.flag + " has " + to_string(other) +
+             "; give each a port of its own";
+    }
+  }
+  return Done{};
+}
+
+std::vector<std::string> texts_of(const std::vector<Url>& urls) {
+  std::vector<std::string> texts;
+  for (const Url& url : urls) texts.push_back(to_string(url));
+  return texts;
+}
+
+Result<Retention, std::string> retention_of(const Flags& flags) {
+  const std::string& text = flags.auto_compaction_retention;
+  const bool by_revisions = flags.auto_compaction_mode == "revision";
+  if (!by_revisions && flags.auto_compaction_mode != "periodic") {
+    return "--auto-compaction-mode must be 'periodic' or 'revision' (set to '" + flags.auto_compaction_mode + "')";
+  }
+  constexpr std::int64_t hour = 3'600;
+  constexpr std::int64_t number_max = Duration::max().nanoseconds() / 1'000'000'000 / hour;
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0;
+  if (is_number && by_revisions) return Retention{.revisions = static_cast<std::uint64_t>(number)};
+  if (is_number && number <= number_max) return Retention{.period = Duration::seconds(number * hour)};
+  const std::optional<Duration> period = parse_duration(text);
+  if (by_revisions || !period.has_value() || *period < Duration()) {
+    return "--auto-compaction-retention must be a number of " +
+           std::string(by_revisions ? "revisions" : "hours, or a duration") + " (set to '" + text + "')";
+  }
+  return Retention{.period = *period};
+}
+
+/// `list`: name=value,... in decimal. It overrides limits that other flags set.
+Verdict set_limits(std::string_view list, Limits& limits) {
+  const std::map<std::string_view, std::uint64_t*> fields = {
+#define METASTORE_LIMIT_ENTRY(name, value, unit, reason) {#name, &limits.name},
+      METASTORE_LIMITS(METASTORE_LIMIT_ENTRY)
+#undef METASTORE_LIMIT_ENTRY
+  };
+  while (!list.empty()) {
+    const std::string_view setting = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(setting.size() + 1, list.size()));
+    const std::size_t equals = setting.find('=');
+    const auto found = fields.find(setting.substr(0, equals));
+    if (equals == std::string_view::npos || found == fields.end()) {
+      return "--limits: '" + std::string(setting) + "' is not name=value with a name of --help-limits";
+    }
+    const std::string_view digits = setting.substr(equals + 1);
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *found->second);
+    if (error != std::errc() || end != digits.data() + digits.size()) {
+      return "--limits: '" + std::string(digits) + "' is not a number for " + std::string(found->first);
+    }
+  }
+  return Done{};
+}
+
+Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates) {
+  Limits limits;
+  limits.request_bytes_max = flags.max_request_bytes;
+  limits.txn_ops_max = flags.max_txn_ops;
+  limits.connection_streams_max = flags.max_concurrent_streams;
+  limits.mark_entries = flags.snapshot_count;
+  limits.log_entries_kept = flags.snapshot_catchup_entries;
+  limits.compact_records_a_step = flags.compaction_batch_limit;
+  limits.wal_files_kept = flags.max_wals;
+  if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
+  const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
+  limits.peer_silence_ms =
+      static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
+  if (const Verdict verdict = set_limits(flags.limits, limits); !verdict) return verdict.error();
+  return limits;
+}
+
+/// A mistake in these flags matters only at a first start.
+Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
+  configuration.has_bootstrap_flags =
+      flags.given.contains("initial-cluster") || flags.given.contains("initial-advertise-peer-urls");
+  if (const Verdict verdict = check_absent(flags, Absence::bootstrap); !verdict) {
+    configuration.has_bootstrap_flags = true;
+    return verdict;
+  }
+  const auto urls = urls_of("initial-advertise-peer-urls", flags.initial_advertise_peer_urls);
+  if (!urls) return urls.error();
+  configuration.advertise_peer_urls = texts_of(urls.value());
+  // Comparing whole strings is a total order.
+  std::sort(configuration.advertise_peer_urls.begin(), configuration.advertise_peer_urls.end());
+  const auto discovery = discovery_plan_of(flags);
+  if (!discovery) return discovery.error();
+  configuration.discovery = discovery.value();
+  configuration.cluster_token = flags.discovery_token.empty() ? flags.initial_cluster_token : flags.discovery_token;
+  configuration.starts_new_cluster = flags.initial_cluster_state == "new";
+  auto members = initial_cluster_of(flags, configuration.advertise_peer_urls);
+  if (!members) return members.error();
+  configuration.initial_cluster = std::move(members).value();
+  if (flags.initial_cluster_state != "new" && flags.initial_cluster_state != "existing") {
+    return "--initial-cluster-state must be 'new' or 'existing' (set to '" + flags.initial_cluster_state + "')";
+  }
+  // A joining member was added with the URLs that --initial-cluster has, so it uses those, as etcd does.
+  for (const InitialMember& member : configuration.initial_cluster) {
+    const bool joins = member.name == configuration.member.config.name && !configuration.starts_new_cluster;
+    if (joins) configuration.advertise_peer_urls = member.peer_urls;
+  }
+  return check_self(configuration);
+}
+
+/// Where to listen, and how connections are encrypted there.
+Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
+  auto listen_client = listen_urls_of("listen-client-urls", flags.listen_client_urls);
+  if (!listen_client) return listen_client.error();
+  Result<std::vector<Url>, std::string> listen_http{std::vector<Url>()};
+  if (!flags.listen_client_http_urls.empty())
+    listen_http = listen_urls_of("listen-client-http-urls", flags.listen_client_http_urls);
+  if (!listen_http) return listen_http.error();
+  const ListenUrls http{"--listen-client-http-urls", without_covered(listen_http.value(), {})};
+  listen_client = without_covered(listen_client.value(), {});
+  Result<std::vector<Url>, std::string> listen_metrics{std::vector<Url>()};
+  if (!flags.listen_metrics_urls.empty()) {
+    listen_metrics = listen_urls_of("listen-metrics-urls", flags.listen_metrics_urls);
+  }
+  if (!listen_metrics) return listen_metrics.error();
+  // Client URLs serve metrics, too.
+  listen_metrics = without_covered(listen_metrics.value(), http.urls.empty() ? listen_client.value() : http.urls);
+  auto listen_peer = listen_urls_of("listen-peer-urls", flags.listen_peer_urls);
+  if (!listen_peer) return listen_peer.error();
+  listen_peer = without_covered(listen_peer.value(), {});
+  const ListenUrls clients{"--listen-client-urls", listen_client.value()};
+  const ListenUrls metrics{"--listen-metrics-urls", listen_metrics.value()};
+  const ListenUrls peers{"--listen-peer-urls", listen_peer.value()};
+  for (const Verdict& verdict :
+       {check_ports(clients, clients), check_ports(metrics, metrics), check_ports(metrics, clients),
+        check_ports(peers, peers), check_ports(peers, clients), check_ports(peers, metrics), check_ports(http, http),
+        check_ports(http, clients), check_ports(http, metrics), check_ports(http, peers)}) {
+    if (!verdict) return verdict.error();
+  }
+  std::vector<Url> client_urls = clients.urls;
+  client_urls.insert(client_urls.end(), http.urls.begin(), http.urls.end());
+  const auto client_tls = client_tls_of(flags);
+  if (!client_tls) return client_tls.error();
+  const auto peer_tls = peer_tls_of(flags);
+  if (!peer_tls) return peer_tls.error();
+  for (const Verdict& verdict :
+       {check_certificate(client_tls.value(), client_urls,
+                          "TLS key/cert (--cert-file, --key-file) must be provided for client urls with HTTPS scheme"),
+        check_certificate(client_tls.value(), metrics.urls,
+                          "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"),
+        check_certificate(peer_tls.value(), peers.urls,
+                          "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for peer urls with HTTPS "
+                          "scheme")}) {
+    if (!verdict) return verdict.error();
+  }
+  const std::vector<std::string> unsafe = tls_warnings(client_tls.value(), client_urls, peer_tls.value(), peers.urls);
+  configuration.listen_client_urls = clients.urls;
+  configuration.listen_client_http_urls = http.urls;
+  configuration.listen_metrics_urls = metrics.urls;
+  configuration.listen_peer_urls = peers.urls;
+  configuration.client_tls = client_tls.value();
+  configuration.peer_tls = peer_tls.value();
+  configuration.self_signed_years = std::max<std::uint64_t>(flags.self_signed_cert_validity, 1);
+  configuration.warnings.insert(configuration.warnings.end(), unsafe.begin(), unsafe.end());
+  return Done{};
+}
+
+/// What the replica is told, except for its limits and the flags of tuning_flags.h and auth_flags.h.
+Verdict read_replica_flags(const Flags& flags, Config& config) {
+  const auto client_urls = urls_of("advertise-client-urls", flags.advertise_client_urls);
+  if (!client_urls) return client_urls.error();
+  const auto retention = retention_of(flags);
+  if (!retention) return retention.error();
+  config.name = flags.name;
+  config.client_urls = texts_of(client_urls.value());
+  config.retention = retention.value();
+  config.heartbeat_interval = Duration::milliseconds(static_cast<std::int64_t>(flags.heartbeat_interval));
+  config.election_timeout = Duration::milliseconds(static_cast<std::int64_t>(flags.election_timeout));
+  config.pre_vote = flags.pre_vote;
+  config.strict_reconfig_check = flags.strict_reconfig_check;
+  config.max_learners = flags.max_learners;
+  config.erases_wait = flags.engine == "lmdb" && flags.trace_size > 0;
+  // As in etcd, 0 means the default, and an interval that is too short is raised.
+  if (flags.quota_backend_bytes != 0) config.quota_bytes = flags.quota_backend_bytes;
+  if (flags.backend_batch_interval != Duration()) config.checkpoint_interval = flags.backend_batch_interval;
+  if (flags.watch_progress_notify_interval != Duration())
+    config.watch_progress_interval = std::max(flags.watch_progress_notify_interval, watch_progress_interval_min);
+  return Done{};
+}
+
+Verdict read_member_flags(const Flags& flags, Configuration& configuration) {
+  MemberOptions& member = configuration.member;
+  if (const Verdict verdict = read_replica_flags(flags, member.config); !verdict) return verdict;
+  const auto tuning = tuning_of(flags, member.config, configuration.warnings);
+  if (!tuning) return tuning.error();
+  const auto limits = limits_of(flags, tuning.value().gates);
+  if (!limits) return limits.error();
+  const auto auth = auth_of(flags, configuration.warnings);
+  if (!auth) return auth.error();
+  configuration.auth = auth.value();
+  member.config.limits = limits.value();
+  member.config.token_ttl = auth.value().token_ttl;
+  member.forces_new_cluster = flags.force_new_cluster;
+  member.sessions = {.limits = limits.value(),
+                     .keepalive_min_time = flags.grpc_keepalive_min_time,
+                     .keepalive_interval = flags.grpc_keepalive_interval,
+                     .keepalive_timeout = flags.grpc_keepalive_timeout,
+                     .serves_json = flags.enable_grpc_gateway,
+                     .allowed_origins = list_of(flags.cors),
+                     .allowed_hosts = list_of(flags.host_whitelist)};
+  member.logins = {flags.client_cert_auth, auth.value().token_ttl};
+  if (flags.metrics == "extensive") member.metrics_detail = MetricsDetail::extensive;
+  member.tuning = tuning.value();
+  return Done{};
+}
+
+/// Like configure(); the error is a sentence.
+Result<Configuration, std::string> interpret(const Flags& typed) {
+  const Result<Flags, std::string> expanded = without_short_form(typed);
+  if (!expanded) return expanded.error();
+  Flags flags = expanded.value();
+  if (!flags.given.contains("data-dir")) flags.data_dir = flags.name + ".metastore";
+  if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
+  flags.name = trimmed(flags.name);
+  for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags)}) {
+    if (!verdict) return verdict.error();
+  }
+  if (flags.trace_size > 0 && flags.trace_size < 65'536)
+    return std::string("--trace-size counts bytes: give 0, or at least 65536");
+  if (flags.name.empty()) return std::string("--name must not be empty");
+  if (flags.given.contains("listen-client-urls") && !flags.given.contains("advertise-client-urls")) {
+    return std::string("--advertise-client-urls is required when --listen-client-urls is set explicitly");
+  }
+  const auto log = log_plan_of(flags);
+  if (!log) return log.error();
+  Configuration configuration{
+      .data_dir = flags.data_dir,
+      .wal_dir = flags.wal_dir,
+      .trace_dir = flags.trace_dir,
+      .trace_bytes = flags.trace_size,
+      .keeps_state = flags.engine == "lmdb",
+      .reuses_port = flags.socket_reuse_port,
+      .locks_memory = flags.memory_mlock,
+      .syncs = !flags.unsafe_no_fsync,
+      .log = log.value(),
+      .warnings = warnings_of(flags, log.value()),
+  };
+  if (const Verdict verdict = read_member_flags(flags, configuration); !verdict) return verdict.error();
+  if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
+  if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
+    configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
+  }
+  return configuration;
+}
+
+}  // namespace
+
+Result<Configuration, Exit> configure(const Flags& flags) {
+  Result<Configuration, std::string> configuration = interpret(flags);
+  if (!configuration) return bad_configuration(with_lines(configuration.error(), flags));
+  return std::move(configuration).value();
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,131 @@
+#include "server/flags/environment.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/limits.h"
+#include "core/base/urls.h"
+
+namespace metastore::server {
+namespace {
+
+constexpr std::string_view etcd_prefix = "ETCD_";
+constexpr std::string_view own_prefix = "METASTORE_";
+
+std::string variable_of(std::string_view prefix, std::string_view flag) {
+  std::string name(prefix);
+  for (const char c : flag) name += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  return name;
+}
+
+bool is_number(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+/// Whether `list` has the form name=number,... with names of existing limits.
+bool is_of_limits(std::string_view list) {
+  const std::vector<std::string_view> parts = parts_of(list);
+  return std::all_of(parts.begin(), parts.end(), [](std::string_view part) {
+    const std::string_view name = part.substr(0, part.find('='));
+    bool exists = false;
+#define METASTORE_LIMIT_NAME(limit, value, unit, reason) exists = exists || name == #limit;
+    METASTORE_LIMITS(METASTORE_LIMIT_NAME)
+#undef METASTORE_LIMIT_NAME
+    return exists && is_number(part.substr(std::min(name.size() + 1, part.size())));
+  });
+}
+
+class Reader {
+ public:
+  Reader(std::span<const std::string_view> environment, Flags& flags) : flags_(flags) {
+    for (const std::string_view variable : environment) {
+      const std::size_t equals = variable.find('=');
+      const bool is_known = variable.starts_with(etcd_prefix) || variable.starts_with(own_prefix);
+      // As in etcd, an empty variable counts as not set.
+      if (!is_known || equals == std::string_view::npos || equals + 1 == variable.size()) continue;
+      variables_.emplace(variable.substr(0, equals), variable.substr(equals + 1));
+    }
+    // These are for etcd's start script, and for etcd on unsupported architectures.
+    variables_.erase("ETCD_VERSION");
+    variables_.erase("ETCD_UNSUPPORTED_ARCH");
+  }
+
+  Status<std::string> read() {
+    for (const FlagRow& row : flag_rows()) {
+      if (row.is_own) continue;
+      if (const auto status = set(row, variable_of(etcd_prefix, row.flag)); !status) return status;
+    }
+    for (const AbsentFlag& flag : absent_flags()) note(flag);
+    for (const FlagRow& row : flag_rows()) {
+      if (!row.is_own) continue;
+      for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
+        const std::string name = variable_of(prefix, row.flag);
+        if (!is_meant(row.flag, prefix, value_of(name))) continue;
+        if (const auto status = set(row, name); !status) return status;
+      }
+    }
+    for (const auto& [name, value] : variables_) {
+      flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
+    }
+    return Done{};
+  }
+
+ private:
+  std::string_view value_of(std::string_view name) const {
+    const auto found = variables_.find(name);
+    return found == variables_.end() ? std::string_view() : found->second;
+  }
+
+  Status<std::string> set(const FlagRow& row, const std::string& name) {
+    const std::string value(value_of(name));
+    if (value.empty()) return Done{};
+    variables_.erase(variables_.find(name));
+    if (!flags_.given.insert(row.flag).second) {
+      flags_.warnings.push_back(name + " is shadowed by the command line's --" + std::string(row.flag));
+      return Done{};
+    }
+    const Complaint complaint = row.set(flags_, value);
+    if (complaint.empty()) return Done{};
+    return "invalid value \"" + value + "\" for " + name + ": " + std::string(complaint);
+  }
+
+  void note(const AbsentFlag& flag) {
+    const auto found = variables_.find(variable_of(etcd_prefix, flag.flag));
+    if (found == variables_.end()) return;
+    const bool is_shadowed = std::any_of(flags_.absent.begin(), flags_.absent.end(),
+                                         [&flag](const AbsentSetting& setting) { return setting.flag == &flag; });
+    if (!is_shadowed) flags_.absent.push_back({&flag, std::string(found->first), std::string(found->second)});
+    variables_.erase(found);
+  }
+
+  /// Whether a variable named like one of our own flags is meant to set it. Earlier versions used the prefix ETCD_ for
+  /// these flags. Such a variable counts only if its value cannot come from another program.
+  bool is_meant(std::string_view flag, std::string_view prefix, std::string_view value) const {
+    const bool is_former = prefix == etcd_prefix;
+    if (value.empty() || flag == "help-limits") return false;
+    if (flag == "client-cert-allowed-cn") return true;
+    if (flag == "engine") return !is_former || value == "lmdb" || value == "memory";
+    if (flag == "limits") return !is_former || is_of_limits(value);
+    if (flag == "cluster") return !is_former || is_former_cluster(value);
+    // The other flags of the short form need --cluster. Kubernetes sets PORT variables to URLs.
+    return flags_.given.contains("cluster") && value.find("://") == std::string_view::npos;
+  }
+
+  bool is_former_cluster(std::string_view value) const {
+    const bool has_id =
+        flags_.given.contains("id") || is_number(value_of("METASTORE_ID")) || is_number(value_of("ETCD_ID"));
+    const bool is_etcds = flags_.given.contains("name") || flags_.given.contains("initial-cluster");
+    return has_id && !is_etcds && parse_urls(value).ok();
+  }
+
+  Flags& flags_;
+  std::map<std::string_view, std::string_view> variables_;
+};
+
+}  // namespace
+
+Status<std::string> read_environment(std::span<const std::string_view> environment, Flags& flags) {
+  return Reader(environment, flags).read();
+}
+
+}  // namespace metastore::server

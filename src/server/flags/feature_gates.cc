@@ -1,0 +1,38 @@
+#include "server/flags/feature_gates.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/urls.h"
+#include "server/flags/flags.h"
+
+namespace metastore::server {
+
+Result<FeatureGates, std::string> parse_feature_gates(std::string_view list) {
+  std::map<std::string_view, bool> named;
+  for (const std::string_view part : parts_of(list)) {
+    if (part.empty()) continue;
+    const std::size_t equals = part.find('=');
+    const std::string_view name = trimmed(part.substr(0, equals));
+    if (equals == std::string_view::npos) return "missing bool value for " + std::string(name);
+    const auto value = parse_boolean(trimmed(part.substr(equals + 1)));
+    if (!value) return "invalid value of " + std::string(part);
+    if (name != "AllAlpha" && name != "AllBeta" && std::ranges::count(feature_gates, name, &FeatureGate::name) == 0) {
+      return "unrecognized feature gate: " + std::string(name);
+    }
+    named[name] = *value;
+  }
+  FeatureGates gates;
+  for (const FeatureGate& gate : feature_gates) {
+    const auto found = named.find(named.contains(gate.name) ? gate.name : gate.is_beta ? "AllBeta" : "AllAlpha");
+    if (found != named.end()) gates.*gate.is_on = found->second;
+  }
+  if (named["LeaseCheckpointPersist"] && !(gates.lease_checkpoint && (named["LeaseCheckpoint"] || named["AllAlpha"]))) {
+    return std::string("enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint");
+  }
+  // Notes are always stored, as in etcd since 3.6.
+  gates.lease_checkpoint_persist = gates.lease_checkpoint;
+  return gates;
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,58 @@
+#include "server/flags/tuning_flags.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "core/base/urls.h"
+#include "server/flags/flags.h"
+
+namespace metastore::server {
+namespace {
+
+/// The first IP address in `urls` that other machines can reach.
+std::string first_outer_address(std::string_view urls) {
+  for (const std::string_view text : parts_of(urls)) {
+    const auto url = parse_url(text);
+    if (!url || url.value().is_unix() || !is_address(url.value().host)) continue;
+    const std::string& host = url.value().host;
+    if (host != "localhost" && host != "::1" && host != "::" && host != "0.0.0.0" && !host.starts_with("127."))
+      return host;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::vector<std::string>& warnings) {
+  const auto parsed = parse_feature_gates(flags.feature_gates);
+  if (!parsed) return "--feature-gates: " + parsed.error();
+  const FeatureGates& gates = parsed.value();
+  if (flags.compact_hash_check_time <= Duration()) return std::string("--compact-hash-check-time must be >0");
+  if (flags.compaction_sleep_interval > Duration::seconds(3'600))
+    return std::string("--compaction-sleep-interval must be at most 1h");
+  config.advances_first_election = flags.initial_election_tick_advance;
+  config.compaction_pause = flags.compaction_sleep_interval;
+  config.checkpoint_records = flags.backend_batch_limit;
+  config.corruption_checks = {gates.initial_corrupt_check, flags.corrupt_check_time,
+                              gates.compact_hash_check ? flags.compact_hash_check_time : Duration()};
+  config.is_unhealthy_in_defragment = gates.stop_grpc_service_on_defrag;
+  config.prefers_revocations = gates.priority_request;
+  config.has_fast_keep_alives = gates.fast_lease_keep_alive;
+  const auto or_default = [&](Duration Flags::* field) {
+    return flags.*field == Duration() ? Flags().*field : flags.*field;
+  };
+  Tuning tuning{
+      .gates = gates,
+      .defragment_bytes_min = std::min(flags.bootstrap_defrag_threshold_megabytes, UINT64_MAX >> 20) << 20,
+      .slow_apply = or_default(&Flags::warning_apply_duration),
+      .slow_request = or_default(&Flags::warning_unary_request_duration),
+      .local_address = gates.set_member_local_addr ? first_outer_address(flags.initial_advertise_peer_urls) : ""};
+  if (gates.set_member_local_addr && tuning.local_address.empty()) {
+    warnings.emplace_back("SetMemberLocalAddr is ignored: --initial-advertise-peer-urls has no outer IP address");
+  }
+  if (!gates.txn_mode_write_with_shared_buffer)
+    warnings.emplace_back("TxnModeWriteWithSharedBuffer is ignored: transactions use no read buffer");
+  return tuning;
+}
+
+}  // namespace metastore::server

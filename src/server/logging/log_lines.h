@@ -1,0 +1,28 @@
+// Formats log lines as etcd's log lines: one JSON object a line, in zap's form, with the keys level, ts, caller and
+// msg, then the line's own fields (etcd: Log lines). The output is valid JSON whatever bytes the fields hold.
+#ifndef METASTORE_SERVER_LOGGING_LOG_LINES_H_
+#define METASTORE_SERVER_LOGGING_LOG_LINES_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/base/log_line.h"
+#include "core/base/time.h"
+
+namespace metastore::server {
+
+enum class LogFormat : std::uint8_t {
+  json,
+  console,  ///< Time, level, caller and message between tabs, then the fields as JSON.
+};
+
+/// Appends `line` with its newline. The time is written in UTC: "2026-01-02T15:04:05.000000Z".
+void append_log_line(std::string& out, WallTime time, const LogLine& line, LogFormat format = LogFormat::json);
+
+/// Formats an id as etcd's log lines do: hexadecimal without leading zeros.
+std::string hexadecimal(std::uint64_t id);
+
+}  // namespace metastore::server
+
+#endif  // METASTORE_SERVER_LOGGING_LOG_LINES_H_

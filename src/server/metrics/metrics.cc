@@ -1,0 +1,329 @@
+#include "server/metrics/metrics.h"
+
+#include <array>
+#include <map>
+#include <string_view>
+
+#include "api/grpc/rpc.h"
+#include "core/base/version.h"
+#include "server/logging/log_lines.h"
+#include "server/metrics/metrics_page.h"
+
+namespace metastore::server {
+namespace {
+
+/// gRPC's names, by their numbers.
+constexpr std::array<std::string_view, api::status_code_count> code_names = {
+    "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+    "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+    "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+    "DataLoss", "Unauthenticated"};
+
+/// "3.7" of "3.7.1".
+std::string_view without_patch(std::string_view version) { return version.substr(0, version.rfind('.')); }
+
+void write_server(MetricsPage& page, const MetricsSources& sources, const ReplicaMetrics& metrics) {
+  const ReplicaStatus status = sources.replica.status();
+  if (!status.cluster_version.empty()) {
+    page.gauge("etcd_cluster_version", "The cluster's version, as the label says.")
+        .sample(1, {{"cluster_version", without_patch(status.cluster_version)}});
+  }
+  page.gauge("etcd_server_version", "The version of etcd that this server speaks, as the label says.")
+      .sample(1, {{"server_version", etcd_version}});
+  page.gauge("etcd_server_id", "The id of this member, as the label says.")
+      .sample(1, {{"server_id", hexadecimal(sources.member.value())}});
+  page.gauge("etcd_server_has_leader", "1 if this member knows a leader.").sample(status.leader != MemberId() ? 1 : 0);
+  page.gauge("etcd_server_is_leader", "1 if this member leads.").sample(status.is_leader ? 1 : 0);
+  page.gauge("etcd_server_is_learner", "1 if this member is a learner.").sample(status.is_learner ? 1 : 0);
+  page.counter("etcd_server_leader_changes_seen_total", "Changes of the leader that this member has seen.")
+      .sample(metrics.counts.leader_changes);
+  page.gauge("etcd_server_proposals_committed_total", "The index up to which the log is committed.")
+      .sample(status.commit_index.value());
+  page.gauge("etcd_server_proposals_applied_total", "The index up to which the log is applied.")
+      .sample(status.applied_index.value());
+  page.gauge("etcd_server_proposals_pending", "Proposals of clients that are not applied.")
+      .sample(metrics.proposals_pending);
+  page.counter("etcd_server_proposals_failed_total", "Proposals that were lost, or not applied by their deadline.")
+      .sample(metrics.counts.proposals_failed);
+  page.counter("etcd_server_read_indexes_failed_total", "Rounds of reads that failed because the leader changed.")
+      .sample(metrics.counts.reads_failed);
+  page.counter("etcd_server_slow_read_indexes_total", "Reads that no leader confirmed by their deadline.")
+      .sample(metrics.counts.reads_late);
+  page.gauge("etcd_server_quota_backend_bytes", "Maximum size of the database; negative: no limit.")
+      .sample(status.quota_bytes);
+  page.counter("etcd_debugging_server_lease_expired_total", "Leases that expired.").sample(metrics.leases.expired);
+}
+
+void write_mvcc(MetricsPage& page, const MetricsSources& sources, const ReplicaMetrics& metrics) {
+  const ReplicaStatus status = sources.replica.status();
+  page.counter("etcd_mvcc_put_total", "Puts, alone or in a transaction.").sample(metrics.requests.puts);
+  page.counter("etcd_mvcc_delete_total", "Deletes, alone or in a transaction, and keys deleted with their lease.")
+      .sample(metrics.requests.deletes);
+  page.counter("etcd_mvcc_range_total", "Ranges, alone or in a transaction.").sample(metrics.requests.ranges);
+  page.counter("etcd_mvcc_txn_total", "Transactions that clients sent.").sample(metrics.requests.txns);
+  page.gauge("etcd_mvcc_db_total_size_in_bytes", "The size of the database, as in Status.").sample(status.size_bytes);
+  page.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The part of it that is in use, as in Status.")
+      .sample(status.size_in_use_bytes);
+  page.gauge("etcd_debugging_mvcc_current_revision", "The newest revision.").sample(status.revision.value());
+  page.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction; -1 before the first.")
+      .sample(metrics.compact_revision.value());
+  page.gauge("etcd_debugging_mvcc_keys_total", "Keys that exist.").sample(metrics.keys);
+  page.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values in puts.")
+      .sample(metrics.requests.put_bytes);
+  page.gauge("etcd_debugging_mvcc_db_compaction_last", "The Unix time of the last compaction; 0 before the first.")
+      .sample(sources.compacted_at.value_or(WallTime{}).unix_nanoseconds / 1'000'000'000);
+  page.counter("etcd_debugging_mvcc_db_compaction_keys_total", "Records that compactions have freed.")
+      .sample(metrics.records_compacted);
+  page.histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", "Duration of compactions.")
+      .sample(metrics.counts.compaction_milliseconds.view(), MetricUnit::plain);
+  page.gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams.").sample(metrics.watch_streams);
+  page.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.").sample(metrics.watchers);
+  page.gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that have not received all events yet.")
+      .sample(metrics.slow_watchers);
+  page.counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.").sample(metrics.events_sent);
+}
+
+void write_leases(MetricsPage& page, const ReplicaMetrics& metrics) {
+  page.counter("etcd_debugging_lease_granted_total", "Leases granted.").sample(metrics.leases.granted);
+  page.counter("etcd_debugging_lease_revoked_total", "Leases revoked by a client or expired.")
+      .sample(metrics.leases.revoked);
+  page.counter("etcd_debugging_lease_renewed_total", "Keep-alives granted by this leader.")
+      .sample(metrics.leases.renewed);
+  page.histogram("etcd_debugging_lease_ttl_total", "Times to live of granted leases, in seconds.")
+      .sample(metrics.leases.ttl_seconds.view(), MetricUnit::plain);
+}
+
+void write_disk(MetricsPage& page, const MetricsSources& sources) {
+  if (sources.log != nullptr) {
+    const storage::WalCosts& costs = sources.log->costs();
+    page.histogram("etcd_disk_wal_fsync_duration_seconds", "Duration of each sync of the log.")
+        .sample(costs.sync_nanoseconds.view(), MetricUnit::nanoseconds);
+    page.histogram("etcd_disk_wal_write_duration_seconds", "Duration of each write to the log, without its sync.")
+        .sample(costs.write_nanoseconds.view(), MetricUnit::nanoseconds);
+    page.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.").sample(costs.written_bytes);
+  }
+  if (sources.checkpointer != nullptr) {
+    page.histogram("etcd_disk_backend_commit_duration_seconds", "Duration of each checkpoint until it was durable.")
+        .sample(sources.checkpointer->write_nanoseconds().view(), MetricUnit::nanoseconds);
+  }
+}
+
+/// The labels of a method, in etcd's order.
+struct MethodLabels {
+  explicit MethodLabels(kv::Method method) : type(api::grpc_type(method)) {
+    const std::string_view path = kv::path(method);
+    const std::size_t slash = path.rfind('/');
+    service = path.substr(1, slash - 1);
+    name = path.substr(slash + 1);
+  }
+  std::string_view service;
+  std::string_view name;
+  std::string_view type;
+};
+
+void write_calls(MetricsPage& page, const api::CallCounts& calls, MetricsDetail detail) {
+  const auto each_method = [&](auto&& write) {
+    for (std::size_t i = 0; i < kv::method_count; ++i) {
+      const auto method = static_cast<kv::Method>(i);
+      write(MethodLabels(method), calls.of(method));
+    }
+  };
+  const auto each_sample = [&](std::uint64_t api::MethodCounts::* count) {
+    each_method([&](const MethodLabels& method, const api::MethodCounts& counts) {
+      page.sample(counts.*count,
+                  {{"grpc_method", method.name}, {"grpc_service", method.service}, {"grpc_type", method.type}});
+    });
+  };
+  page.counter("grpc_server_started_total", "Calls started.");
+  each_sample(&api::MethodCounts::started);
+  page.counter("grpc_server_msg_received_total", "Messages received.");
+  each_sample(&api::MethodCounts::messages_received);
+  page.counter("grpc_server_msg_sent_total", "Messages sent.");
+  each_sample(&api::MethodCounts::messages_sent);
+  page.counter("grpc_server_handled_total", "Calls ended, by status.");
+  each_method([&](const MethodLabels& method, const api::MethodCounts& counts) {
+    for (std::size_t code = 0; code < code_names.size(); ++code) {
+      page.sample(counts.handled[code], {{"grpc_code", code_names[code]},
+                                         {"grpc_method", method.name},
+                                         {"grpc_service", method.service},
+                                         {"grpc_type", method.type}});
+    }
+  });
+  if (detail == MetricsDetail::extensive) {
+    page.histogram("grpc_server_handling_seconds", "Duration of calls.");
+    each_method([&](const MethodLabels& method, const api::MethodCounts& counts) {
+      page.sample(counts.handling_nanoseconds.view(), MetricUnit::nanoseconds,
+                  {{"grpc_method", method.name}, {"grpc_service", method.service}, {"grpc_type", method.type}});
+    });
+  }
+  page.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of received messages.")
+      .sample(calls.received_bytes());
+  page.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of sent messages.").sample(calls.sent_bytes());
+  page.counter("etcd_server_client_requests_total", "Calls, by the API version that the client reports.");
+  for (const api::VersionCounts& counts : calls.versions()) {
+    const std::string_view version = counts.version.text();
+    if (counts.streams > 0) page.sample(counts.streams, {{"client_api_version", version}, {"type", "stream"}});
+    if (counts.unary > 0) page.sample(counts.unary, {{"client_api_version", version}, {"type", "unary"}});
+  }
+}
+
+void write_work(MetricsPage& page, const MetricsSources& sources, const ReplicaMetrics& metrics) {
+  page.counter("etcd_server_slow_apply_total", "Turns that applied entries and exceeded --warning-apply-duration.")
+      .sample(sources.turns.slow_applies);
+  page.counter("etcd_server_heartbeat_send_failures_total", "Turns of a leader that were a heartbeat interval late.")
+      .sample(sources.turns.missed_heartbeats);
+  page.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "Turns that freed records.")
+      .sample(sources.turns.compaction_nanoseconds.view(), MetricUnit::nanoseconds_as_milliseconds);
+  page.histogram("etcd_disk_backend_defrag_duration_seconds", "Duration of defragmentations.")
+      .sample(metrics.counts.defragment_nanoseconds.view(), MetricUnit::nanoseconds);
+  page.gauge("etcd_disk_defrag_inflight", "1 during a defragmentation.").sample(metrics.is_defragmenting ? 1 : 0);
+  page.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot is installed.")
+      .sample(metrics.is_installing ? 1 : 0);
+  page.gauge("etcd_debugging_auth_revision", "The revision of users and roles.").sample(metrics.auth_revision);
+  page.gauge("etcd_server_feature_enabled", "1 if the feature gate is on.");
+  for (const FeatureGate& gate : feature_gates) {
+    page.sample(sources.gates.*gate.is_on ? 1 : 0, {{"name", gate.name}, {"stage", gate.is_beta ? "BETA" : "ALPHA"}});
+  }
+}
+
+void write_peers(MetricsPage& page, const MetricsSources& sources) {
+  const std::map<MemberId, net::PeerTraffic>& peers = sources.peers.counts().peers;
+  const auto pair = [&](MemberId peer, std::uint64_t value) {
+    page.sample(value, {{"Local", hexadecimal(sources.member.value())}, {"Remote", hexadecimal(peer.value())}});
+  };
+  const auto each = [&](std::string_view label, std::uint64_t net::PeerTraffic::* count) {
+    for (const auto& [id, traffic] : peers) page.sample(traffic.*count, {{label, hexadecimal(id.value())}});
+  };
+  page.gauge("etcd_network_known_peers", "1 for each member.");
+  for (const auto& [id, member] : sources.replica.members().all()) pair(id, 1);
+  page.gauge("etcd_network_active_peers", "1 if the peer is connected.");
+  for (const auto& [id, traffic] : peers) pair(id, sources.peers.is_connected(id) ? 1 : 0);
+  page.counter("etcd_network_disconnected_peers_total", "Times that the connection to the peer has ended.");
+  for (const auto& [id, traffic] : peers) pair(id, traffic.disconnections);
+  page.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.");
+  each("To", &net::PeerTraffic::sent_bytes);
+  page.counter("etcd_network_peer_received_bytes_total", "Bytes received from the peer.");
+  each("From", &net::PeerTraffic::received_bytes);
+  page.counter("etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.");
+  each("To", &net::PeerTraffic::messages_dropped);
+  page.counter("etcd_network_peer_received_failures_total", "Messages from the peer that could not be read.");
+  each("From", &net::PeerTraffic::messages_damaged);
+  page.histogram("etcd_network_peer_round_trip_time_seconds", "Time until the peer answers a ping.");
+  for (const auto& [id, traffic] : peers) {
+    page.sample(traffic.round_trip_nanoseconds.view(), MetricUnit::nanoseconds, {{"To", hexadecimal(id.value())}});
+  }
+}
+
+void write_snapshots(MetricsPage& page, const ReplicaCounts& counts) {
+  const auto write = [&](const std::map<MemberId, SnapshotCounts>& peers, std::string_view label,
+                         const std::array<std::string_view, 4>& names) {
+    page.counter(names[0], "Snapshots that were transferred.");
+    for (const auto& [id, one] : peers) page.sample(one.successes, {{label, hexadecimal(id.value())}});
+    page.counter(names[1], "Snapshots that were given up.");
+    for (const auto& [id, one] : peers) page.sample(one.failures, {{label, hexadecimal(id.value())}});
+    page.gauge(names[2], "Snapshots under way.");
+    for (const auto& [id, one] : peers) page.sample(one.began ? 1 : 0, {{label, hexadecimal(id.value())}});
+    page.histogram(names[3], "Duration of complete transfers.");
+    for (const auto& [id, one] : peers)
+      page.sample(one.nanoseconds.view(), MetricUnit::nanoseconds, {{label, hexadecimal(id.value())}});
+  };
+  write(counts.snapshots_sent, "To",
+        {"etcd_network_snapshot_send_success", "etcd_network_snapshot_send_failures",
+         "etcd_network_snapshot_send_inflights_total", "etcd_network_snapshot_send_total_duration_seconds"});
+  write(counts.snapshots_received, "From",
+        {"etcd_network_snapshot_receive_success", "etcd_network_snapshot_receive_failures",
+         "etcd_network_snapshot_receive_inflights_total", "etcd_network_snapshot_receive_total_duration_seconds"});
+}
+
+/// etcd's name for a request. Empty if etcd does not time it.
+std::string request_type(kv::Method method) {
+  const MethodLabels labels(method);
+  std::string name(labels.name);
+  if (method == kv::Method::compact) return "Compaction";
+  if (labels.service == "etcdserverpb.Auth") return name.starts_with("Auth") ? name : "Auth" + name;
+  const bool is_of_keys = labels.service == "etcdserverpb.KV" && labels.type == "unary";
+  return is_of_keys || name == "LeaseGrant" || name == "LeaseRevoke" || name == "Alarm" ? name : "";
+}
+
+void write_durations(MetricsPage& page, const api::CallCounts& calls) {
+  page.histogram("etcd_server_request_duration_seconds", "Duration of requests, from their arrival to their reply.");
+  for (std::size_t i = 0; i < kv::method_count; ++i) {
+    const api::MethodCounts& counts = calls.of(static_cast<kv::Method>(i));
+    const std::string type = request_type(static_cast<kv::Method>(i));
+    if (type.empty() || counts.started == 0) continue;
+    page.sample(counts.failure_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "false"}, {"type", type}});
+    page.sample(counts.success_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "true"}, {"type", type}});
+  }
+  const auto write = [&](std::string_view name, std::string_view help, kv::Method method) {
+    page.histogram(name, help).sample(calls.of(method).success_nanoseconds.view(), MetricUnit::nanoseconds);
+  };
+  write("etcd_mvcc_hash_duration_seconds", "Duration of Hash calls.", kv::Method::hash);
+  write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", kv::Method::hash_kv);
+  write("etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot calls.", kv::Method::snapshot);
+  const auto& promotions = calls.of(kv::Method::member_promote).handled;
+  page.counter("etcd_server_learner_promote_successes", "Promotions that this member was asked for.")
+      .sample(promotions[0]);
+  page.counter("etcd_server_learner_promote_failures", "Promotions that failed, by gRPC's status.");
+  for (std::size_t code = 1; code < code_names.size(); ++code) {
+    if (promotions[code] > 0) page.sample(promotions[code], {{"Reason", code_names[code]}});
+  }
+}
+
+void write_pages(MetricsPage& page, const api::PageCounts& pages) {
+  const api::HealthCounts& health = pages.health;
+  page.counter("etcd_server_health_success", "Requests to /health that found the member healthy.")
+      .sample(health.health.successes);
+  page.counter("etcd_server_health_failures", "Requests to /health that did not.").sample(health.health.errors);
+  page.gauge("etcd_server_healthcheck", "1 if the last check of this name succeeded.");
+  for (const auto& [check, outcomes] : health.checks) {
+    page.sample(outcomes.last ? 1 : 0, {{"name", check.second}, {"type", check.first}});
+  }
+  page.counter("etcd_server_healthchecks_total", "Checks of /livez and /readyz.");
+  for (const auto& [check, outcomes] : health.checks) {
+    page.sample(outcomes.errors, {{"name", check.second}, {"status", "error"}, {"type", check.first}});
+    page.sample(outcomes.successes, {{"name", check.second}, {"status", "success"}, {"type", check.first}});
+  }
+  page.counter("promhttp_metric_handler_requests_total", "Requests to /metrics before this one.")
+      .sample(pages.metrics, {{"code", "200"}});
+}
+
+void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
+  page.counter("metastore_trace_events_total", "Inputs that the flight recorder has recorded.").sample(counts.events);
+  page.counter("metastore_trace_bytes_total", "Bytes of its turns and anchors.").sample(counts.bytes);
+  page.counter("metastore_trace_drops_total", "Gaps in its trace.").sample(counts.drops);
+  page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
+}
+
+void write_process(MetricsPage& page, const port::ProcessUse& use) {
+  page.counter("process_cpu_seconds_total", "Processor time of all threads.").sample(use.cpu);
+  page.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.").sample(use.started);
+  page.gauge("process_resident_memory_bytes", "Resident memory.").sample(use.resident_bytes);
+  page.gauge("process_virtual_memory_bytes", "Virtual memory.").sample(use.virtual_bytes);
+  page.gauge("process_virtual_memory_max_bytes", "Limit of virtual memory.").sample(use.virtual_bytes_max);
+  page.gauge("process_open_fds", "Open file descriptors.").sample(use.descriptors);
+  page.gauge("process_max_fds", "Limit of open file descriptors.").sample(use.descriptors_max);
+  page.gauge("os_fd_used", "Open file descriptors.").sample(use.descriptors);
+  page.gauge("os_fd_limit", "Limit of open file descriptors.").sample(use.descriptors_max);
+}
+
+}  // namespace
+
+std::string metrics_text(const MetricsSources& sources) {
+  const ReplicaMetrics metrics = sources.replica.metrics();
+  MetricsPage page;
+  write_server(page, sources, metrics);
+  write_mvcc(page, sources, metrics);
+  write_leases(page, metrics);
+  write_work(page, sources, metrics);
+  write_peers(page, sources);
+  write_snapshots(page, metrics.counts);
+  write_durations(page, sources.calls);
+  write_disk(page, sources);
+  write_calls(page, sources.calls, sources.detail);
+  write_recorder(page, sources.recorded);
+  write_pages(page, sources.pages);
+  if (sources.process != nullptr) write_process(page, sources.process->use());
+  return page.take();
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,51 @@
+#include "sim/faults/faults.h"
+
+namespace metastore::sim {
+
+Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
+               std::vector<std::unique_ptr<Machine>>& machines)
+    : partitions(stage.plan, stage.world, network, stage.trace, stage.actions),
+      disasters(stage.plan, stage.world, machines, nemeses, partitions, stage.trace),
+      cluster_operator(stage.plan, stage.world, stage.history, machines, nemeses, transports, stage.trace,
+                       stage.actions),
+      leader_transfer(stage, transports, machines, partitions),
+      split_brain(stage.plan, stage.world, machines, nemeses, cluster_operator, partitions, stage.actions),
+      elect_during_install(stage.plan, stage.world, machines, nemeses, cluster_operator, leader_transfer,
+                           stage.actions),
+      sender_loss(stage.plan, stage.world, machines, nemeses),
+      deposed_leader(stage.plan, stage.world, machines, partitions) {}
+
+void Faults::see(Machine& machine, std::size_t index) {
+  if (machine.settle()) {
+    nemeses[index]->on_down();
+  } else if (machine.take_image_step()) {
+    nemeses[index]->on_image_step();
+  }
+  if (machine.take_offer()) sender_loss.on_offer(index + 1);
+  if (machine.take_installing()) elect_during_install.on_installing(index + 1);
+  if (machine.take_leadership()) split_brain.on_leader(index + 1);
+}
+
+void Faults::retire() {
+  disasters.retire();
+  cluster_operator.retire();
+  leader_transfer.retire();
+  split_brain.retire();
+  elect_during_install.retire();
+  sender_loss.retire();
+  deposed_leader.retire();
+  for (const auto& nemesis : nemeses) nemesis->retire();
+}
+
+void Faults::count(Counts& counts) const {
+  partitions.count(counts);
+  disasters.count(counts);
+  cluster_operator.count(counts);
+  leader_transfer.count(counts);
+  split_brain.count(counts);
+  elect_during_install.count(counts);
+  sender_loss.count(counts);
+  deposed_leader.count(counts);
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,47 @@
+// Everything that injects faults into a run: a nemesis for each machine, and the faults of the cluster. They are
+// created in the order of the fields, which decides the order of their first events.
+#ifndef METASTORE_SIM_FAULTS_FAULTS_H_
+#define METASTORE_SIM_FAULTS_FAULTS_H_
+
+#include <memory>
+#include <vector>
+
+#include "sim/clients/client.h"
+#include "sim/faults/deposed_leader.h"
+#include "sim/faults/disasters.h"
+#include "sim/faults/elect_during_install.h"
+#include "sim/faults/leader_transfer.h"
+#include "sim/faults/nemesis.h"
+#include "sim/faults/operator.h"
+#include "sim/faults/partitions.h"
+#include "sim/faults/sender_loss.h"
+#include "sim/faults/split_brain.h"
+
+namespace metastore::sim {
+
+struct Faults {
+  /// `machines` and `nemeses` are filled afterwards.
+  Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
+         std::vector<std::unique_ptr<Machine>>& machines);
+
+  /// Call it after each event. It tells the faults what has happened to the machine with this index.
+  void see(Machine& machine, std::size_t index);
+  /// No further fault begins.
+  void retire();
+  /// Adds the rows of the faults of the cluster.
+  void count(Counts& counts) const;
+
+  std::vector<std::unique_ptr<Nemesis>> nemeses;  ///< One for each machine.
+  Partitions partitions;
+  Disasters disasters;
+  Operator cluster_operator;
+  LeaderTransfer leader_transfer;
+  SplitBrain split_brain;
+  ElectDuringInstall elect_during_install;
+  SenderLoss sender_loss;
+  DeposedLeader deposed_leader;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_FAULTS_FAULTS_H_

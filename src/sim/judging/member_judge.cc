@@ -1,0 +1,266 @@
+#include "sim/judging/member_judge.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/kv/request.h"
+#include "core/mvcc/store.h"
+#include "sim/clients/wire.h"
+#include "storage/wal_segment.h"
+
+namespace metastore::sim {
+namespace {
+
+/// The minimum number of turns between two checks of a replica's invariants.
+constexpr std::uint64_t turns_between_invariants = 1'024;
+/// Reading the queues to peers walks over all waiting messages, so it happens only every n-th turn.
+constexpr std::uint64_t turns_between_queues = 16;
+constexpr std::string_view auto_compaction_fact = "starting auto compaction";
+
+Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
+  Survey survey{.invoked = now, .kvs = {}};
+  store.range(mvcc::KeyRange::all(), revision, [&survey](mvcc::Record record) {
+    survey.kvs.push_back({.key = std::string(record.key()),
+                          .value = std::string(record.value()),
+                          .create_revision = record.create_revision().value(),
+                          .mod_revision = record.mod_revision().value(),
+                          .version = record.version(),
+                          .lease = record.lease().value()});
+    return true;
+  });
+  return survey;
+}
+
+}  // namespace
+
+void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots) {
+  life_ = boots * subject_.plan.machines() + subject_.machine;
+  backlog_counts_ += backlog_.counts();
+  backlog_ = BacklogChecker(settings.limits);
+  changes_judged_ += changes_.judged();
+  changes_ =
+      ChangeChecker(subject_.id, Duration::milliseconds(static_cast<std::int64_t>(settings.limits.peer_settled_ms)));
+  streams_expired_ += streams_.expired();
+  streams_ = StreamChecker();
+  hashes_asked_.clear();
+  leaderless_.on_boot(settings.election_timeout);
+  leases_.on_booted(settings);
+  twin_.on_boot();
+  subject_.replica().check_invariants();
+  raft_.on_booted();
+  judge_.service().on_started(subject_.world.now(), subject_.id);
+}
+
+void MemberJudge::on_input(const Input& input, BytesView encoded) {
+  judge_twin(twin_.on_input(input, encoded));
+  if (subject_.plan.has_users()) judge_.access().on_input(subject_.machine, input, subject_.replica());
+  raft_.on_input(input);
+  leases_.on_input(input);
+  service_.on_input(input);
+  if (const auto* request = get_if<ClientRequest>(&input.event)) {
+    judge_.take(judge_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
+    recipe_steps_.on_request(*request, subject_.world.now());
+    hear_of_change(*request, input.now);
+    if (request->method == kv::Method::hash) hashes_asked_.insert(request->id);
+  }
+  if (const auto* written = get_if<CheckpointWritten>(&input.event)) {
+    backlog_.on_checkpoint(written->applied_index);
+  }
+  if (const auto* written = get_if<LogWritten>(&input.event)) {
+    if (backlog_.on_log_written(written->id)) judge_log_files();
+  }
+  if (const auto* connected = get_if<PeerConnected>(&input.event)) {
+    changes_.on_connected(input.now, connected->peer);
+  }
+  if (const auto* refused = get_if<PeerUnreachable>(&input.event)) changes_.on_disconnected(refused->peer);
+  if (const auto* lost = get_if<PeerLost>(&input.event)) changes_.on_disconnected(lost->peer);
+  if (const auto* opened = get_if<StreamOpened>(&input.event)) {
+    const bool has_leader = subject_.replica().status().leader != MemberId();
+    leaderless_.on_opened(opened->id, opened->require_leader, has_leader);
+    streams_.on_opened(opened->id, opened->deadline);
+  }
+  if (const auto* closed = get_if<StreamClosed>(&input.event)) {
+    leaderless_.on_closed(closed->id);
+    streams_.on_closed(closed->id);
+    judge_.replies_of(subject_.id).on_closed(closed->id);
+  }
+}
+
+void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
+  const Instant now = subject_.world.now();
+  const Replica& replica = subject_.replica();
+  judge_ends(effects);
+  judge_replies(effects);
+  judge_.on_applied(now, life_, status.applied_index, replica.hash());
+  subject_.history.learns(subject_.machine, status.is_learner, now);
+  if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
+  if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});
+  for (const Reply& reply : effects.replies) recipe_steps_.on_reply(reply, now);
+  raft_.on_turn(status, effects);
+  judge_backlog(status, effects);
+  judge_hashes(status, effects);
+  judge_changes(effects);
+  judge_streams(status, effects);
+  leases_.on_turn(status, effects);
+  service_.on_turn(status, effects);
+  raft_.on_turn_over(status, effects);
+  announce_compactions(effects);
+  for (const LogLine& line : effects.log_lines) {
+    if (line.message == "sending database snapshot to client")
+      judge_.backed_up().emplace(status.applied_index, replica);
+  }
+  judge_twin(twin_.on_effects(effects, replica));
+  if (++turns_ >= invariants_due_) {
+    replica.check_invariants();
+    // The check takes time in proportion to the number of revisions, so it runs less often when there are many.
+    const auto revisions = static_cast<std::uint64_t>(status.revision.value());
+    invariants_due_ = turns_ + std::max(turns_between_invariants, revisions);
+  }
+}
+
+void MemberJudge::on_resumed(Duration paused) {
+  // The time of the pause does not count against the member.
+  judge_.replies_of(subject_.id).on_paused(paused);
+  judge_.service().on_fault(subject_.world.now());
+}
+
+void MemberJudge::on_stopping(bool has_power) {
+  service_.on_stopping(has_power);
+  recipe_steps_.on_down(subject_.world.now());
+}
+
+void MemberJudge::judge_twin(std::string complaint) {
+  if (!complaint.empty()) judge_.fail({"twin", subject_.world.now(), std::move(complaint)});
+}
+
+void MemberJudge::judge_replies(const Effects& effects) {
+  const Instant now = subject_.loop->now();
+  ReplyChecker& replies = judge_.replies_of(subject_.id);
+  for (const Reply& reply : effects.replies) judge_.take(replies.on_reply(now, reply.id));
+  for (const StreamEnd& end : effects.stream_ends) judge_.take(replies.on_stream_end(now, end.id));
+  judge_.take(replies.on_turn(now));
+}
+
+void MemberJudge::judge_backlog(const ReplicaStatus& status, const Effects& effects) {
+  const Instant now = subject_.world.now();
+  // A leader may keep more entries for peers that receive a snapshot, and for some time after that.
+  const bool is_held = status.is_leader && subject_.plan.machines() > 1;
+  const Replica& replica = subject_.replica();
+  const raft::Raft& raft = replica.raft();
+  judge_.take(backlog_.on_turn(now, status.applied_index, raft.compacted_index(), raft.persisted_index(), is_held));
+  judge_.take(backlog_.on_proposals(now, replica.proposals_pending()));
+  for (const raft::LogWrite& write : effects.log_writes) backlog_.on_log_write(write.id, write.release_to);
+  if (turns_ % turns_between_queues != 0) return;
+  for (const net::PeerQueue& queue : subject_.member->peer_link().queues()) {
+    judge_.take(backlog_.on_queue(now, queue.lane == net::Lane::bulk, queue.messages, queue.bytes));
+  }
+}
+
+void MemberJudge::judge_log_files() {
+  LogFiles log;
+  for (const std::string& name : subject_.files->names_in("member/wal")) {
+    const std::optional<storage::Segment> segment = storage::parse_segment_name(name);
+    if (!segment) continue;
+    ++log.count;
+    if (log.count == 1) log.oldest = segment->sequence;
+    if (log.count == 2) log.second_first = segment->first_index;
+  }
+  judge_.take(backlog_.on_files(subject_.world.now(), log));
+}
+
+void MemberJudge::judge_hashes(const ReplicaStatus& status, const Effects& effects) {
+  if (hashes_asked_.empty()) return;
+  for (const Reply& reply : effects.replies) {
+    const auto* message = get_if<Bytes>(&reply.result);
+    if (hashes_asked_.erase(reply.id) == 0 || message == nullptr) continue;
+    const std::optional<Response> response = decode_response(HashState{}, message->view());
+    if (!response) continue;
+    const std::uint32_t hash = get_as<HashStateReply>(response->reply).hash;
+    judge_.take(judge_.replay().on_told(subject_.world.now(), status.applied_index, hash));
+  }
+}
+
+void MemberJudge::hear_of_change(const ClientRequest& request, Instant now) {
+  if (request.method != kv::Method::member_add && request.method != kv::Method::member_remove) return;
+  std::vector<MemberSeen> seen;
+  for (const auto& [id, member] : subject_.replica().members().all())
+    seen.push_back({id, member.is_learner, !member.name.empty()});
+  kv::MemberAddRequest addition;
+  kv::MemberRemoveRequest removal;
+  if (request.method == kv::Method::member_add && kv::read(request.message.view(), addition)) {
+    changes_.on_addition(now, turns_, request.id, addition.is_learner, seen);
+  }
+  if (request.method == kv::Method::member_remove && kv::read(request.message.view(), removal)) {
+    changes_.on_removal(now, turns_, request.id, removal.id, seen);
+  }
+}
+
+void MemberJudge::judge_changes(const Effects& effects) {
+  for (const Reply& reply : effects.replies) {
+    const auto* error = get_if<ErrorCode>(&reply.result);
+    const ChangeAnswer answer = error == nullptr                          ? ChangeAnswer::done
+                                : *error == ErrorCode::not_enough_started ? ChangeAnswer::not_enough_started
+                                : *error == ErrorCode::unhealthy          ? ChangeAnswer::unhealthy
+                                                                          : ChangeAnswer::otherwise;
+    judge_.take(changes_.on_answered(subject_.loop->now(), turns_, reply.id, answer));
+  }
+}
+
+void MemberJudge::judge_streams(const ReplicaStatus& status, const Effects& effects) {
+  const Instant now = subject_.loop->now();
+  leaderless_.on_turn(now, status.leader != MemberId());
+  for (const StreamEnd& end : effects.stream_ends) {
+    judge_.take(leaderless_.on_ended(now, end.id, end.error == ErrorCode::no_leader));
+  }
+  judge_.take(leaderless_.on_turn_over(now, effects.wake_at));
+}
+
+void MemberJudge::judge_ends(const Effects& effects) {
+  const Instant now = subject_.loop->now();
+  // Unary calls can have replies in chunks, too. The reply checker handles those.
+  const ReplyChecker& replies = judge_.replies_of(subject_.id);
+  for (const Chunk& chunk : effects.chunks) {
+    if (!replies.is_waiting(chunk.id)) judge_.take(streams_.on_message(now, chunk.id));
+  }
+  for (const StreamEnd& end : effects.stream_ends) {
+    if (replies.is_waiting(end.id)) continue;
+    judge_.take(streams_.on_ended(now, end.id, end.error == ErrorCode::deadline_exceeded));
+  }
+  judge_.take(streams_.on_turn_over(now, effects.wake_at));
+}
+
+void MemberJudge::announce_compactions(const Effects& effects) {
+  for (const LogLine& line : effects.log_lines) {
+    if (line.message != auto_compaction_fact) continue;
+    const std::int64_t at = get_as<std::int64_t>(line.fields.front().value);
+    const mvcc::Store& store = subject_.replica().store();
+    if (Revision(at) <= store.compact_revision()) continue;
+    subject_.history.began_unasked_compaction(at, subject_.world.now());
+    // The surveyor would read these revisions too late. So revisions that no reply mentioned are read directly from the
+    // store.
+    while (subject_.history.settled_revision() < at) {
+      const std::int64_t revision = subject_.history.settled_revision() + 1;
+      if (!store.check_readable(Revision(revision)).ok()) return;
+      subject_.history.add_survey(revision, survey_of(store, Revision(revision), subject_.world.now()));
+    }
+  }
+}
+
+void MemberJudge::count(Counts& counts) const {
+  twin_.count(counts);
+  leases_.count(counts);
+  counts.add("judged: leaderless, streams refused", leaderless_.refused());
+  counts.add("judged: leaderless, streams ended", leaderless_.ended());
+  counts.add("judged: O10 streams ended at their deadlines", streams_expired_ + streams_.expired());
+  BacklogCounts backlogs = backlog_counts_;
+  backlogs += backlog_.counts();
+  counts.add("judged: O10 logs in memory", backlogs.logs);
+  counts.add("judged: O10 files of the log that had to go", backlogs.files);
+  counts.add("judged: O10 proposals that wait", backlogs.proposals);
+  if (subject_.plan.machines() == 1) return;
+  if (subject_.plan.members > 1) counts.add("judged: O10 queues to peers", backlogs.queues);
+  counts.add("judged: O1 matches that rose", raft_.matches_judged());
+  if (subject_.plan.newcomers > 0) counts.add("judged: membership, changes", changes_judged_ + changes_.judged());
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,48 @@
+// port::Engine on LMDB, with one LMDB table for each of our tables, in member/db/data.mdb of the data directory. A
+// checkpoint is one transaction with LMDB's default flags. New records have rising keys, so they are appended. The file
+// is open only during a call, so that neither its mapped pages nor LMDB's buffers stay in memory (decisions: LMDB for
+// checkpoints).
+#ifndef METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_
+#define METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/host/port/engine.h"
+#include "core/host/port/files.h"
+
+namespace metastore::storage {
+
+struct EngineOptions {
+  /// The map begins a little larger than the file and grows up to this size (Limits::engine_file_bytes_max).
+  std::uint64_t file_bytes_max = 0;
+  /// Whether a forked child reads the file first. Only tests that do not damage the file may turn this off.
+  bool checks_in_child = true;
+  bool syncs = true;  ///< False: checkpoints are not durable (--unsafe-no-fsync).
+};
+
+class EnginesLmdb final : public port::Engines {
+ public:
+  /// `directory` is the path of the data directory that `files` uses.
+  EnginesLmdb(port::Files& files, std::string directory, const EngineOptions& options)
+      : files_(files), directory_(std::move(directory)), options_(options) {}
+
+  port::StorageResult<std::unique_ptr<port::Engine>> open() override;
+
+ private:
+  port::StorageStatus create();
+  std::string full_path(std::string_view path) const { return directory_ + "/" + std::string(path); }
+
+  port::Files& files_;
+  const std::string directory_;
+  const EngineOptions options_;
+};
+
+/// Reads a table of an existing file without a write transaction. An engine may commit once meanwhile, because LMDB
+/// reuses the pages of a state only in the second transaction after it.
+port::StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor);
+
+}  // namespace metastore::storage
+
+#endif  // METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_

@@ -1,0 +1,107 @@
+// A small wrapper of LMDB: an environment and transactions that close themselves, and readable error messages. It uses
+// the default flags, because every weaker mode lost data under simulated power cuts. It uses no lock file, because one
+// process holds the data directory and the engine makes one call at a time.
+#ifndef METASTORE_STORAGE_LMDB_ENVIRONMENT_LMDB_H_
+#define METASTORE_STORAGE_LMDB_ENVIRONMENT_LMDB_H_
+
+#include <lmdb.h>
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/host/port/files.h"
+#include "storage/schema.h"
+
+namespace metastore::storage {
+
+inline MDB_val to_value(BytesView bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
+inline BytesView to_view(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }
+
+/// The handles of all tables. A table that the file does not have is `absent`.
+struct TableHandles {
+  static constexpr MDB_dbi absent = ~MDB_dbi{0};
+  std::array<MDB_dbi, tables.size()> rows;
+  MDB_dbi parts = absent;
+  MDB_dbi format = absent;
+
+  MDB_dbi of(Table table) const { return rows[static_cast<std::size_t>(table)]; }
+};
+
+class Environment {
+ public:
+  /// Creates the file if it does not exist.
+  static port::StorageResult<std::unique_ptr<Environment>> open(const std::string& path, std::uint64_t map_bytes);
+  ~Environment() { ::mdb_env_close(environment_); }
+  Environment(const Environment&) = delete;
+  Environment& operator=(const Environment&) = delete;
+
+  MDB_env* get() const { return environment_; }
+  const std::string& path() const { return path_; }
+  /// Writes the used pages into a new file, which is durable when it returns. Returns LMDB's error code or errno's.
+  int copy_compactly(const std::string& path) const;
+  /// Requires: no transaction is open.
+  int grow_map(std::uint64_t map_bytes) { return ::mdb_env_set_mapsize(environment_, map_bytes); }
+
+ private:
+  Environment(std::string path, MDB_env* environment) : path_(std::move(path)), environment_(environment) {}
+
+  const std::string path_;
+  MDB_env* const environment_;
+};
+
+/// Aborts the transaction unless it was committed.
+class Transaction {
+ public:
+  Transaction() = default;
+  ~Transaction() { ::mdb_txn_abort(transaction_); }
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
+  int begin(const Environment& environment, unsigned flags) {
+    return ::mdb_txn_begin(environment.get(), nullptr, flags, &transaction_);
+  }
+  int commit() { return ::mdb_txn_commit(std::exchange(transaction_, nullptr)); }
+  MDB_txn* get() const { return transaction_; }
+
+ private:
+  MDB_txn* transaction_ = nullptr;
+};
+
+class Cursor {
+ public:
+  Cursor() = default;
+  ~Cursor() {
+    if (cursor_ != nullptr) ::mdb_cursor_close(cursor_);
+  }
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+
+  int open(const Transaction& transaction, MDB_dbi table) {
+    return ::mdb_cursor_open(transaction.get(), table, &cursor_);
+  }
+  /// Returns MDB_NOTFOUND at the end.
+  int next(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_NEXT); }
+  /// Moves to the first key that is not less than `key`.
+  int seek(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_SET_RANGE); }
+  int last(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_LAST); }
+
+ private:
+  MDB_cursor* cursor_ = nullptr;
+};
+
+/// `flags`: MDB_CREATE creates missing tables.
+int open_tables(const Transaction& transaction, unsigned flags, TableHandles& handles);
+
+/// An error such as "cannot write member/db/data.mdb: No space left on device; ..."
+port::StorageError failed(std::string_view operation, const std::string& path, int code);
+/// The file contains something that was never written to it.
+port::StorageError damaged(const std::string& path, std::string_view what);
+
+}  // namespace metastore::storage
+
+#endif  // METASTORE_STORAGE_LMDB_ENVIRONMENT_LMDB_H_

@@ -1,0 +1,70 @@
+"""Makes a program of a finished build again, with other texts in place of some source files. Only the units that read
+those files are compiled, and neither the sources nor the build change."""
+
+import functools
+import os
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+from variants import ROOT
+
+
+def _ninja(build: Path, *words: str) -> str:
+    return subprocess.check_output(["ninja", "-C", build, "-t", *words], text=True)
+
+
+@functools.cache
+def _commands(build: Path, target: str) -> dict[str, list[str]]:
+    """The command of each object and program that the target is made of."""
+    lines = [shlex.split(line) for line in _ninja(build, "commands", target).splitlines() if " -o " in line]
+    return {words[words.index("-o") + 1]: words for words in lines}
+
+
+@functools.cache
+def _files_read(build: Path) -> dict[str, set[Path]]:
+    return {lines[0].split(": ")[0]: {Path(os.path.normpath(build / line.strip())) for line in lines[1:]}
+            for lines in map(str.splitlines, _ninja(build, "deps").split("\n\n")) if lines}
+
+
+def _compile(build: Path, command: list[str], moved: dict[Path, Path], overlay: Path, output: Path) -> None:
+    """With little optimisation, because the time goes into compiling. A variant may cause warnings."""
+    def in_overlay(include: re.Match[str]) -> str:
+        path = Path(os.path.normpath(include[1]))
+        return f'#include <{moved.get(path, path)}>'
+
+    unit = output.with_suffix(".cc")
+    unit.write_text(re.sub(r"#include ?<(.*)>", in_overlay, (build / command[-1]).read_text()))
+    flags = command[:command.index("-MD")]
+    first = next(i for i, flag in enumerate(flags) if flag.startswith("-"))
+    level = [] if "-O0" in flags else ["-Og"]
+    subprocess.check_call([flags[first - 1], f"-I{overlay / 'src'}", *flags[first:], *level, "-w", "-o", output, "-c",
+                           unit], cwd=build)
+
+
+def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path) -> None:
+    """Leaves the programs in `folder`. Requires: the targets are up to date."""
+    overlay = folder / "overlay"
+    moved = {path: overlay / path.relative_to(ROOT) for path in texts}
+    for path, text in texts.items():
+        moved[path].parent.mkdir(parents=True, exist_ok=True)
+        moved[path].write_text(text, encoding="utf-8")
+    objects: dict[str, Path] = {}
+    for target in targets:
+        commands = _commands(build, target)
+        stale = [name for name in commands if name.endswith(".o") and not _files_read(build)[name].isdisjoint(texts)]
+        for name in stale:
+            if name not in objects:
+                objects[name] = folder / f"{len(objects)}.o"
+                _compile(build, commands[name], moved, overlay, objects[name])
+        link = []
+        for word in commands[target]:
+            if word == target:
+                link.append(str(folder / Path(target).name))
+            elif any(name.startswith(f"{word}.p/") for name in stale):
+                # An archive gives way to its objects.
+                link += [str(objects.get(name, name)) for name in commands if name.startswith(f"{word}.p/")]
+            else:
+                link.append(str(objects.get(word, word)))
+        subprocess.check_call(link, cwd=build)
