@@ -270,12 +270,13 @@ class Server {
 
 int serve(const Configuration& configuration, std::span<const std::string_view> environment) {
   const std::string& mistake = configuration.bootstrap_mistake;
-  if (!mistake.empty() && !has_begun(configuration)) return leave(bad_configuration(mistake));
+  const auto refuse = [&](const Exit& exit) { return leave(after_warnings(configuration.warnings, exit)); };
+  if (!mistake.empty() && !has_begun(configuration)) return refuse(bad_configuration(mistake));
   set_early_signals();
   Server server(configuration, environment);
   for (const auto step : {&Server::open_log, &Server::read_token_keys, &Server::open_directory, &Server::find_cluster,
                           &Server::boot_member, &Server::start_recorder}) {
-    if (const Server::Step done = (server.*step)(); !done) return leave({1, {}, "metastore: " + done.error() + "\n"});
+    if (const Server::Step done = (server.*step)(); !done) return refuse({1, {}, "metastore: " + done.error() + "\n"});
   }
   server.log_warnings();
   return server.run();

@@ -41,6 +41,10 @@ void CallCounts::handled(kv::Method method, StatusCode status, Duration took) {
   const auto nanoseconds = static_cast<std::uint64_t>(took.nanoseconds());
   at(method).handling_nanoseconds.record(nanoseconds);
   (status == StatusCode::ok ? at(method).success_nanoseconds : at(method).failure_nanoseconds).record(nanoseconds);
+  if (status != StatusCode::ok) return;
+  if (method == kv::Method::hash) long_calls_.hash.record(nanoseconds);
+  if (method == kv::Method::hash_kv) long_calls_.hash_kv.record(nanoseconds);
+  if (method == kv::Method::snapshot) long_calls_.snapshot.record(nanoseconds);
 }
 
 }  // namespace metastore::api

@@ -23,8 +23,11 @@ inline constexpr std::size_t status_code_count = 17;
 inline constexpr std::array<std::uint64_t, 11> handling_bounds = {
     5'000'000,   10'000'000,    25'000'000,    50'000'000,    100'000'000,   250'000'000,
     500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
-/// In nanoseconds: from 1 ms to nine minutes.
-inline constexpr std::array<std::uint64_t, 20> request_bounds = doubling_from<20>(1'000'000);
+/// In nanoseconds: from 1 ms to 8 s.
+inline constexpr std::array<std::uint64_t, 14> request_bounds = doubling_from<14>(1'000'000);
+/// In nanoseconds: from 10 ms to three minutes, and to eleven.
+inline constexpr std::array<std::uint64_t, 15> hash_bounds = doubling_from<15>(10'000'000);
+inline constexpr std::array<std::uint64_t, 17> backup_bounds = doubling_from<17>(10'000'000);
 
 struct MethodCounts {
   std::uint64_t started = 0;
@@ -34,6 +37,13 @@ struct MethodCounts {
   Histogram<handling_bounds> handling_nanoseconds;
   Histogram<request_bounds> success_nanoseconds;
   Histogram<request_bounds> failure_nanoseconds;
+};
+
+/// Successful calls for which etcd has histograms of their own. In nanoseconds.
+struct LongCalls {
+  Histogram<hash_bounds> hash;
+  Histogram<hash_bounds> hash_kv;
+  Histogram<backup_bounds> snapshot;
 };
 
 struct VersionCounts {
@@ -50,6 +60,7 @@ class CallCounts {
   void handled(kv::Method method, StatusCode status, Duration took);
 
   const MethodCounts& of(kv::Method method) const { return methods_[static_cast<std::size_t>(method)]; }
+  const LongCalls& long_calls() const { return long_calls_; }
   std::span<const VersionCounts> versions() const { return versions_; }
   /// Bytes of messages, without prefixes and frames.
   std::uint64_t received_bytes() const { return received_bytes_; }
@@ -60,6 +71,7 @@ class CallCounts {
 
   std::array<MethodCounts, kv::method_count> methods_;
   std::vector<VersionCounts> versions_;
+  LongCalls long_calls_;
   std::uint64_t received_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
 };

@@ -7,6 +7,12 @@
 #include "core/base/assert.h"
 
 namespace metastore::api {
+namespace {
+
+/// How often held calls look whether a leader is known.
+constexpr Duration leader_glance = Duration::milliseconds(5);
+
+}  // namespace
 
 void CallTable::add(const CallStart& start, bool is_counted) {
   ASSERT(start.id == unary_first_.plus(unary_.size()));
@@ -37,7 +43,8 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     take_unary(id);
     return true;
   }
-  if (call.require_leader && !facts_.has_leader()) {
+  const bool lacks_leader = call.require_leader && !facts_.has_leader();
+  if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
     refuse(id, ErrorCode::no_leader);
     return false;
   }
@@ -47,8 +54,32 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
   }
   call.request_bytes = request.size();
   const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
-  inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
+  if (!lacks_leader) {
+    inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
+    return true;
+  }
+  if (held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
+  held_.push_back({{id, call.method, std::move(request), call.deadline, asked_at},
+                   credentials,
+                   facts_.awaits_leader_until(call.deadline)});
   return true;
+}
+
+void CallTable::run() {
+  for (Held& held : std::exchange(held_, {})) {
+    const RequestId id = held.request.id;
+    if (unary(id).sink == nullptr) {
+      take_unary(id);
+    } else if (facts_.has_leader()) {
+      inbox_.post_call(std::move(held.request), held.credentials);
+    } else if (held.until <= loop_.now()) {
+      refuse(id, ErrorCode::no_leader);
+    } else {
+      held_.push_back(std::move(held));
+    }
+  }
+  if (!held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
+  answer_refused();
 }
 
 void CallTable::answer_refused() {

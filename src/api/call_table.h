@@ -41,11 +41,14 @@ struct CallStart {
 /// Invariants:
 /// 1. Calls begin in the order of their ids, without a gap.
 /// 2. Each ends once: by finish() of its sink or by cancel().
-class CallTable {
+class CallTable final : private port::Task {
  public:
   /// All arguments outlive the table.
   CallTable(port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts, MemoryBudget& budget)
       : loop_(loop), inbox_(inbox), facts_(facts), budget_(budget) {}
+  ~CallTable() { loop_.cancel(*this); }
+  CallTable(const CallTable&) = delete;
+  CallTable& operator=(const CallTable&) = delete;
 
   RequestIds& ids() { return ids_; }
   const CallCounts& counts() const { return counts_; }
@@ -94,6 +97,15 @@ class CallTable {
     std::uint64_t request_bytes = 0;  ///< As reserved in the budget.
   };
 
+  /// A unary call that requires a leader, during an election. The replica itself holds such streams.
+  struct Held {
+    ClientRequest request;
+    port::Credentials credentials;
+    Instant until;
+  };
+
+  /// Submits or refuses the held calls.
+  void run() override;
   void add(const CallStart& start, bool is_counted);
   /// Requires: the unary call has not been removed.
   Call& unary(RequestId id);
@@ -120,6 +132,7 @@ class CallTable {
   /// Streams, and unary calls that are answered in chunks.
   absl::btree_map<RequestId, Call> streams_;
   std::vector<Reply> refused_;
+  std::vector<Held> held_;
 };
 
 }  // namespace metastore::api

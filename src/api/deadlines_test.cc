@@ -8,6 +8,7 @@ namespace {
 
 using testing::FakeSocket;
 using testing::FrameWriter;
+using testing::TestClient;
 using testing::TestMember;
 
 constexpr std::string_view put = "/etcdserverpb.KV/Put";
@@ -172,6 +173,26 @@ TEST_CASE("a client that always has answers to take, and takes them, does not ti
     stream += 4;
   }
   CHECK(!slow.socket.destroyed);
+}
+
+TEST_CASE("during an election, a call that requires a leader waits for one") {
+  for (const bool is_elected : {true, false}) {
+    TestMember member;
+    member.facts.leader = false;
+    member.facts.leader_awaited_until = member.loop.now() + Duration::seconds(1);
+    TestClient client(member);
+    client.http2.call(put, Bytes(), std::nullopt, {{"hasleader", "true"}});
+    client.exchange();
+    member.loop.advance(Duration::milliseconds(900));
+    client.exchange();
+    CHECK(member.inbox.requests.size() + client.results.size() == 0);
+    member.facts.leader = is_elected;
+    member.loop.advance(Duration::milliseconds(200));
+    client.exchange();
+    CHECK(member.inbox.requests.size() == (is_elected ? 1 : 0));
+    REQUIRE(client.results.size() == (is_elected ? 0 : 1));
+    CHECK((is_elected || client.results[0].text == "etcdserver: no leader"));
+  }
 }
 
 }  // namespace

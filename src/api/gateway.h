@@ -49,6 +49,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   }
   /// For listeners whose clients get only metrics and health.
   port::Acceptor& pages() { return pages_; }
+  /// For connections to the peer port that speak HTTP/1.
+  port::Acceptor& peer_pages() { return peer_pages_; }
   /// For a member that serves the two protocols at different addresses.
   port::Acceptor& grpc_only() { return grpc_only_; }
   port::Acceptor& http_only() { return http_only_; }
@@ -101,6 +103,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   port::Loop& loop_;
   const port::MemberFacts& facts_;
   LimitedAcceptor pages_{*this, Admission::pages};
+  LimitedAcceptor peer_pages_{*this, Admission::peers};
   LimitedAcceptor grpc_only_{*this, Admission::grpc};
   LimitedAcceptor http_only_{*this, Admission::http};
   PageCounts page_counts_;

@@ -21,6 +21,7 @@ enum class Admission : std::uint8_t {
   grpc,     ///< Only gRPC: --listen-client-urls, if there is --listen-client-http-urls.
   http,     ///< Everything but gRPC: --listen-client-http-urls.
   pages,    ///< Only metrics and health: --listen-metrics-urls.
+  peers,    ///< Only /version and /members: --listen-peer-urls.
   refused,  ///< An answer that there are too many connections.
 };
 
@@ -33,7 +34,8 @@ struct SessionOptions {
   Duration keepalive_timeout = Duration::seconds(20);
   Duration closing_timeout = Duration::seconds(5);  ///< For the client to close its side after ours.
   bool serves_json = true;                          ///< The routes under /v3/ (--enable-grpc-gateway).
-  /// Origins whose pages may use the HTTP routes (--cors). Empty or with "*": all.
+  bool serves_keys = true;                          ///< The routes under /keys/ (--enable-keys-routes).
+  /// Origins whose pages may use the HTTP routes (--cors). Empty or with "*": all, unless `serves_json` is off.
   std::vector<std::string> allowed_origins = {};
   /// Host names that an HTTP request without TLS may have (--host-whitelist). Empty or with "*": all.
   std::vector<std::string> allowed_hosts = {};

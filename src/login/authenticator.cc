@@ -44,13 +44,13 @@ void Authenticator::post_call(Event event, const port::Credentials& credentials)
   auto* request = get_if<ClientRequest>(&event);
   if (request != nullptr) request->caller = callers_.of(credentials);
   if (request == nullptr || !kv::has_password(request->method)) return replica_.post(std::move(event));
-  if (const auto error = take_password(*request)) {
+  if (const auto error = take_password(*request, credentials.user.empty())) {
     refused_.push_back({request->id, *error});
     loop_.run_soon(*this);
   }
 }
 
-std::optional<ErrorCode> Authenticator::take_password(ClientRequest request) {
+std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, bool wants_token) {
   const Bytes received = request.message;
   kv::AuthRequest asked{request.method};
   if (!kv::read(received.view(), asked)) return ErrorCode::undecodable;
@@ -60,8 +60,8 @@ std::optional<ErrorCode> Authenticator::take_password(ClientRequest request) {
   if (is_login) {
     asked.hash = {};
     // Older versions of etcd accepted longer passwords, and ignored the rest.
-    logins_.emplace(request.id,
-                    Login{std::string(asked.user), std::string(asked.password.substr(0, password_bytes_max))});
+    logins_.emplace(request.id, Login{std::string(asked.user),
+                                      std::string(asked.password.substr(0, password_bytes_max)), wants_token});
   }
   request.message = kv::encode_without_password(asked);
   if (!needs_hash) {
@@ -129,6 +129,7 @@ void Authenticator::run() {
 }
 
 void Authenticator::on_matched(RequestId id, Login& login) {
+  if (!login.wants_token) return report(login, std::nullopt);
   if (!signs_tokens_) {
     login.token = draw_letters(loop_);
     return report(login, std::nullopt);
@@ -141,7 +142,7 @@ void Authenticator::on_matched(RequestId id, Login& login) {
 }
 
 void Authenticator::report(const Login& login, std::optional<ErrorCode> error) {
-  const bool issues = !error.has_value() && !signs_tokens_;
+  const bool issues = !error.has_value() && !signs_tokens_ && login.wants_token;
   replica_.post(PasswordChecked{login.check.login, login.check.auth_revision, error,
                                 issues ? token_digest(hashes_, login.token) : ""});
 }
@@ -160,7 +161,8 @@ Bytes Authenticator::with_token(BytesView response, const Login& login) const {
   BytesView header;
   std::string index;
   ASSERT(kv::read_fields(response, kv::field(1, header), kv::field(2, index)));
-  const std::string token = signs_tokens_ ? login.token : login.token + "." + index;
+  std::string token = signs_tokens_ ? login.token : login.token + "." + index;
+  if (!login.wants_token) token = std::to_string(login.check.auth_revision);
   return kv::build_message([&](auto& out) {
     out.part(1, header);
     out.text(2, token);

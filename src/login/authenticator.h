@@ -52,6 +52,7 @@ class Authenticator final : public port::Inbox,
   struct Login {
     std::string user;
     std::string password;
+    bool wants_token = true;
     PasswordCheck check = {};  ///< The latest one.
     std::string work = {};     ///< The name of the latest work for it.
     std::string token = {};    ///< A JWT, or the secret of a simple token.
@@ -59,7 +60,7 @@ class Authenticator final : public port::Inbox,
   };
 
   void run() override;
-  std::optional<ErrorCode> take_password(ClientRequest request);
+  std::optional<ErrorCode> take_password(ClientRequest request, bool wants_token);
   void on_hashed(ClientRequest request, const std::string& hash);
   void on_matched(RequestId id, Login& login);
   void report(const Login& login, std::optional<ErrorCode> error);

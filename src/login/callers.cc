@@ -24,6 +24,7 @@ std::string token_digest(const port::Hashes& hashes, BytesView secret) { return 
 
 auth::Caller Callers::of(const port::Credentials& credentials) {
   if (credentials.is_member) return auth::Caller::member();
+  if (credentials.auth_revision != 0) return named(credentials.user, credentials.auth_revision);
   if (credentials.token.empty())
     return trusts_common_names_ ? named(credentials.common_name, auth::ageless) : auth::Caller();
   return signer_ != nullptr ? of_signed_token(credentials.token) : of_simple_token(credentials.token);

@@ -18,8 +18,9 @@ if part != 'pure'
 
   openssl_dep = dependency('openssl', version: '>=3').as_system()
   tls_lib = static_library('tls',
-    'tls/pem_openssl.cc', 'tls/self_signed_openssl.cc', 'tls/tls_connection_openssl.cc', 'tls/tls_context_openssl.cc',
-    'tls/tls_handshake_openssl.cc', 'tls/tls_network_openssl.cc',
+    'tls/certificate_check_openssl.cc', 'tls/certificate_form_openssl.cc', 'tls/certificate_names_openssl.cc',
+    'tls/pem_openssl.cc', 'tls/revocations_openssl.cc', 'tls/self_signed_openssl.cc', 'tls/tls_connection_openssl.cc',
+    'tls/tls_context_openssl.cc', 'tls/tls_handshake_openssl.cc', 'tls/tls_network_openssl.cc',
     include_directories: root_inc, dependencies: [base_dep, openssl_dep])
   tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep])
 endif

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/urls.h"
 #include "core/base/version.h"
+#include "core/replica/members/conf_change.h"
 #include "core/replica/members/forced_cluster.h"
 #include "core/replica/snapshots/state_rows.h"
 #include "server/logging/log_lines.h"
@@ -213,6 +214,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation}, config.limits, config.seed,
       net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger});
+  peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
@@ -245,6 +247,11 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
                     {"election-timeout", milliseconds(config.election_timeout)},
                     {"snapshot-catchup-entries", config.limits.log_entries_kept}}});
   lines.push_back(quota_line(config.quota_bytes));
+  // Recovery has freed all that the last compaction left. Scripts wait for this line after a restart.
+  if (const auto& image = recovery.recovered.image; image && image->applier->store().compact_revision().value() > 0) {
+    const auto revision = image->applier->store().compact_revision().value();
+    lines.push_back({LogLevel::info, "finished scheduled compaction", {{"compact-revision", revision}}});
+  }
   for (const ListenAddress& address : options.client_addresses) {
     const std::string at = address_text(address.host, address.port);
     const bool is_plain = address.encrypted == nullptr;
@@ -298,6 +305,14 @@ void LocalMember::run() {
 }
 
 bool LocalMember::has_leader() const { return replica().status().leader != MemberId(); }
+
+Instant LocalMember::awaits_leader_until(Instant deadline) const {
+  return replica().awaits_leader_until(ports_.loop.now(), deadline);
+}
+
+std::string LocalMember::cluster_id() const { return hexadecimal(peers_.link->self().cluster.value()); }
+
+std::string LocalMember::members() const { return members_json(replica().members()) + "\n"; }
 
 bool LocalMember::is_learner() const { return replica().status().is_learner; }
 

@@ -102,7 +102,10 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   void announce(const MemberOptions& options, const Config& config, const storage::Recovery& recovery);
 
   bool has_leader() const override;
+  Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
+  std::string cluster_id() const override;
+  std::string members() const override;
   std::vector<std::string> alarms() const override;
   port::Versions versions() const override;
   std::string metrics() const override;

@@ -69,9 +69,10 @@ Result<Encryption, std::string> encryption_of(const Configuration& configuration
   auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
                             configuration.self_signed_years, loop, ports, "rejected connection on client endpoint");
   if (!client_tls) return client_tls.error();
-  auto peer_tls =
-      encrypt(configuration.peer_tls, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
-              configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint");
+  TlsPlan peer_plan = configuration.peer_tls;
+  peer_plan.settings.serves_http2 = false;
+  auto peer_tls = encrypt(peer_plan, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
+                          configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint");
   if (!peer_tls) return peer_tls.error();
   return Encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
 }

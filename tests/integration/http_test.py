@@ -188,6 +188,12 @@ class Keys(WithMember):
                 self.assertEqual(response.status, expected, (method, key, query, headers))
         self.assertEqual([self.http.attempt("kv/range", {"key": b64(key)}, headers)[0] for key, headers in
                           [("ann/a", token), ("other", token), ("ann/a", password)]], [200, 403, 401])
+        before = self.http.attempt("maintenance/status", {}, token)[1]["raftIndex"]
+        for _ in range(10):
+            self.assertEqual(self.status("GET", "/keys/ann/?prefix", None, password), 200)
+        after = self.http.attempt("maintenance/status", {}, token)[1]["raftIndex"]
+        # The member writes entries of its own now and then.
+        self.assertLess(int(after) - int(before), 10)
 
 
 class Memory(WithMember):
@@ -286,6 +292,28 @@ class Flags(unittest.TestCase):
             status, _, headers = client.request("OPTIONS", "/keys/a", None, {"Origin": "http://a.example"})
             self.assertEqual((status, headers["Access-Control-Allow-Origin"]), (200, "http://a.example"))
             self.assertEqual(client.request("POST", "/v3/maintenance/status")[0], 404)
+
+    def test_no_page_reaches_keys_without_the_gateway_and_the_routes_can_be_turned_off(self):
+        page = {"Origin": "http://a.example"}
+        for flag, headers, status in [("--enable-grpc-gateway=false", page, 403), ("--cors=*", page, 204),
+                                      ("--enable-grpc-gateway=false", {}, 204),
+                                      ("--enable-keys-routes=false", {}, 404)]:
+            with Server(METASTORE, [flag]) as server:
+                self.assertEqual(HttpClient(self, server.endpoint).request("PUT", "/keys/a", "", headers)[0], status)
+
+    def test_the_peer_port_tells_version_and_members(self):
+        with Server(METASTORE) as server:
+            peer = HttpClient(self, f"{HOST}:{server.peer_port}")
+            client = HttpClient(self, server.endpoint)
+            listed = client.call("cluster/member/list")
+            _, body, headers = peer.request("GET", "/members")
+            self.assertEqual(json.loads(body), [{"id": int(listed["members"][0]["ID"]), "name": server.name,
+                                                 "peerURLs": [server.peer_url],
+                                                 "clientURLs": [f"http://{server.endpoint}"]}])
+            self.assertEqual(int(headers["X-Etcd-Cluster-ID"], 16), int(listed["header"]["cluster_id"]))
+            self.assertIn("etcdserver", json.loads(peer.request("GET", "/version")[1]))
+            self.assertEqual([peer.request(method, path)[0] for method, path in
+                              [("POST", "/members"), ("GET", "/keys/a"), ("GET", "/metrics")]], [405, 404, 404])
 
     def test_http_and_grpc_can_have_separate_addresses(self):
         http_port, peer_port, grpc_port = free_ports(3)

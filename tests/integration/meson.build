@@ -64,6 +64,7 @@ test('locks', python_test, args: [files('locks_test.py'), metastore], suite: 'in
 test('examples', python_test, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python_test, args: [files('gateway_clients_test.py'), metastore],
   suite: 'ecosystem', timeout: 900)
+test('failover', python_test, args: [files('failover_test.py'), metastore], suite: 'integration', timeout: 60)
 test('peer names', python_test, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)
 test('leader kills', python_test, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)

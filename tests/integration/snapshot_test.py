@@ -58,9 +58,11 @@ class Snapshots(unittest.TestCase):
             away.start()
             self.check_same(cluster, 300)
             self.assertEqual(1, away.log().count(INSTALLED))
+            self.assertIn("received and saved database snapshot", away.log())
             away.kill()
             away.start()
             self.check_same(cluster, 300)
+            self.assertIn("sent database snapshot", "".join(member.log() for member in cluster.members))
             self.assertEqual(1, away.log().count(INSTALLED))
 
     def test_a_watch_on_a_stopped_member_continues_without_a_gap_or_a_repeated_event(self):

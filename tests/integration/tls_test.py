@@ -106,6 +106,16 @@ class Tls(unittest.TestCase):
         self.assertFalse(self.put(member, "elsewhere"))
         self.assert_log(member, "rejected connection on client endpoint", "client certificate authentication failed")
 
+    def test_the_default_cipher_suites_have_forward_secrecy(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=rsa", "-keyout",
+                        self.ca.path("rsa.key"), "-out", self.ca.path("rsa.pem")], check=True, capture_output=True)
+        member = self.serve("--tls-max-version=TLS1.2", *self.ca.flags("rsa"))
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        self.connect(member, context).close()
+        context.set_ciphers("kRSA")
+        self.assertRaises(ssl.SSLError, self.connect, member, context)
+
     def test_versions_and_cipher_suites_are_those_of_the_flags(self):
         member = self.serve("--tls-max-version=TLS1.2", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384")
         with self.connect(member) as connection:
@@ -143,7 +153,14 @@ class Tls(unittest.TestCase):
     def test_a_mistake_in_a_file_is_named_at_the_start(self):
         empty = self.ca.path("empty.pem")
         open(empty, "w", encoding="ascii").close()
+        edwards, damaged = self.ca.path("edwards.key"), self.ca.path("damaged.pem")
+        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", edwards], check=True)
+        with open(self.ca.path("ca.pem"), encoding="ascii") as whole, open(damaged, "w", encoding="ascii") as file:
+            text = whole.read()
+            file.write(text + text[:40] + "!" + text[41:] + text)
         for flags, sentence in (
+                ([f"--key-file={edwards}"], "edwards.key is not the key of"),
+                ([f"--trusted-ca-file={damaged}"], "damaged.pem has a damaged block"),
                 ([f"--cert-file={self.ca.path('no.pem')}"], "cannot read " + self.ca.path("no.pem")),
                 ([f"--cert-file={empty}"], "empty.pem has no certificate in PEM format"),
                 ([f"--key-file={self.ca.path('client.key')}"], "client.key is not the key of"),
@@ -258,6 +275,11 @@ class Tls(unittest.TestCase):
             wrong.arguments += self.ca.flags("peer", "--peer-")
             wrong.start()
             check_values(self, GRPC_CLIENT, cluster.members, 50)
+            for client, is_served in ("peer", True), ("client", False):
+                page = subprocess.run(["curl", "-sf", "--cacert", self.ca.path("ca.pem"), "--cert",
+                                       self.ca.path(f"{client}.pem"), "--key", self.ca.path(f"{client}.key"),
+                                       wrong.peer_url + "/members"], capture_output=True, text=True, check=False)
+                self.assertEqual(is_served, wrong.peer_url in page.stdout)
         finally:
             cluster.__exit__()
 

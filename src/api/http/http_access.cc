@@ -32,8 +32,9 @@ std::optional<HttpResponse> refuse_host(const HttpRequest& request, const Sessio
 
 std::optional<HttpResponse> refuse_origin(const HttpRequest& request, const SessionOptions& options) {
   const auto origin = request.header("origin");
-  if (!origin || allows_all(options.allowed_origins) || is_listed(options.allowed_origins, *origin))
-    return std::nullopt;
+  // Without its gateway, etcd serves nothing to a page. So the default of --cors must not open /keys/ then.
+  const bool is_open = options.serves_json && allows_all(options.allowed_origins);
+  if (!origin || is_open || (*origin != "*" && is_listed(options.allowed_origins, *origin))) return std::nullopt;
   return HttpResponse{403, plain_text, "the origin " + quoted(*origin) + " is not allowed; add it to --cors\n"};
 }
 

@@ -1,5 +1,6 @@
 #include "api/http/http_call.h"
 
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -41,7 +42,8 @@ void HttpCall::begin(const HttpRequest& request, std::string_view common_name, I
   if (colon == std::string::npos)
     return fail({StatusCode::invalid_argument, "Authorization: Basic takes USER:PASSWORD in base64"});
   phase_ = Phase::authenticating;
-  call_unary(authenticate_request(login.substr(0, colon), login.substr(colon + 1)));
+  context_.credentials.user = login.substr(0, colon);
+  call_unary(authenticate_request(context_.credentials.user, login.substr(colon + 1)));
 }
 
 void HttpCall::call_unary(StoreRequest request) {
@@ -96,7 +98,8 @@ void HttpCall::send_on_stream(Bytes request) {
 
 void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
   if (phase_ == Phase::authenticating) {
-    context_.credentials.token = token_of(parts.front().view());
+    const std::string digits(token_of(parts.front().view()));
+    std::from_chars(digits.data(), digits.data() + digits.size(), context_.credentials.auth_revision);
     return;
   }
   if (message_bytes) expected_bytes_ = *message_bytes;

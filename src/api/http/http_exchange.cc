@@ -9,11 +9,23 @@
 #include "api/http/web_socket.h"
 
 namespace metastore::api {
+namespace {
+
+HttpResponse peer_page(const HttpRequest& request, const port::MemberFacts& facts) {
+  const std::string_view path = path_of(request.target);
+  if (path != "/version" && path != "/members") return not_found();
+  if (request.method != "GET" && request.method != "HEAD") return method_not_allowed();
+  if (path == "/version") return version_response(facts.versions());
+  return {200, json_text, facts.members(), header_line("X-Etcd-Cluster-ID", facts.cluster_id())};
+}
+
+}  // namespace
 
 void HttpExchange::begin(HttpRequest request, Instant now) {
   const SessionOptions& options = context_.options;
   const ClientConnection& connection = context_.connection;
   if (connection.admission() == Admission::pages) return answer_page(request);
+  if (connection.admission() == Admission::peers) return respond(peer_page(request, context_.facts));
   if (connection.admission() == Admission::grpc) {
     return respond({421, plain_text, "only gRPC is served here; HTTP is served at --listen-client-http-urls\n"});
   }
@@ -23,7 +35,8 @@ void HttpExchange::begin(HttpRequest request, Instant now) {
   cors_headers_ = cors_headers(request, options);
   if (request.method == "OPTIONS") return respond({});
   const bool is_json = options.serves_json && is_json_path(request.target);
-  if (!is_json && !request.target.starts_with(keys_path)) return answer_page(request);
+  const bool is_keys = options.serves_keys && request.target.starts_with(keys_path);
+  if (!is_json && !is_keys) return answer_page(request);
   if (const auto refusal = refuse_origin(request, options)) return respond(*refusal);
   is_json ? call_json(request, now) : call_keys(request, now);
 }

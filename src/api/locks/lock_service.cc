@@ -38,9 +38,10 @@ void LockService::open(const StreamOpened& opened, const port::Credentials& cred
   Call& call = calls_.emplace(opened.id, Call{opened, credentials}).first->second;
   deadlines_.emplace(opened.deadline, opened.id);
   loop_.run_at(*this, deadlines_.begin()->first);
-  if (hold(call, lock_call_bytes + credentials.token.size()) && opened.require_leader && !facts_.has_leader()) {
-    end(call, ErrorCode::no_leader);
-  }
+  // During a quick election, the call's first request waits for the leader.
+  const bool lacks_leader =
+      opened.require_leader && !facts_.has_leader() && facts_.awaits_leader_until(opened.deadline) <= loop_.now();
+  if (hold(call, lock_call_bytes + credentials.token.size()) && lacks_leader) end(call, ErrorCode::no_leader);
   advance(call);
 }
 

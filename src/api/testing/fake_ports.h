@@ -132,12 +132,16 @@ class FakeInbox final : public port::Inbox {
 class FakeFacts final : public port::MemberFacts {
  public:
   bool has_leader() const override { return leader; }
+  Instant awaits_leader_until(Instant) const override { return leader_awaited_until; }
   bool is_learner() const override { return learner; }
   std::vector<std::string> alarms() const override { return raised; }
   port::Versions versions() const override { return known; }
+  std::string cluster_id() const override { return "c1"; }
+  std::string members() const override { return "[]"; }
   std::string metrics() const override { return "counted 1\n"; }
   std::string debug_variables() const override { return "{}"; }
   bool leader = true;
+  Instant leader_awaited_until = Instant::from_nanoseconds(0);
   bool learner = false;
   std::vector<std::string> raised;
   port::Versions known{"3.7.1", "3.7.0", "3.7.0"};

@@ -17,15 +17,15 @@ enum Field : std::uint32_t {
   lease_grant = 8,
   lease_revoke = 9,
   alarm = 10,
-  lease_checkpoint = 11,  ///< Written after the zero byte: etcd's checker would report it as damage.
+  lease_checkpoint = 11,
   header = 100,
   cluster_version_set = 1300,
   cluster_member_attr_set = 1301,
-  // Only ours, after the zero byte.
-  state_hash_point = 2000,
+  downgrade_info_set = 1302,
+  state_hash_point = 2000,  ///< Only ours.
 };
 
-/// No protobuf message can begin with this byte.
+/// Former releases wrote this byte before a command of our own. etcd's tools fail on it.
 constexpr char own_mark = '\0';
 
 constexpr std::uint32_t header_id = 1;
@@ -87,12 +87,13 @@ Bytes encode(std::uint64_t id, Field field, const auth::Caller& caller, const Wr
   return build_message([&](auto& out) { write(out, id, field, caller, write_body); });
 }
 
-/// A command that etcd does not know.
+/// A command of our own, beside an empty DowngradeInfoSet. etcd's tools and its applier see only that, and it changes
+/// nothing: no downgrade is under way. Our former releases skip its field, so this needs no command level.
 template <typename WriteBody>
 Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
   return build_message([&](auto& out) {
-    out.raw({&own_mark, 1});
     write(out, id, field, {}, write_body);
+    out.message(Field::downgrade_info_set, [] {});
   });
 }
 

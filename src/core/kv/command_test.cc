@@ -124,21 +124,23 @@ TEST_CASE("alarms can be encoded and decoded, a client's and a member's own") {
   CHECK(body.alarm == alarm);
 }
 
-TEST_CASE("commands that etcd does not know are encoded in a form that its tools skip") {
-  const Bytes point = encode_state_hash_point(first_id);
-  CHECK(point.view().front() == '\0');
-  CHECK_FALSE(etcdserverpb::InternalRaftRequest().ParseFromArray(point.data(), static_cast<int>(point.size())));
-  const auto decoded = decode_command(point.view());
-  REQUIRE(decoded.has_value());
-  CHECK(decoded->id == first_id);
-  CHECK(holds_alternative<StateHashPoint>(decoded->body));
-
+TEST_CASE("a command of our own is a harmless one for etcd, and is also read as former releases wrote it") {
   const std::vector<lease::Remaining> leases = {{LeaseId(7), 300}, {LeaseId(1'000'000), 0}, {LeaseId(-2), 1}};
+  const Bytes point = encode_state_hash_point(first_id);
   const Bytes checkpoint = encode_lease_checkpoint(first_id, leases);
-  CHECK(checkpoint.view().front() == '\0');
-  CHECK(get_as<LeaseCheckpoint>(decode_command(checkpoint.view()).value().body).leases == leases);
+  for (const std::string& mark : {std::string(), std::string(1, '\0')}) {
+    const std::string point_entry = mark + std::string(point.view());
+    const std::string checkpoint_entry = mark + std::string(checkpoint.view());
+    CHECK(decode_command(point_entry).value().id == first_id);
+    CHECK(holds_alternative<StateHashPoint>(decode_command(point_entry).value().body));
+    CHECK(get_as<LeaseCheckpoint>(decode_command(checkpoint_entry).value().body).leases == leases);
+  }
   etcdserverpb::InternalRaftRequest seen;
-  REQUIRE(seen.ParseFromArray(checkpoint.data() + 1, static_cast<int>(checkpoint.size()) - 1));
+  for (const Bytes& entry : {point, checkpoint}) {
+    REQUIRE(seen.ParseFromArray(entry.data(), static_cast<int>(entry.size())));
+    CHECK(seen.has_downgrade_info_set());
+    CHECK_FALSE(seen.downgrade_info_set().enabled());
+  }
   CHECK(seen.lease_checkpoint().checkpoints(0).id() == 7);
   CHECK(seen.lease_checkpoint().checkpoints(0).remaining_ttl() == 300);
 }

@@ -164,10 +164,13 @@ Instant leadership_ends_at(const State& state) {
 void check_leadership(State& state, Output& out) {
   if (state.now < leadership_ends_at(state)) return;
   const bool is_stalled = state.outbox.stalled_at(state.config.election_timeout) <= state.now;
-  log_line(out, LogLevel::warn,
-           is_stalled ? "disk stalled for an election timeout -> step down"
-                      : "no quorum heard for an election timeout -> step down",
-           {{"term", state.term}});
+  std::string_view cause = is_stalled ? "disk stalled for an election timeout -> step down"
+                                      : "no quorum heard for an election timeout -> step down";
+  // A member that runs is woken for each heartbeat, however slow its disk is.
+  if (state.now - state.leading().heartbeat_at >= state.config.election_timeout / 2) {
+    cause = "this process did not run for too long (stopped, paused or starved) -> step down";
+  }
+  log_line(out, LogLevel::warn, cause, {{"term", state.term}});
   if (is_stalled) hand_over_to_best(state, out);
   become_follower(state, state.term, MemberId(), out);
 }

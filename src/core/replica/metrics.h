@@ -22,15 +22,18 @@ inline constexpr std::array<std::uint64_t, 14> compaction_bounds = doubling_from
 
 /// In nanoseconds: from 100 ms to seven minutes.
 inline constexpr std::array<std::uint64_t, 13> long_work_bounds = doubling_from<13>(100'000'000);
+/// In nanoseconds: from 100 ms to a minute.
+inline constexpr std::array<std::uint64_t, 10> transfer_bounds = doubling_from<10>(100'000'000);
 
 /// The snapshots to one peer, or from one.
 struct SnapshotCounts {
-  /// Ends the transfer that is under way, if there is one.
-  void end(Instant now, bool has_succeeded) {
-    if (!began.has_value()) return;
+  /// Ends the transfer that is under way, if there is one. Returns whether one has succeeded.
+  bool end(Instant now, bool has_succeeded) {
+    if (!began.has_value()) return false;
     ++(has_succeeded ? successes : failures);
     if (has_succeeded) nanoseconds.record(static_cast<std::uint64_t>((now - *began).nanoseconds()));
     began.reset();
+    return has_succeeded;
   }
   void begin(Instant now) {
     end(now, false);
@@ -40,7 +43,7 @@ struct SnapshotCounts {
   std::optional<Instant> began;
   std::uint64_t successes = 0;
   std::uint64_t failures = 0;
-  Histogram<long_work_bounds> nanoseconds;
+  Histogram<transfer_bounds> nanoseconds;
   METASTORE_FIELDS(began, successes, failures, nanoseconds);
 };
 

@@ -65,6 +65,8 @@ class Replica {
   void step(const Input& input, Effects& effects);
 
   ReplicaStatus status() const;
+  /// See LeaderObserver::awaits_until().
+  Instant awaits_leader_until(Instant now, Instant deadline) const { return parts_.leader.awaits_until(now, deadline); }
   ReplicaMetrics metrics() const;
   ReplicaProgress progress() const {
     return {state_.applied_index, state_.store().freed_records(), state_.is_leader()};

@@ -137,8 +137,11 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
   if (state_.is_learner() && stream.method != kv::Method::snapshot) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
   }
-  if (stream.require_leader && !state_.has_leader()) {
-    return effects.stream_ends.push_back({stream.id, ErrorCode::no_leader});
+  const bool lacks_leader = stream.require_leader && !state_.has_leader();
+  if (lacks_leader) {
+    const Instant until = awaits_leader_until(now, stream.deadline);
+    if (until <= now) return effects.stream_ends.push_back({stream.id, ErrorCode::no_leader});
+    parts_.leader.await(stream.id, until);
   }
   switch (stream.method) {
     case kv::Method::watch:
@@ -154,7 +157,7 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
       UNREACHABLE();
   }
   calls_.streams.open(stream);
-  if (state_.is_behind(stream.caller)) hold(now, stream.id, Instant::never(), effects);
+  if (lacks_leader || state_.is_behind(stream.caller)) hold(now, stream.id, Instant::never(), effects);
 }
 
 void Replica::on_stream_request(Instant now, const StreamRequest& message, Effects& effects) {

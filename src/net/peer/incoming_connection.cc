@@ -3,8 +3,19 @@
 #include <utility>
 
 #include "core/base/encoder.h"
+#include "net/read_ahead.h"
 
 namespace metastore::net {
+namespace {
+
+/// Whether these first bytes are a method of HTTP/1. As the length of a frame, they would exceed every hello.
+/// An etcd that takes this member for its peer asks for /raft. It is refused, so that the log tells of it.
+bool is_http(BytesView bytes) {
+  return bytes.size() >= 3 && bytes.substr(0, 3).find_first_not_of("ACDEGHLOPSTU") == BytesView::npos &&
+         bytes.substr(0, 16).find(" /raft") == BytesView::npos;
+}
+
+}  // namespace
 
 PeerAcceptor::IncomingConnection::IncomingConnection(PeerAcceptor& acceptor,
                                                      std::unique_ptr<port::Connection> connection)
@@ -38,6 +49,10 @@ void PeerAcceptor::IncomingConnection::run() {
 }
 
 void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
+  if (!std::exchange(has_spoken_, true) && is_http(bytes) && acceptor_.pages_ != nullptr) {
+    acceptor_.pages_->on_accepted(std::make_unique<ReadAhead>(loop(), std::move(connection_), std::string(bytes)));
+    return end();
+  }
   acceptor_.context_.counts.received_bytes += bytes.size();
   if (PeerTraffic* counted = traffic()) counted->received_bytes += bytes.size();
   while (state_ == State::silent || state_ == State::admitted || state_ == State::unknown) {

@@ -62,6 +62,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   Hello hello_;
   std::string outgoing_;  ///< The welcome, roster or refusal; later only pongs.
   std::optional<std::uint64_t> owed_pong_;
+  bool has_spoken_ = false;
   bool is_writing_ = false;
   Instant heard_;
 };

@@ -101,6 +101,9 @@ void PeerAcceptor::admit(IncomingConnection& connection, const Hello& hello) {
   }
   incarnations_[hello.from.member] = hello.from.incarnation;
   refusals_.forget(hello.from.member);
+  if (context_.peer_called == nullptr) return;
+  context_.callers.insert(hello.from.member);
+  context_.ports.loop.run_soon(*context_.peer_called);
 }
 
 void PeerAcceptor::on_introduced(Roster roster) {
@@ -121,7 +124,12 @@ void PeerAcceptor::on_refused(MemberId from, std::string_view address, const Ref
   LogLine line{LogLevel::warn, "rejected connection on peer endpoint", {{"remote-addr", std::string(address)}}};
   line.fields.push_back({"error", refusal.sentence});
   if (*suppressed > 0) line.fields.push_back({"more-like-it", *suppressed});
-  context_.ports.logger.log({std::move(line)});
+  std::vector<LogLine> lines = {line};
+  // Scripts and etcd's tests wait for these words.
+  if (refusal.reason == RefusalReason::wrong_cluster) line.message = "request cluster ID mismatch";
+  if (refusal.reason == RefusalReason::wrong_member) line.message = "ignored streaming request; ID mismatch";
+  if (line.message != lines.front().message) lines.push_back(std::move(line));
+  context_.ports.logger.log(lines);
 }
 
 void PeerAcceptor::run() {

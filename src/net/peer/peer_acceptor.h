@@ -45,6 +45,8 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   PeerAcceptor& operator=(const PeerAcceptor&) = delete;
 
   void on_accepted(std::unique_ptr<port::Connection> connection) override;
+  /// Connections that begin with a request of HTTP/1 are passed on to `pages`.
+  void pass_http_to(port::Acceptor& pages) { pages_ = &pages; }
   /// Accepted connections of members that are no longer in `peers` are refused.
   void set_peers(const std::vector<Peer>& peers);
 
@@ -62,6 +64,7 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   void run() override;
 
   PeerContext& context_;
+  port::Acceptor* pages_ = nullptr;
   std::map<MemberId, Peer> peers_;
   std::map<MemberId, std::uint64_t> incarnations_;  ///< The newest accepted one of each member.
   RefusalLog refusals_;

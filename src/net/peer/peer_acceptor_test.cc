@@ -193,7 +193,10 @@ TEST_CASE("invalid bytes, clients and forged hellos are refused, and logged once
   std::uint64_t rejected = pair.one.reasons("rejected connection on peer endpoint").size();
   CHECK(rejected >= 3);
   CHECK(rejected <= 4);
-  CHECK(pair.one.lines.size() - lines_before == rejected);
+  // Two kinds of refusal also get a line in etcd's words.
+  const std::size_t mismatches = pair.one.reasons("request cluster ID mismatch").size() +
+                                 pair.one.reasons("ignored streaming request; ID mismatch").size();
+  CHECK(pair.one.lines.size() - lines_before == rejected + mismatches);
   CHECK(pair.one.link.is_connected(MemberId(2)));
   pair.two->link.send({heartbeat(2, 1, 5)});
   pair.run(Duration::milliseconds(100));

@@ -54,10 +54,11 @@ PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng
 PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 
 void PeerChannel::queue(Envelope message) {
-  // Messages queued while there is no connection would be stale once there is one.
+  // Raft repeats its messages, and these would be stale once there is a connection. A forwarded proposal is not
+  // repeated, and its peer has been heard from as the leader. So it waits for a call that is made at once.
   if (state_ == State::waiting) {
-    count_dropped(1);
-    return;
+    if (!holds_alternative<ProposalForward>(message.message) || addresses_.empty()) return count_dropped(1);
+    call_soon();
   }
   const std::uint64_t bytes = size_bytes(message);
   const std::uint64_t bytes_max =
@@ -72,6 +73,16 @@ void PeerChannel::queue(Envelope message) {
   }
   queue_.push_back({std::move(message), bytes});
   queued_bytes_ += bytes;
+}
+
+void PeerChannel::call_soon() {
+  // A call that began before the peer was back may wait for its whole timeout.
+  const bool is_stuck = state_ == State::calling && now() - called_at_ >= milliseconds(context_.limits.peer_ping_ms);
+  if (addresses_.empty() || (state_ != State::waiting && !is_stuck)) return;
+  attempt_.reset();
+  state_ = State::waiting;
+  due_ = std::min(due_, std::max(now(), called_at_ + milliseconds(context_.limits.peer_retry_min_ms)));
+  arm();
 }
 
 PeerQueue PeerChannel::waiting() const {
@@ -144,6 +155,7 @@ void PeerChannel::run() {
 
 void PeerChannel::call() {
   state_ = State::calling;
+  called_at_ = now();
   due_ = now() + milliseconds(context_.limits.peer_hello_ms);
   arm();
   const PeerAddress& address = addresses_[next_address_++ % addresses_.size()];
@@ -223,6 +235,7 @@ bool PeerChannel::on_welcome(const Frame& frame) {
   if (lane_ == Lane::urgent) {
     reported_connected_ = true;
     log_line(LogLevel::info, "peer became active", {});
+    log_line(LogLevel::info, "established TCP streaming connection with remote peer", {});
     context_.ports.inbox.post(PeerConnected{peer_});
   }
   flush();
@@ -262,6 +275,7 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   arm();
 
   if (lane_ != Lane::urgent) return;
+  if (was_connected) log_line(LogLevel::warn, "lost TCP streaming connection with remote peer", why);
   if (ending != Ending::refused && !std::exchange(is_loss_logged_, true)) {
     log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why);
   }
@@ -277,6 +291,10 @@ void PeerChannel::end(Ending ending, std::string_view why) {
 void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
   if (lane_ == Lane::urgent && logged_refusals_.insert(reason).second) {
     log_line(LogLevel::error, "no connection to a peer: refused", sentence);
+    if (reason == RefusalReason::wrong_cluster) {
+      log_line(LogLevel::warn, "request sent was ignored by remote peer due to cluster ID mismatch",
+               "cluster ID mismatch");
+    }
     if (reason == RefusalReason::removed_member) context_.ports.inbox.post(Expelled{peer_});
   }
   if (lane_ == Lane::urgent && reason == RefusalReason::unknown_member) return introduce();

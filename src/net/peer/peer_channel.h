@@ -80,6 +80,9 @@ struct PeerContext {
   std::optional<Roster> introduction;
   /// Runs soon after such a member has connected, and again after it has introduced itself.
   port::Task* unknown_called = nullptr;
+  /// Peers whose hellos were accepted since `peer_called` has run.
+  std::set<MemberId> callers;
+  port::Task* peer_called = nullptr;
 };
 
 class PeerChannel final : private port::Connector, private port::ConnectionUser, private port::Task {
@@ -92,6 +95,8 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// Queues a message. It is sent by the next flush(), or once the connection is up.
   void queue(Envelope message);
   void flush();
+  /// The peer is alive: cuts the backoff short.
+  void call_soon();
   bool is_connected() const { return state_ == State::connected; }
   /// For metrics.
   PeerQueue waiting() const;
@@ -153,6 +158,7 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::size_t next_address_ = 0;
   std::uint64_t failures_ = 0;  ///< Since the last welcome.
   Instant due_;  ///< Waiting: the next call. Calling and greeting: the timeout. Connected: the next ping.
+  Instant called_at_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
   std::unique_ptr<port::Connection> connection_;
   std::optional<FrameReader> reader_;

@@ -19,9 +19,23 @@ bool is_ordered(const Envelope& message) {
 PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports)
     : context_{ports, limits, self, {limits.peer_receive_bytes_max, 0}, {}, {}, {}, this},
       acceptor_(context_),
-      prng_(seed, "peers") {}
+      prng_(seed, "peers") {
+  context_.peer_called = &call_back_;
+}
 
-PeerLink::~PeerLink() { context_.ports.loop.cancel(*this); }
+PeerLink::~PeerLink() {
+  context_.ports.loop.cancel(*this);
+  context_.ports.loop.cancel(call_back_);
+}
+
+void PeerLink::CallBack::run() {
+  for (const MemberId peer : std::exchange(link.context_.callers, {})) {
+    const auto found = link.peers_.find(peer);
+    if (found == link.peers_.end()) continue;
+    found->second->urgent.call_soon();
+    found->second->bulk.call_soon();
+  }
+}
 
 void PeerLink::send(std::vector<Envelope> messages) {
   for (Envelope& message : messages) {

@@ -28,7 +28,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   PeerLink& operator=(const PeerLink&) = delete;
 
   /// Takes the connections of every listener on a peer URL. All callers are refused before the first set_peers().
-  port::Acceptor& acceptor() { return acceptor_; }
+  PeerAcceptor& acceptor() { return acceptor_; }
   void send(std::vector<Envelope> messages) override;
   void set_peers(std::vector<Peer> peers) override;
 
@@ -53,6 +53,14 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
     PeerChannel bulk;
   };
 
+  /// Ends the backoff of the channels to peers that have called.
+  struct CallBack final : port::Task {
+    explicit CallBack(PeerLink& owner) : link(owner) {}
+    void run() override;
+    PeerLink& link;
+  };
+
+  CallBack call_back_{*this};
   PeerContext context_;
   PeerAcceptor acceptor_;
   Prng prng_;

@@ -38,7 +38,7 @@ TEST_CASE("all messages arrive unchanged, however the network splits the bytes")
     pair.two->link.send({heartbeat(2, 1, 7)});
     pair.run(Duration::milliseconds(100));
     CHECK(pair.one.messages == std::vector<Envelope>{heartbeat(2, 1, 7)});
-    CHECK(pair.one.lines.size() == 1);
+    CHECK(pair.one.lines.size() == 2);
   }
 }
 
@@ -117,6 +117,22 @@ TEST_CASE("the end of a peer's process is reported once, and the peer is connect
   REQUIRE(pair.one.events.size() == 3);
   CHECK(pair.one.events.back() == Event{PeerConnected{MemberId(2)}});
   CHECK(pair.one.link.is_connected(MemberId(2)));
+}
+
+TEST_CASE("a peer that comes back is called at once, and a forwarded proposal does not fall into the backoff") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    for (const bool forwards : {true, false}) {
+      Pair pair(calm, seed);
+      pair.meet();
+      pair.two.reset();
+      pair.run(Duration::milliseconds(10'000 + 97 * static_cast<std::int64_t>(seed)));
+      pair.begin_two(2);
+      if (forwards) pair.one.link.send({{MemberId(1), MemberId(2), ProposalForward{.term = Term(2), .sequence = 1}}});
+      pair.run(Duration::milliseconds(50));
+      CHECK(pair.one.link.is_connected(MemberId(2)));
+      CHECK(pair.two->messages.size() == (forwards ? 1 : 0));
+    }
+  }
 }
 
 TEST_CASE("connections that break all the time are opened again each time") {

@@ -30,11 +30,22 @@ std::string plain_text(std::string content) {
   return content;
 }
 
-std::vector<Certificate> certificates_in(const std::string& pem) {
+bool has_read_all(const std::string& pem, const std::string& type, std::size_t count) {
+  const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  ERR_clear_error();
+  // OpenSSL skips a block whose first line is damaged.
+  const std::string last_line = "\n-----END " + type + "-----";
+  std::size_t blocks = 0;
+  for (std::size_t at = pem.find(last_line); at != std::string::npos; at = pem.find(last_line, at + 1)) ++blocks;
+  return is_at_end && blocks <= count;
+}
+
+Result<std::vector<Certificate>, std::string> certificates_in(const std::string& pem, const std::string& path) {
   std::vector<Certificate> certificates;
   const Bio bio = reader(pem);
   while (X509* next = PEM_read_bio_X509(bio.get(), nullptr, give_no_password, nullptr)) certificates.emplace_back(next);
-  ERR_clear_error();  // The end of the file counts as one.
+  if (!has_read_all(pem, "CERTIFICATE", certificates.size())) return path + " has a damaged block in PEM format";
+  if (certificates.empty()) return path + " has no certificate in PEM format";
   return certificates;
 }
 
@@ -43,8 +54,7 @@ Key private_key_in(const std::string& pem) {
 }
 
 Key public_key_in(const std::string& pem) {
-  const std::vector<Certificate> chain = certificates_in(pem);
-  if (!chain.empty()) return Key(X509_get_pubkey(chain.front().get()));
+  if (const auto chain = certificates_in(pem, "")) return Key(X509_get_pubkey(chain.value().front().get()));
   return Key(PEM_read_bio_PUBKEY(reader(pem).get(), nullptr, give_no_password, nullptr));
 }
 

@@ -39,7 +39,10 @@ Status<std::string> read_key_file(const std::string& path, std::string& content)
 /// Removes byte-order marks and what UTF-16 puts between the letters. PEM is plain ASCII.
 std::string plain_text(std::string content);
 
-std::vector<Certificate> certificates_in(const std::string& pem);
+/// After OpenSSL has read `count` blocks of this type and then has stopped: whether no block was damaged.
+bool has_read_all(const std::string& pem, const std::string& type, std::size_t count);
+/// One at least. Errors: a sentence that names `path`.
+Result<std::vector<Certificate>, std::string> certificates_in(const std::string& pem, const std::string& path);
 /// Null if there is none, as below.
 Key private_key_in(const std::string& pem);
 /// A public key, or that of a certificate.

@@ -7,12 +7,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
+#include "net/tls/revocations_openssl.h"
 #include "net/tls/tls_settings.h"
 
 struct ssl_st;
@@ -26,8 +26,8 @@ struct SslDeleter {
 };
 using SslPointer = std::unique_ptr<ssl_st, SslDeleter>;
 
-/// Why OpenSSL has not accepted a certificate, in Go's words, which people search logs for. `verdict`: X509_V_ERR_*.
-std::string describe_refusal(long verdict);
+/// Why the handshake has refused the other side's certificate. Empty if it has not.
+const std::string& certificate_refusal(const ssl_st* ssl);
 
 /// The common name in the other side's certificate. Empty unless the handshake has verified one.
 std::string verified_common_name(ssl_st* ssl);
@@ -65,13 +65,13 @@ class TlsContext {
  private:
   explicit TlsContext(const TlsSettings& settings) : settings_(settings) {}
 
-  /// OpenSSL's callback for each certificate of a chain. It adds the rules of the settings.
-  static int on_verified(int is_valid, x509_store_ctx_st* check);
+  /// OpenSSL calls it in place of its own verification.
+  static int on_certificates(x509_store_ctx_st* check, void* context);
 
   const TlsSettings settings_;
   ssl_ctx_st* server_ = nullptr;  ///< Null if there is no certificate: then nothing can be accepted.
   ssl_ctx_st* client_ = nullptr;
-  std::set<std::string> revoked_;  ///< Serial numbers.
+  Revocations revocations_;
 };
 
 /// The newest context. Files are compared by content, because links to them may be replaced.

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "net/tls/certificate_names_openssl.h"
 #include "net/tls/tls_connection_openssl.h"
 
 namespace metastore::net {
@@ -49,7 +50,7 @@ std::string describe_failure(const SSL& ssl) {
   }
   switch (reason) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
-      return "tls: failed to verify certificate: " + describe_refusal(SSL_get_verify_result(&ssl));
+      return "tls: failed to verify certificate: " + certificate_refusal(&ssl);
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return "tls: client didn't provide a certificate";
     case SSL_R_HTTP_REQUEST:
@@ -60,8 +61,13 @@ std::string describe_failure(const SSL& ssl) {
     case SSL_R_NO_SHARED_CIPHER:
       return "tls: no cipher suite supported by both client and server";
     default: {
-      const char* text = ERR_reason_error_string(code);
-      return std::string("tls: ") + (text == nullptr ? "the handshake failed" : text);
+      // The oldest error often names only a library. The newer ones say what has failed.
+      std::string text = "tls: the handshake failed";
+      while (const unsigned long next = ERR_get_error()) {
+        if (const char* words = ERR_reason_error_string(next)) text += std::string(": ") + words;
+      }
+      const X509* certificate = SSL_get0_peer_certificate(&ssl);
+      return certificate == nullptr ? text : text + " (" + describe(*certificate) + ")";
     }
   }
 }

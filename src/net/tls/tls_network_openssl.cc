@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/urls.h"
+#include "net/read_ahead.h"
 
 namespace metastore::net {
 namespace {
@@ -19,44 +20,6 @@ constexpr Duration between_reloads = Duration::seconds(10);
 constexpr int judged_at_once = 8;
 /// Log lines about refused callers in a minute.
 constexpr std::uint64_t lines_max = 10;
-
-/// A connection without TLS whose first bytes have been read already.
-class ReadAhead final : public port::Connection, private port::Task {
- public:
-  ReadAhead(port::Loop& loop, std::unique_ptr<port::Connection> raw, std::string first)
-      : loop_(loop), raw_(std::move(raw)), first_(std::move(first)) {
-    raw_->pause_reading(true);
-  }
-  ~ReadAhead() override { loop_.cancel(*this); }
-
-  void set_user(port::ConnectionUser& user) override {
-    user_ = &user;
-    raw_->set_user(user);
-    loop_.run_soon(*this);
-  }
-  void write(std::string bytes) override { raw_->write(std::move(bytes)); }
-  void pause_reading(bool paused) override {
-    is_paused_ = paused;
-    if (first_.empty()) return raw_->pause_reading(paused);
-    if (!paused) loop_.run_soon(*this);
-  }
-  void shut_down() override { raw_->shut_down(); }
-  std::string_view remote_address() const override { return raw_->remote_address(); }
-
- private:
-  void run() override {
-    if (is_paused_ || first_.empty()) return;
-    const std::string first = std::exchange(first_, {});
-    raw_->pause_reading(false);
-    user_->on_bytes(first);
-  }
-
-  port::Loop& loop_;
-  const std::unique_ptr<port::Connection> raw_;
-  std::string first_;
-  port::ConnectionUser* user_ = nullptr;
-  bool is_paused_ = false;
-};
 
 }  // namespace
 

@@ -125,6 +125,10 @@ struct Fixture {
   const std::string client_pem = make_self_signed({"127.0.0.1"}, 1);
 };
 
+bool names_certificate(const std::string& error, const std::string& reason) {
+  return reason.empty() ? error.empty() : error.find(reason + " (subject \"") != std::string::npos;
+}
+
 TEST_CASE("bytes of every size arrive unchanged both ways, however the network splits them") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Fixture test(seed);
@@ -169,8 +173,8 @@ TEST_CASE("a server that the client does not trust, or that has another name, is
   TlsNetwork& strict = test.encrypt({.authorities_file = test.file("ca", test.server_pem)});
   test.connect(strict);
   test.run(Duration::seconds(2));
-  CHECK(test.client.failure.ends_with(
-      "tls: failed to verify certificate: x509: certificate signed by unknown authority"));
+  CHECK(names_certificate(test.client.failure,
+                          "tls: failed to verify certificate: x509: certificate signed by unknown authority"));
   CHECK(test.log.last_error() == "remote error: tls: unknown certificate authority");
   CHECK(test.server.connection == nullptr);
 }
@@ -183,7 +187,7 @@ TEST_CASE("a server whose certificate names other hosts is refused") {
   test.listen(servers);
   test.connect(clients);
   test.run(Duration::seconds(2));
-  CHECK(test.client.failure.ends_with("x509: certificate is valid for other hosts, not for the one in the URL"));
+  CHECK(names_certificate(test.client.failure, "x509: certificate is valid for other hosts, not 127.0.0.1"));
 }
 
 TEST_CASE("a caller must come from a host that its certificate names, if the settings say so") {
@@ -204,7 +208,7 @@ TEST_CASE("a caller must come from a host that its certificate names, if the set
     test.listen(servers);
     test.connect(clients);
     test.run(Duration::seconds(2));
-    CHECK(test.log.last_error() == refusal);
+    CHECK(names_certificate(test.log.last_error(), refusal));
     CHECK((test.server.connection != nullptr) == refusal.empty());
   }
 }
@@ -227,7 +231,8 @@ TEST_CASE("a client needs a certificate that the server trusts, if the server de
   test.connect(impostor);
   test.run(Duration::seconds(2));
   CHECK(test.server.connection == nullptr);
-  CHECK(test.log.last_error() == "tls: failed to verify certificate: x509: certificate signed by unknown authority");
+  CHECK(names_certificate(test.log.last_error(),
+                          "tls: failed to verify certificate: x509: certificate signed by unknown authority"));
 
   TlsNetwork& known = test.encrypt({.authorities_file = ca, .generated = test.client_pem});
   test.connect(known);
@@ -258,7 +263,7 @@ TEST_CASE("a client whose certificate is not trusted any more is cut off, others
   test.file("clients", make_self_signed({"127.0.0.1"}, 1));
   test.run(Duration::seconds(30));
   CHECK(test.server.is_closed);
-  CHECK(test.log.last_error() == "x509: certificate signed by unknown authority");
+  CHECK(names_certificate(test.log.last_error(), "x509: certificate signed by unknown authority"));
 }
 
 TEST_CASE("one port can serve callers with and without TLS") {

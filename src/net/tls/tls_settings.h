@@ -20,11 +20,12 @@ struct TlsSettings {
   bool checks_address = false;             ///< A caller's certificate must name the host that it calls from.
   std::vector<std::string> common_names;   ///< If there are any, the other side must have one of them.
   std::vector<std::string> hosts;          ///< The same, for the names and addresses in its certificate.
-  std::vector<std::string> cipher_suites;  ///< Go's names, for TLS 1.2. Empty: OpenSSL's choice.
+  std::vector<std::string> cipher_suites;  ///< Go's names, for TLS 1.2. Empty: Go's default.
   std::string version_min = "TLS1.2";
   std::string version_max;    ///< Empty: the newest.
   std::string server_name;    ///< What the certificates of servers must name. Empty: the host that is called.
   bool offers_http2 = false;  ///< To servers, by ALPN.
+  bool serves_http2 = true;   ///< To callers that offer it.
 
   bool has_certificate() const { return !certificate_file.empty() || !generated.empty(); }
   bool operator==(const TlsSettings&) const = default;

@@ -1,6 +1,6 @@
-// The flags of etcd 3.7 that this build lacks, and what happens if one is set, on the command line or as a variable.
-// The start is refused if ignoring the flag would change who is in the cluster, where data is kept or who may connect.
-// Otherwise the member serves and logs a warning. Flags that exist are in flags.h.
+// The flags of etcd 3.4 to 3.7 that flags.h lacks, and what happens if one is set, on the command line, as a variable
+// or in a file. A flag that has a new name or has become a feature gate is obeyed. The start is refused if ignoring the
+// flag would change who is in the cluster, where data is kept or who may connect. Otherwise it gets a warning.
 #ifndef METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
 #define METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
 
@@ -14,6 +14,9 @@ namespace metastore::server {
 enum class Absence : std::uint8_t {
   ignored,
   bootstrap,  ///< Refused at a first start, and ignored once there is data.
+  refused,
+  renamed,  ///< It sets the flag `successor`.
+  gate,     ///< It sets the feature gate `successor`.
 };
 
 struct AbsentFlag {
@@ -22,6 +25,8 @@ struct AbsentFlag {
   Absence absence = Absence::ignored;
   std::string_view why;  ///< The reason of a refusal, as the second half of a sentence.
   bool is_boolean = false;
+  std::string_view successor;
+  std::string_view successor_value;  ///< If not empty, the successor gets this in place of "true".
 };
 
 std::span<const AbsentFlag> absent_flags();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -32,17 +33,51 @@ std::string flag_of_key(const std::string& key) {
   return key;
 }
 
-/// The value as the command line has it. YAML has more words for booleans, and durations are nanoseconds.
-std::string flag_text(const FlagRow& row, const std::string& value) {
-  if (row.is_boolean) {
-    for (const char* yes : {"y", "Y", "yes", "Yes", "YES", "on", "On", "ON"}) {
-      if (value == yes) return "true";
-    }
-    for (const char* no : {"n", "N", "no", "No", "NO", "off", "Off", "OFF"}) {
-      if (value == no) return "false";
-    }
+/// Templates often write large numbers as 8.589934592e+09, and YAML allows 1_000.
+std::string whole_number_text(std::string value) {
+  std::erase(value, '_');
+  const std::size_t end = std::min(value.find_first_of("eE"), value.size());
+  std::string digits = value.substr(0, end);
+  if (digits.find_first_not_of("-.0123456789") != std::string::npos || std::ranges::count(digits, '.') > 1)
+    return value;
+  const std::size_t point = std::min(digits.find('.'), digits.size());
+  digits.erase(point, 1);
+  std::uint8_t exponent = 0;
+  if (end < value.size()) {
+    const char* const first = value.data() + end + (value[end + 1] == '+' ? 2 : 1);
+    const auto parsed = std::from_chars(first, value.data() + value.size(), exponent);
+    if (parsed.ec != std::errc() || parsed.ptr != value.data() + value.size()) return value;
   }
-  return row.is_duration && value.find_first_not_of("-0123456789") == std::string::npos ? value + "ns" : value;
+  const std::size_t size = point + exponent;
+  if (size == 0 || digits.empty() || digits.find_first_not_of('0', size) != std::string::npos) return value;
+  digits.resize(size, '0');
+  // A leading zero would make it octal.
+  return digits == value ? value : digits.substr(std::min(digits.find_first_not_of('0'), size - 1));
+}
+
+/// YAML has more words for booleans than the command line.
+std::string boolean_text(const std::string& value) {
+  for (const char* yes : {"y", "Y", "yes", "Yes", "YES", "on", "On", "ON"}) {
+    if (value == yes) return "true";
+  }
+  for (const char* no : {"n", "N", "no", "No", "NO", "off", "Off", "OFF"}) {
+    if (value == no) return "false";
+  }
+  return value;
+}
+
+/// The value as the command line has it. In a file, a duration without a unit is in nanoseconds.
+std::string flag_text(const FlagRow& row, const std::string& value) {
+  if (row.is_boolean) return boolean_text(value);
+  if (row.is_text) return value;
+  const std::string number = whole_number_text(value);
+  return row.is_duration && number.find_first_not_of("-0123456789") == std::string::npos ? number + "ns" : number;
+}
+
+std::string flag_text(const AbsentFlag& flag, const std::string& value) {
+  if (flag.is_boolean) return boolean_text(value);
+  const auto successor = std::ranges::find(flag_rows(), flag.successor, &FlagRow::flag);
+  return successor == flag_rows().end() ? value : flag_text(*successor, value);
 }
 
 Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
@@ -54,7 +89,8 @@ Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
     return setting.about(setting.key + " takes indented settings of the form 'name: value'");
   }
   if (const auto absent = std::ranges::find(absent_flags(), flag, &AbsentFlag::flag); absent != absent_flags().end()) {
-    flags.absent.push_back({&*absent, flags.config_file + ", " + setting.about(setting.key), setting.value});
+    flags.absent.push_back(
+        {&*absent, flags.config_file + ", " + setting.about(setting.key), flag_text(*absent, setting.value)});
     return Done{};
   }
   const auto row = std::ranges::find(flag_rows(), flag.substr(0, flag.find('.')), &FlagRow::flag);
@@ -79,10 +115,14 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   const auto wrong = [&](const std::string& what) { return bad_configuration(typed.config_file + ", " + what); };
   const auto settings = yaml_settings(text);
   if (!settings) return wrong(settings.error());
+  // Such a file is often a mistake of a template or a mount. With the defaults, the member would begin a new cluster.
+  if (settings.value().empty()) return bad_configuration(typed.config_file + " has no settings");
   Flags flags;
   flags.config_file = typed.config_file;
   for (const YamlSetting& setting : settings.value()) {
-    if (const auto taken = take_setting(setting, flags); !taken) return wrong(taken.error());
+    if (const auto taken = take_setting(setting, flags); !taken) {
+      return after_warnings(flags.warnings, wrong(taken.error()));
+    }
   }
   // etcd demands this flag beside --listen-client-urls only on the command line.
   if (flags.given.contains("listen-client-urls")) flags.given.insert("advertise-client-urls");

@@ -88,7 +88,24 @@ TEST_CASE("a mistake in a configuration file is named with its line") {
     CHECK_MESSAGE(mistake.find("line 2") != std::string::npos, line.substr(0, 40), " gives ", mistake);
   }
   CHECK(mistake_in("ETCD_NAME=n1\n").find("a.yml, line 1: expected settings") != std::string::npos);
-  CHECK(mistake_in("") + mistake_in("# nothing\n") + mistake_in("listen-client-urls: http://127.0.0.1:1") == "");
+  for (const char* empty : {"", "# nothing\n"}) CHECK(mistake_in(empty).find("has no settings") != std::string::npos);
+  CHECK(mistake_in("listen-client-urls: http://127.0.0.1:1") == "");
+  for (const char* mistake : {"max-wals: many", "log-level: loud"}) {
+    CHECK(mistake_in(std::string("nmae: x\n") + mistake).starts_with("warning: a.yml, line 1: nmae is unknown"));
+  }
+}
+
+TEST_CASE("a configuration file has numbers as YAML writes them, and keys of former releases") {
+  const auto flags = from_file(
+      "name: 1e3\nquota-backend-bytes: 8.589934592e+09\nsnapshot-count: 20_000\n"
+      "experimental-watch-progress-notify-interval: 5000000000\nexperimental-initial-corrupt-check: yes\n");
+  const MemberOptions member = configure(flags.value()).value().member;
+  CHECK(member.config.name == "1e3");
+  CHECK(member.config.quota_bytes == std::int64_t{8} << 30);
+  CHECK(member.config.limits.mark_entries == 20'000);
+  CHECK(member.config.watch_progress_interval == Duration::seconds(5));
+  CHECK(member.tuning.gates.initial_corrupt_check);
+  CHECK(mistake_in("snapshot-count: 1.5").find("line 1") != std::string::npos);
 }
 
 TEST_CASE("a configuration file replaces flags and variables, and what is ignored gets a warning") {

@@ -8,6 +8,7 @@
 #include "core/base/utf8.h"
 #include "core/replica/config.h"
 #include "server/flags/config_file.h"
+#include "server/flags/former_flags.h"
 #include "server/flags/initial_cluster.h"
 
 namespace metastore::server {
@@ -22,6 +23,22 @@ constexpr std::uint64_t streams_max = 4'294'967'295;
 constexpr Duration watch_progress_interval_min = Duration::milliseconds(100);
 constexpr Duration peer_silence_min = Duration::seconds(5);
 constexpr Duration peer_silence_max = Duration::seconds(86'400);
+
+/// The values that etcd takes for the default, or for "off".
+void replace_idle_values(Flags& flags) {
+  const Flags defaults;
+  for (const auto field : {&Flags::snapshot_count, &Flags::compaction_batch_limit, &Flags::max_concurrent_streams}) {
+    if (flags.*field == 0) flags.*field = defaults.*field;
+  }
+  for (const auto field : {&Flags::auto_compaction_mode, &Flags::auto_compaction_retention, &Flags::metrics,
+                           &Flags::log_format, &Flags::logger, &Flags::backend_bbolt_freelist_type}) {
+    if ((flags.*field).empty()) flags.*field = defaults.*field;
+  }
+  for (const auto field : {&Flags::grpc_keepalive_min_time, &Flags::grpc_keepalive_interval,
+                           &Flags::grpc_keepalive_timeout, &Flags::watch_progress_notify_interval}) {
+    flags.*field = std::max(flags.*field, Duration());
+  }
+}
 
 Verdict check_timing(const Flags& flags) {
   const std::string heartbeat = std::to_string(flags.heartbeat_interval) + "ms";
@@ -42,16 +59,10 @@ Verdict check_limits(const Flags& flags) {
     return "--max-request-bytes must be from 1 to " + std::to_string(request_bytes_max_max);
   }
   if (flags.max_txn_ops == 0) return std::string("--max-txn-ops must be >0");
-  if (flags.max_concurrent_streams == 0 || flags.max_concurrent_streams > streams_max) {
+  if (flags.max_concurrent_streams > streams_max) {
     return "--max-concurrent-streams must be from 1 to " + std::to_string(streams_max);
   }
-  if (flags.snapshot_count == 0) return std::string("--snapshot-count must be >0");
-  if (flags.compaction_batch_limit == 0) return std::string("--compaction-batch-limit must be >0");
   const std::pair<const char*, Duration> durations[] = {
-      {"--grpc-keepalive-min-time", flags.grpc_keepalive_min_time},
-      {"--grpc-keepalive-interval", flags.grpc_keepalive_interval},
-      {"--grpc-keepalive-timeout", flags.grpc_keepalive_timeout},
-      {"--watch-progress-notify-interval", flags.watch_progress_notify_interval},
       {"--discovery-dial-timeout", flags.discovery_dial_timeout},
       {"--discovery-request-timeout", flags.discovery_request_timeout},
       {"--discovery-keepalive-time", flags.discovery_keepalive_time},
@@ -73,18 +84,11 @@ Verdict check_engine(const Flags& flags) {
 }
 
 Verdict check_choices(const Flags& flags) {
-  if (flags.backend_bbolt_freelist_type != "map" && flags.backend_bbolt_freelist_type != "array") {
-    return "--backend-bbolt-freelist-type must be 'map' or 'array' (set to '" + flags.backend_bbolt_freelist_type +
-           "')";
-  }
   if (flags.distributed_tracing_sampling_rate > 1'000'000)
     return std::string("--distributed-tracing-sampling-rate must be at most 1000000");
   for (const std::string& origin : list_of(flags.cors)) {
     if (origin == "*" || parse_url(origin) || parse_url(origin + ":443")) continue;
     return "--cors: '" + origin + "' is no origin; write https://HOST or https://HOST:PORT";
-  }
-  if (flags.metrics != "basic" && flags.metrics != "extensive") {
-    return "--metrics must be 'basic' or 'extensive' (set to '" + flags.metrics + "')";
   }
   return Done{};
 }
@@ -108,6 +112,9 @@ std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
   ignore(&Flags::distributed_tracing_service_name, "--distributed-tracing-service-name");
   ignore(&Flags::distributed_tracing_instance_id, "--distributed-tracing-instance-id");
   ignore(&Flags::distributed_tracing_sampling_rate, "--distributed-tracing-sampling-rate");
+  ignore(&Flags::logger, "--logger=" + flags.logger);
+  if (flags.metrics != "extensive") ignore(&Flags::metrics, "--metrics=" + flags.metrics);
+  for (std::string& warning : cipher_warnings(flags)) warnings.push_back(std::move(warning));
   if (log.rotation && log.files.empty())
     warnings.emplace_back("--enable-log-rotation is ignored: --log-outputs names no file");
   if (flags.unsafe_no_fsync) warnings.emplace_back("--unsafe-no-fsync is set: a power cut loses or damages data");
@@ -192,7 +199,7 @@ std::vector<std::string> texts_of(const std::vector<Url>& urls) {
   return texts;
 }
 
-Result<Retention, std::string> retention_of(const Flags& flags) {
+Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std::string>& warnings) {
   const std::string& text = flags.auto_compaction_retention;
   const bool by_revisions = flags.auto_compaction_mode == "revision";
   if (!by_revisions && flags.auto_compaction_mode != "periodic") {
@@ -206,11 +213,15 @@ Result<Retention, std::string> retention_of(const Flags& flags) {
   if (is_number && by_revisions) return Retention{.revisions = static_cast<std::uint64_t>(number)};
   if (is_number && number <= number_max) return Retention{.period = Duration::seconds(number * hour)};
   const std::optional<Duration> period = parse_duration(text);
-  if (by_revisions || !period.has_value() || *period < Duration()) {
+  if (!period.has_value() || *period < Duration()) {
     return "--auto-compaction-retention must be a number of " +
            std::string(by_revisions ? "revisions" : "hours, or a duration") + " (set to '" + text + "')";
   }
-  return Retention{.period = *period};
+  if (!by_revisions) return Retention{.period = *period};
+  const auto revisions = static_cast<std::uint64_t>(period->nanoseconds());
+  warnings.push_back("--auto-compaction-retention is a duration, but the mode is 'revision'; as in etcd, " +
+                     std::to_string(revisions) + " revisions are kept");
+  return Retention{.revisions = revisions};
 }
 
 /// `list`: name=value,... in decimal. It overrides limits that other flags set.
@@ -344,10 +355,10 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
 }
 
 /// What the replica is told, except for its limits and the flags of tuning_flags.h and auth_flags.h.
-Verdict read_replica_flags(const Flags& flags, Config& config) {
+Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::string>& warnings) {
   const auto client_urls = urls_of("advertise-client-urls", flags.advertise_client_urls);
   if (!client_urls) return client_urls.error();
-  const auto retention = retention_of(flags);
+  const auto retention = retention_of(flags, warnings);
   if (!retention) return retention.error();
   config.name = flags.name;
   config.client_urls = texts_of(client_urls.value());
@@ -368,7 +379,8 @@ Verdict read_replica_flags(const Flags& flags, Config& config) {
 
 Verdict read_member_flags(const Flags& flags, Configuration& configuration) {
   MemberOptions& member = configuration.member;
-  if (const Verdict verdict = read_replica_flags(flags, member.config); !verdict) return verdict;
+  if (const Verdict verdict = read_replica_flags(flags, member.config, configuration.warnings); !verdict)
+    return verdict;
   const auto tuning = tuning_of(flags, member.config, configuration.warnings);
   if (!tuning) return tuning.error();
   const auto limits = limits_of(flags, tuning.value().gates);
@@ -384,6 +396,7 @@ Verdict read_member_flags(const Flags& flags, Configuration& configuration) {
                      .keepalive_interval = flags.grpc_keepalive_interval,
                      .keepalive_timeout = flags.grpc_keepalive_timeout,
                      .serves_json = flags.enable_grpc_gateway,
+                     .serves_keys = flags.enable_keys_routes,
                      .allowed_origins = list_of(flags.cors),
                      .allowed_hosts = list_of(flags.host_whitelist)};
   member.logins = {flags.client_cert_auth, auth.value().token_ttl};
@@ -397,10 +410,13 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
   const Result<Flags, std::string> expanded = without_short_form(typed);
   if (!expanded) return expanded.error();
   Flags flags = expanded.value();
+  if (const Verdict verdict = obey_former_flags(flags); !verdict) return verdict.error();
+  replace_idle_values(flags);
   if (!flags.given.contains("data-dir")) flags.data_dir = flags.name + ".metastore";
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
   flags.name = trimmed(flags.name);
-  for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags)}) {
+  for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags),
+                                 check_absent(flags, Absence::refused)}) {
     if (!verdict) return verdict.error();
   }
   if (flags.trace_size > 0 && flags.trace_size < 65'536)
@@ -435,7 +451,8 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
 
 Result<Configuration, Exit> configure(const Flags& flags) {
   Result<Configuration, std::string> configuration = interpret(flags);
-  if (!configuration) return bad_configuration(with_lines(configuration.error(), flags));
+  if (!configuration)
+    return after_warnings(flags.warnings, bad_configuration(with_lines(configuration.error(), flags)));
   return std::move(configuration).value();
 }
 

@@ -103,12 +103,13 @@ class Reader {
   bool is_meant(std::string_view flag, std::string_view prefix, std::string_view value) const {
     const bool is_former = prefix == etcd_prefix;
     if (value.empty() || flag == "help-limits") return false;
-    if (flag == "client-cert-allowed-cn") return true;
+    if (flag == "client-cert-allowed-cn" || flag == "enable-keys-routes") return true;
     if (flag == "engine") return !is_former || value == "lmdb" || value == "memory";
     if (flag == "limits") return !is_former || is_of_limits(value);
     if (flag == "cluster") return !is_former || is_former_cluster(value);
     // The other flags of the short form need --cluster. Kubernetes sets PORT variables to URLs.
-    return flags_.given.contains("cluster") && value.find("://") == std::string_view::npos;
+    const bool is_url = value.find("://") != std::string_view::npos;
+    return flags_.given.contains("cluster") && (!is_url || (flag == "grpc-addr" && value.starts_with("http")));
   }
 
   bool is_former_cluster(std::string_view value) const {

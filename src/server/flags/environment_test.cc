@@ -35,7 +35,7 @@ constexpr std::string_view warned = "warned: ";
 constexpr std::string_view refused = "refused: ";
 constexpr std::string_view first_refused = "refused at a first start: ";
 
-/// Every flag that etcd 3.7 documents or accepts, except version and help.
+/// Every flag that etcd 3.4 to 3.7 document or accept, except version and help.
 const std::vector<FlagCase> etcd_flags = {
     {"advertise-client-urls", "http://a:1", served},
     {"auth-token", "jwt,sign-method=RS256", served},
@@ -164,6 +164,46 @@ const std::vector<FlagCase> etcd_flags = {
     {"warning-apply-duration", "1s", served},
     {"warning-unary-request-duration", "1s", served},
     {"watch-progress-notify-interval", "1s", served},
+    // Of etcd 3.4 to 3.6.
+    {"debug", "true", served},
+    {"discovery-proxy", "http://a:1", warned},
+    {"enable-v2", "true", warned},
+    {"experimental-backend-bbolt-freelist-type", "map", served},
+    {"experimental-bootstrap-defrag-threshold-megabytes", "1", served},
+    {"experimental-compact-hash-check-enabled", "true", served},
+    {"experimental-compact-hash-check-time", "2m", served},
+    {"experimental-compaction-batch-limit", "10", served},
+    {"experimental-compaction-sleep-interval", "1ms", served},
+    {"experimental-corrupt-check-time", "1m", served},
+    {"experimental-distributed-tracing-address", "localhost:4317", served},
+    {"experimental-distributed-tracing-instance-id", "x", warned},
+    {"experimental-distributed-tracing-sampling-rate", "0", served},
+    {"experimental-distributed-tracing-service-name", "etcd", served},
+    {"experimental-downgrade-check-time", "5s", served},
+    {"experimental-enable-distributed-tracing", "true", warned},
+    {"experimental-enable-lease-checkpoint", "true", served},
+    {"experimental-enable-lease-checkpoint-persist", "false", served},
+    {"experimental-enable-v2v3", "x", warned},
+    {"experimental-initial-corrupt-check", "true", served},
+    {"experimental-max-learners", "2", served},
+    {"experimental-memory-mlock", "true", served},
+    {"experimental-peer-skip-client-san-verification", "true", served},
+    {"experimental-snapshot-catch-up-entries", "1", served},
+    {"experimental-snapshot-catchup-entries", "1", served},
+    {"experimental-stop-grpc-service-on-defrag", "true", served},
+    {"experimental-txn-mode-write-with-shared-buffer", "true", served},
+    {"experimental-warning-apply-duration", "1s", served},
+    {"experimental-warning-unary-request-duration", "1s", served},
+    {"experimental-watch-progress-notify-interval", "5s", served},
+    {"log-output", "stdout", served},
+    {"log-package-levels", "etcdserver=DEBUG", warned},
+    {"next-cluster-version-compatible", "true", warned},
+    {"proxy", "on", refused},
+    {"proxy-dial-timeout", "1", warned},
+    {"proxy-failure-wait", "1", warned},
+    {"proxy-read-timeout", "1", warned},
+    {"proxy-refresh-interval", "1", warned},
+    {"proxy-write-timeout", "1", warned},
 };
 
 TEST_CASE("each etcd flag is served, ignored with a warning, or refused, on the command line and as a variable") {
@@ -182,9 +222,58 @@ TEST_CASE("each etcd flag is served, ignored with a warning, or refused, on the 
       CHECK_MESSAGE((row.outcome == served ? found == served : found.starts_with(row.outcome)), found);
     }
     // The message names the flag, so that the user knows what to change.
-    const bool is_told = by_word.find("--" + std::string(row.flag)) != std::string::npos;
+    const std::string_view name = row.flag.substr(row.flag.starts_with("experimental") ? row.flag.find('-') + 1 : 0);
+    const bool is_told = by_word.find("-" + std::string(name)) != std::string::npos;
     CHECK((row.outcome == served || is_told));
   }
+}
+
+TEST_CASE("a flag is obeyed under its former name, unless the new one is given too") {
+  const Words words = {"--experimental-initial-corrupt-check",
+                       "--experimental-watch-progress-notify-interval",
+                       "5s",
+                       "--experimental-max-learners=2",
+                       "--max-learners=3",
+                       "--debug"};
+  const Words variables = {"ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT=7", "ETCD_PROXY=off"};
+  const Configuration configuration = configure(parse_flags(words, variables).value()).value();
+  const Config& config = configuration.member.config;
+  CHECK(configuration.member.tuning.gates.initial_corrupt_check);
+  CHECK(config.watch_progress_interval == Duration::seconds(5));
+  CHECK(config.limits.compact_records_a_step == 7);
+  CHECK(config.max_learners == 3);
+  CHECK(configuration.log.level == LogLevel::debug);
+  CHECK(configuration.warnings ==
+        std::vector<std::string>{"--experimental-max-learners is shadowed by --max-learners"});
+  CHECK(outcome({"--experimental-corrupt-check-time=soon"}, {}).find("for --experimental-corrupt") !=
+        std::string::npos);
+  CHECK(outcome({"--debug=perhaps"}, {}).starts_with(refused));
+}
+
+TEST_CASE("values that etcd takes are taken") {
+  for (const std::string_view word :
+       {"--snapshot-count=0", "--compaction-batch-limit=0", "--max-concurrent-streams=0", "--auto-compaction-mode=",
+        "--auto-compaction-retention=", "--grpc-keepalive-timeout=-1s", "--log-level=INFO", "--log-level="}) {
+    CHECK_MESSAGE(outcome({word}, {}) == served, word);
+  }
+  for (const std::string_view word : {"--metrics=all", "--logger=capnslog", "--backend-bbolt-freelist-type=tree",
+                                      "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA,TLS_RSA_WITH_AES_128_CBC_SHA"}) {
+    CHECK_MESSAGE(outcome({word}, {}).starts_with(warned), word);
+  }
+  CHECK(outcome({"--auto-compaction-mode=revision", "--auto-compaction-retention=1h"}, {}).starts_with(warned));
+  CHECK(outcome({"--cipher-suites=TLS_RSA_WITH_RC4_128_SHA"}, {}).starts_with(refused));
+}
+
+TEST_CASE("etcd's proxies are refused with a sentence") {
+  CHECK(outcome({"grpc-proxy", "start"}, {}).starts_with("refused: metastore has no command grpc-proxy; "));
+  CHECK(outcome({"gateway", "start"}, {}).starts_with("refused: metastore has no command gateway; "));
+}
+
+TEST_CASE("the short form takes an address with https") {
+  const Words words = {"--id=1", "--cluster=http://127.0.0.1:1", "--grpc-addr=https://:2", "--auto-tls"};
+  const Configuration configuration = configure(parse_flags(words, {}).value()).value();
+  CHECK(to_string(configuration.listen_client_urls.at(0)) == "https://0.0.0.0:2");
+  CHECK(configuration.member.config.client_urls == std::vector<std::string>{"https://127.0.0.1:2"});
 }
 
 TEST_CASE("the table above has every etcd flag that the parser knows") {

@@ -119,6 +119,7 @@ constexpr std::array rows = {
           help,                                                      \
           std::is_same_v<type, FlagBoolean>,                         \
           std::is_same_v<type, FlagDuration>,                        \
+          std::is_same_v<type, FlagText>,                            \
           is_own,                                                    \
           [](Flags& flags, std::string_view text) { return set(flags.field, text); }},
 #define METASTORE_ETCD_ROW(type, field, flag, initial, help) METASTORE_FLAG_ROW(type, field, flag, initial, help, false)
@@ -265,8 +266,24 @@ Exit bad_configuration(std::string_view sentence) {
   return {1, {}, "error verifying flags, " + std::string(sentence) + ". See 'metastore --help'.\n"};
 }
 
+Exit after_warnings(const std::vector<std::string>& warnings, Exit exit) {
+  std::string lines;
+  for (const std::string& warning : warnings) {
+    std::string line = "warning: " + warning;
+    std::ranges::replace_if(line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
+    lines += line + "\n";
+  }
+  exit.to_stderr.insert(0, lines);
+  return exit;
+}
+
 Result<Flags, Exit> parse_flags(std::span<const std::string_view> arguments,
                                 std::span<const std::string_view> environment) {
+  if (!arguments.empty() && (arguments[0] == "gateway" || arguments[0] == "grpc-proxy")) {
+    const std::string command(arguments[0]);
+    return Exit{
+        1, {}, "metastore has no command " + command + "; run 'etcd " + command + "' in front of the members\n"};
+  }
   Flags flags;
   if (const Status<Exit> status = read_arguments(arguments, flags); !status) return status.error();
   if (flags.version) return Exit{0, version_text(), {}};

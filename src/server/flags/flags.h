@@ -199,11 +199,12 @@ using FlagDuration = Duration;
   X(FlagNumber, id, "id", "0",                                                                                       \
     "Short form: the position of this member's URL in --cluster, from 1; the member is named m1, m2, ...")           \
   X(FlagText, grpc_addr, "grpc-addr", "",                                                                            \
-    "Short form of --listen-client-urls: HOST:PORT, or :PORT for all addresses.")                                    \
+    "Short form of --listen-client-urls: [https://]HOST:PORT, or :PORT for all addresses.")                          \
   X(FlagNumber, port, "port", "0", "Short form: also serve clients, /keys/ and /health at this port.")               \
   X(FlagBoolean, join, "join", "false", "Short form of --initial-cluster-state=existing.")                           \
   X(FlagText, client_cert_allowed_cn, "client-cert-allowed-cn", "",                                                  \
     "Serve only clients with one of these common names.")                                                            \
+  X(FlagBoolean, enable_keys_routes, "enable-keys-routes", "true", "Serve the routes under /keys/.")                 \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
@@ -235,6 +236,7 @@ struct FlagRow {
   std::string_view help;
   bool is_boolean = false;
   bool is_duration = false;
+  bool is_text = false;
   bool is_own = false;  ///< etcd does not have it.
   Complaint (*set)(Flags& flags, std::string_view text) = nullptr;
 };
@@ -267,6 +269,8 @@ Result<Flags, Exit> parse_flags(std::span<const std::string_view> arguments,
 
 /// How the process ends on a configuration mistake.
 Exit bad_configuration(std::string_view sentence);
+/// A refused start also prints the warnings, because a misspelled name often is its cause.
+Exit after_warnings(const std::vector<std::string>& warnings, Exit exit);
 
 }  // namespace metastore::server
 

@@ -95,13 +95,16 @@ Result<Flags, std::string> without_short_form(Flags flags) {
   std::vector<std::string> listen;
   std::vector<std::string> advertise;
   if (flags.given.contains("grpc-addr")) {
-    if (flags.grpc_addr.find(':') == std::string::npos) {
+    const std::size_t separator = flags.grpc_addr.find("://");
+    const std::string scheme = separator == std::string::npos ? "http://" : flags.grpc_addr.substr(0, separator + 3);
+    const std::string address = flags.grpc_addr.substr(separator == std::string::npos ? 0 : scheme.size());
+    if (address.find(':') == std::string::npos) {
       return "--grpc-addr: '" + flags.grpc_addr + "' has no port; write HOST:PORT";
     }
     // The advertised URL must be one that clients can connect to.
-    const bool is_everywhere = flags.grpc_addr.starts_with(':');
-    listen.push_back("http://" + (is_everywhere ? "0.0.0.0" : std::string()) + flags.grpc_addr);
-    advertise.push_back("http://" + (is_everywhere ? self.host : std::string()) + flags.grpc_addr);
+    const bool is_everywhere = address.starts_with(':');
+    listen.push_back(scheme + (is_everywhere ? "0.0.0.0" : std::string()) + address);
+    advertise.push_back(scheme + (is_everywhere ? self.host : std::string()) + address);
   }
   if (flags.given.contains("port")) {
     Url pages = self;

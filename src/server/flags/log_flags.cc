@@ -15,7 +15,9 @@ Result<LogLevel, std::string> parse_level(const std::string& level) {
   const std::map<std::string_view, LogLevel> levels = {
       {"debug", LogLevel::debug},  {"info", LogLevel::info},   {"warn", LogLevel::warn},  {"error", LogLevel::error},
       {"dpanic", LogLevel::error}, {"panic", LogLevel::error}, {"fatal", LogLevel::error}};
-  const auto found = levels.find(level);
+  std::string word = level.empty() ? "info" : level;
+  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  const auto found = levels.find(word == "warning" ? "warn" : word);
   if (found == levels.end()) return "--log-level must be debug, info, warn or error (set to '" + level + "')";
   return found->second;
 }
@@ -48,7 +50,8 @@ Result<LogRotation, std::string> parse_rotation(const std::string& json) {
 }  // namespace
 
 Result<LogPlan, std::string> log_plan_of(const Flags& flags) {
-  if (flags.logger != "zap") return "--logger must be 'zap' (set to '" + flags.logger + "')";
+  if (flags.logger != "zap" && flags.logger != "capnslog")
+    return "--logger must be 'zap' (set to '" + flags.logger + "')";
   if (flags.log_format != "json" && flags.log_format != "console") {
     return "--log-format must be 'json' or 'console' (set to '" + flags.log_format + "')";
   }

@@ -6,6 +6,14 @@
 namespace metastore::server {
 namespace {
 
+/// The suites that Go knows and OpenSSL is built without.
+bool is_lacking(std::string_view suite) {
+  constexpr std::string_view all[] = {"TLS_RSA_WITH_RC4_128_SHA", "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+                                      "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA", "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+                                      "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA"};
+  return std::ranges::find(all, suite) != std::end(all);
+}
+
 Status<std::string> check_pair(std::string_view prefix, const std::string& certificate, const std::string& key) {
   if (certificate.empty() == key.empty()) return Done{};
   const std::string flags = "--" + std::string(prefix) + "cert-file and --" + std::string(prefix) + "key-file";
@@ -24,9 +32,12 @@ Status<std::string> read_versions(const Flags& flags, net::TlsSettings& settings
   settings.version_min = flags.tls_min_version;
   settings.version_max = flags.tls_max_version;
   settings.cipher_suites = list_of(flags.cipher_suites);
-  if (flags.tls_min_version == "TLS1.3" && !settings.cipher_suites.empty()) {
+  if (settings.cipher_suites.empty()) return Done{};
+  if (flags.tls_min_version == "TLS1.3") {
     return std::string("cipher suites cannot be configured when only TLS1.3 is enabled");
   }
+  std::erase_if(settings.cipher_suites, is_lacking);
+  if (settings.cipher_suites.empty()) return "OpenSSL has none of the cipher suites " + flags.cipher_suites;
   return Done{};
 }
 
@@ -98,6 +109,14 @@ Result<TlsPlan, std::string> peer_tls_of(const Flags& flags) {
 Status<std::string> check_certificate(const TlsPlan& plan, const std::vector<Url>& urls, const std::string& needed) {
   if (plan.makes_certificate || plan.settings.has_certificate() || !has_tls(urls)) return Done{};
   return needed;
+}
+
+std::vector<std::string> cipher_warnings(const Flags& flags) {
+  std::vector<std::string> warnings;
+  for (const std::string& suite : list_of(flags.cipher_suites)) {
+    if (is_lacking(suite)) warnings.push_back("ignoring the cipher suite " + suite + ": OpenSSL does not have it");
+  }
+  return warnings;
 }
 
 std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<Url>& client_urls, const TlsPlan& peer,

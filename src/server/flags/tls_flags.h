@@ -25,6 +25,8 @@ Result<TlsPlan, std::string> peer_tls_of(const Flags& flags);
 /// Checks that there is a certificate if one of `urls` has https. `needed`: the sentence if there is none.
 Status<std::string> check_certificate(const TlsPlan& plan, const std::vector<Url>& urls, const std::string& needed);
 
+/// What is to be logged: suites of --cipher-suites that are left out.
+std::vector<std::string> cipher_warnings(const Flags& flags);
 /// What is to be logged: URLs that are not encrypted although certificates are given, and peers that prove nothing.
 std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<Url>& client_urls, const TlsPlan& peer,
                                       const std::vector<Url>& peer_urls);

@@ -7,6 +7,7 @@
 #include "api/grpc/rpc.h"
 #include "core/base/version.h"
 #include "server/logging/log_lines.h"
+#include "server/metrics/constant_metrics.h"
 #include "server/metrics/metrics_page.h"
 
 namespace metastore::server {
@@ -64,6 +65,12 @@ void write_mvcc(MetricsPage& page, const MetricsSources& sources, const ReplicaM
   page.gauge("etcd_mvcc_db_total_size_in_bytes", "The size of the database, as in Status.").sample(status.size_bytes);
   page.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The part of it that is in use, as in Status.")
       .sample(status.size_in_use_bytes);
+  constexpr std::string_view former = "The name of etcd 3.4 for the metric without 'debugging'.";
+  page.counter("etcd_debugging_mvcc_put_total", former).sample(metrics.requests.puts);
+  page.counter("etcd_debugging_mvcc_delete_total", former).sample(metrics.requests.deletes);
+  page.counter("etcd_debugging_mvcc_range_total", former).sample(metrics.requests.ranges);
+  page.counter("etcd_debugging_mvcc_txn_total", former).sample(metrics.requests.txns);
+  page.gauge("etcd_debugging_mvcc_db_total_size_in_bytes", former).sample(status.size_bytes);
   page.gauge("etcd_debugging_mvcc_current_revision", "The newest revision.").sample(status.revision.value());
   page.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction; -1 before the first.")
       .sample(metrics.compact_revision.value());
@@ -254,12 +261,12 @@ void write_durations(MetricsPage& page, const api::CallCounts& calls) {
     page.sample(counts.failure_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "false"}, {"type", type}});
     page.sample(counts.success_nanoseconds.view(), MetricUnit::nanoseconds, {{"success", "true"}, {"type", type}});
   }
-  const auto write = [&](std::string_view name, std::string_view help, kv::Method method) {
-    page.histogram(name, help).sample(calls.of(method).success_nanoseconds.view(), MetricUnit::nanoseconds);
+  const auto write = [&](std::string_view name, std::string_view help, const auto& histogram) {
+    page.histogram(name, help).sample(histogram.view(), MetricUnit::nanoseconds);
   };
-  write("etcd_mvcc_hash_duration_seconds", "Duration of Hash calls.", kv::Method::hash);
-  write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", kv::Method::hash_kv);
-  write("etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot calls.", kv::Method::snapshot);
+  write("etcd_mvcc_hash_duration_seconds", "Duration of Hash calls.", calls.long_calls().hash);
+  write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", calls.long_calls().hash_kv);
+  write("etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot calls.", calls.long_calls().snapshot);
   const auto& promotions = calls.of(kv::Method::member_promote).handled;
   page.counter("etcd_server_learner_promote_successes", "Promotions that this member was asked for.")
       .sample(promotions[0]);
@@ -322,6 +329,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_calls(page, sources.calls, sources.detail);
   write_recorder(page, sources.recorded);
   write_pages(page, sources.pages);
+  write_constant_metrics(page);
   if (sources.process != nullptr) write_process(page, sources.process->use());
   return page.take();
 }

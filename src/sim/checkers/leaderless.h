@@ -1,10 +1,12 @@
-// Checks streams whose clients require a leader. Such a stream is refused if the member knows no leader when it is
-// opened. It ends once the member has known no leader for three election timeouts. No other stream ends for lack of a
-// leader (etcd: Every call).
+// Checks streams whose clients require a leader. If the member knows no leader when such a stream is opened, the stream
+// waits for one during the first election timeout after the loss of a known leader, and until shortly before its
+// deadline. Then it is refused, and not earlier. An accepted stream ends once the member has known no leader for three
+// election timeouts. No other stream ends for lack of a leader (etcd: Every call).
 #ifndef METASTORE_SIM_CHECKERS_LEADERLESS_H_
 #define METASTORE_SIM_CHECKERS_LEADERLESS_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -18,8 +20,8 @@ namespace metastore::sim {
 class LeaderlessChecker {
  public:
   /// The member was started.
-  void on_boot(Duration election_timeout);
-  void on_opened(RequestId id, bool requires_leader, bool has_leader);
+  void on_boot(Duration election_timeout, Duration heartbeat_interval);
+  void on_opened(Instant now, RequestId id, bool requires_leader, bool has_leader, Instant deadline = Instant::never());
   void on_closed(RequestId id);
 
   /// The first call of a turn, once it has done its work: whether the member knows a leader.
@@ -30,19 +32,24 @@ class LeaderlessChecker {
   std::optional<Violation> on_turn_over(Instant now, Instant wake_at) const;
 
   std::uint64_t refused() const { return refused_; }
+  std::uint64_t saved() const { return saved_; }
   std::uint64_t ended() const { return ended_; }
 
  private:
   /// The time at which streams that require a leader must end.
   Instant due() const;
 
-  Duration patience_;
+  Duration election_timeout_;
+  Duration heartbeat_interval_;
+  bool has_had_leader_ = false;
   std::optional<Instant> leaderless_since_;
   // The open streams.
   std::set<RequestId> unconcerned_;  ///< They do not require a leader.
   std::set<RequestId> requiring_;
-  std::set<RequestId> to_refuse_;  ///< They require a leader, but none was known when they were opened in this turn.
+  std::map<RequestId, Instant> waiting_;  ///< They wait for a leader, until this time.
+  std::set<RequestId> to_refuse_;         ///< They require a leader, and cannot wait for one any longer.
   std::uint64_t refused_ = 0;
+  std::uint64_t saved_ = 0;  ///< They have waited, and a leader came in time.
   std::uint64_t ended_ = 0;
 };
 

@@ -43,7 +43,7 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   streams_expired_ += streams_.expired();
   streams_ = StreamChecker();
   hashes_asked_.clear();
-  leaderless_.on_boot(settings.election_timeout);
+  leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
   leases_.on_booted(settings);
   twin_.on_boot();
   subject_.replica().check_invariants();
@@ -76,7 +76,7 @@ void MemberJudge::on_input(const Input& input, BytesView encoded) {
   if (const auto* lost = get_if<PeerLost>(&input.event)) changes_.on_disconnected(lost->peer);
   if (const auto* opened = get_if<StreamOpened>(&input.event)) {
     const bool has_leader = subject_.replica().status().leader != MemberId();
-    leaderless_.on_opened(opened->id, opened->require_leader, has_leader);
+    leaderless_.on_opened(input.now, opened->id, opened->require_leader, has_leader, opened->deadline);
     streams_.on_opened(opened->id, opened->deadline);
   }
   if (const auto* closed = get_if<StreamClosed>(&input.event)) {
@@ -250,6 +250,7 @@ void MemberJudge::count(Counts& counts) const {
   twin_.count(counts);
   leases_.count(counts);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());
+  counts.add("judged: leaderless, streams that outlived an election", leaderless_.saved());
   counts.add("judged: leaderless, streams ended", leaderless_.ended());
   counts.add("judged: O10 streams ended at their deadlines", streams_expired_ + streams_.expired());
   BacklogCounts backlogs = backlog_counts_;

@@ -3,6 +3,7 @@
 #ifndef METASTORE_CORE_HOST_PORT_CREDENTIALS_H_
 #define METASTORE_CORE_HOST_PORT_CREDENTIALS_H_
 
+#include <cstdint>
 #include <string>
 
 namespace metastore::port {
@@ -11,6 +12,10 @@ struct Credentials {
   std::string token;        ///< As Authenticate has returned it. Not checked yet.
   std::string common_name;  ///< Of the client's verified TLS certificate.
   bool is_member = false;   ///< The call is one of the member's own health probes.
+  /// For HTTP's Basic scheme. Authenticate issues no token to such a caller, and so writes no log entry. In place of a
+  /// token it returns the revision of the accounts at which the password was right.
+  std::string user;
+  std::uint64_t auth_revision = 0;  ///< 0 until Authenticate has returned it.
   bool operator==(const Credentials&) const = default;
 };
 

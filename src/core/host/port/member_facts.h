@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/time.h"
+
 namespace metastore::port {
 
 /// For /version, each like "3.7.1". The cluster and storage versions are empty until they are decided.
@@ -19,10 +21,16 @@ class MemberFacts {
  public:
   virtual ~MemberFacts() = default;
   virtual bool has_leader() const = 0;
+  /// Without a leader: until when a call that requires one waits for it. `deadline` is the call's.
+  virtual Instant awaits_leader_until(Instant deadline) const = 0;
   virtual bool is_learner() const = 0;
   /// The names of the alarms raised on any member: "NOSPACE", "CORRUPT".
   virtual std::vector<std::string> alarms() const = 0;
   virtual Versions versions() const = 0;
+  /// In hexadecimal.
+  virtual std::string cluster_id() const = 0;
+  /// The page /members, as JSON.
+  virtual std::string members() const = 0;
   /// All metrics in Prometheus's text format.
   virtual std::string metrics() const = 0;
   /// The page /debug/vars, as JSON.

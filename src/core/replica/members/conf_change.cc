@@ -130,6 +130,16 @@ std::optional<MembershipChange> decode_membership_change(BytesView entry) {
   return change;
 }
 
+std::string members_json(const Members& members) {
+  nlohmann::json all = nlohmann::json::array();
+  for (const auto& [id, member] : members.all()) {
+    nlohmann::json& one = all.emplace_back(to_json(member));
+    if (member.is_learner) one["isLearner"] = true;
+    if (!member.client_urls.empty()) one["clientURLs"] = member.client_urls;
+  }
+  return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
 MembershipChange membership_change(const kv::Request& request, WallTime asked_at) {
   MembershipChange change;
   const Overloaded read{

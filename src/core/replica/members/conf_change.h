@@ -45,6 +45,9 @@ struct Connections {
 bool leaves_too_few_connected(const Members& members, const MembershipChange& change, const Connections& connections,
                               Instant settled_by);
 
+/// As etcd's peer port lists them. The context of a change has the same form.
+std::string members_json(const Members& members);
+
 }  // namespace metastore
 
 #endif  // METASTORE_CORE_REPLICA_MEMBERS_CONF_CHANGE_H_

@@ -4,6 +4,8 @@
 #define METASTORE_CORE_REPLICA_MEMBERS_LEADER_OBSERVER_H_
 
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "core/base/fields.h"
 #include "core/replica/replica_state.h"
@@ -16,6 +18,11 @@ class LeaderObserver {
   LeaderObserver(ReplicaState& state, Calls& calls) : state_(state), calls_(calls) {}
 
   void observe(Instant now);
+  /// Without a leader: until when a call that requires one waits for it. That is the first election timeout after a
+  /// known leader was lost, so that a quick election goes unnoticed. The call is answered before its `deadline`.
+  Instant awaits_until(Instant now, Instant deadline) const;
+  /// The stream is refused at `until`, unless a leader is known before.
+  void await(RequestId stream, Instant until) { awaiting_.emplace(until, stream); }
   /// Ends the streams that require a leader once none has been known for three election timeouts (etcd: Every call).
   void end_leaderless_streams(Instant now, Effects& effects);
   Instant wake_at(Instant now) const;
@@ -30,7 +37,9 @@ class LeaderObserver {
   MemberId leader_;
   Instant led_since_;
   std::optional<Instant> leaderless_since_;
-  METASTORE_FIELDS(leader_, led_since_, leaderless_since_);
+  std::optional<Instant> lost_at_;
+  std::set<std::pair<Instant, RequestId>> awaiting_;
+  METASTORE_FIELDS(leader_, led_since_, leaderless_since_, lost_at_, awaiting_);
 };
 
 }  // namespace metastore

@@ -1,6 +1,7 @@
 // Calls that wait until this member has caught up with the leader. A client may log in at one member and use its token
 // at the next, which has not applied the login yet. Such a call waits for one ReadIndex round, and is then judged like
-// any other. Later requests of a stream wait with it, in their order.
+// any other. So does a stream that requires a leader during an election. Later requests of a stream wait with it, in
+// their order.
 #ifndef METASTORE_CORE_REPLICA_REQUESTS_ADMISSIONS_H_
 #define METASTORE_CORE_REPLICA_REQUESTS_ADMISSIONS_H_
 

@@ -18,7 +18,7 @@ SnapshotExchange::SnapshotExchange(ReplicaState& state, CheckpointSchedule& chec
 void SnapshotExchange::on_reply(Instant now, MemberId from, const raft::SnapshotReply& reply) {
   if (!sender_.on_reply(now, from, reply)) return;
   sender_.close(from);
-  state_.counts.snapshots_sent[from].end(now, true);
+  count_sent(now, from);
   state_.raft.on_snapshot_sent(now, from, true);
 }
 
@@ -33,9 +33,21 @@ void SnapshotExchange::count(Instant now) {
     if (counts.began.has_value() && std::ranges::count(sender_.peers(), peer) == 0) counts.end(now, false);
   }
   if (receiver_.image() == counted_image_) return;
-  for (auto& [peer, counts] : state_.counts.snapshots_received) counts.end(now, counted_image_ == installed_image_);
+  for (auto& [peer, counts] : state_.counts.snapshots_received) {
+    if (counts.end(now, counted_image_ == installed_image_)) log_transfer("received and saved database snapshot", peer);
+  }
   counted_image_ = receiver_.image();
-  if (receiver_.sender() != MemberId()) state_.counts.snapshots_received[receiver_.sender()].begin(now);
+  if (receiver_.sender() == MemberId()) return;
+  state_.counts.snapshots_received[receiver_.sender()].begin(now);
+  log_transfer("receiving database snapshot", receiver_.sender());
+}
+
+void SnapshotExchange::count_sent(Instant now, MemberId peer) {
+  if (state_.counts.snapshots_sent[peer].end(now, true)) log_transfer("sent database snapshot", peer);
+}
+
+void SnapshotExchange::log_transfer(std::string_view message, MemberId peer) {
+  state_.raft_output.log_lines.push_back({LogLevel::info, message, {{"remote-peer-id", raft::describe(peer)}}});
 }
 
 void SnapshotExchange::send(Instant now) {
@@ -44,13 +56,14 @@ void SnapshotExchange::send(Instant now) {
     for (const raft::PeerStatus& peer : state_.raft.peers()) {
       if (peer.is_snapshotted) continue;
       sender_.close(peer.id);
-      state_.counts.snapshots_sent[peer.id].end(now, true);
+      count_sent(now, peer.id);
     }
   }
   for (const MemberId peer : sender_.take_lost(now)) state_.raft.on_snapshot_sent(now, peer, false);
   for (const MemberId peer : std::exchange(state_.raft_output.snapshots_wanted, {})) {
     if (!state_.raft.on_snapshot_opened(peer, state_.applied_index)) continue;
     state_.counts.snapshots_sent[peer].begin(now);
+    log_transfer("sending database snapshot", peer);
     sender_.open(
         now, state_.raft.term(), peer,
         ImageReader(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members, state_.cluster_version),

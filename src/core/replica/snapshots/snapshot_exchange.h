@@ -45,6 +45,9 @@ class SnapshotExchange {
   void receive(Instant now, Effects& effects);
   /// For metrics: notes which transfers have begun, or ended without being counted.
   void count(Instant now);
+  void count_sent(Instant now, MemberId peer);
+  /// `message` is etcd's, because scripts wait for it.
+  void log_transfer(std::string_view message, MemberId peer);
 
   ReplicaState& state_;
   CheckpointSchedule& checkpoints_;
