@@ -34,8 +34,9 @@ class ProductionBug(unittest.TestCase):
         self.assertGreater(len(assertions), 2)
         self.assertEqual(len(set(assertions)), 1)
         self.assertRegex(done.stdout, r'"keys":\[\],"leased_keys":\[\[\d+,\["service"\]')
+        self.assertRegex(done.stdout, r"#\d+ .*attach .* at \S*lessor\.cc:\d+")
         for words in ('"msg":"kept the trace"', "with the same state", "received signal SIGTRAP",
-                      "metastore::lease::Lessor::attach", "it was recorded by the build", "this build completes it"):
+                      "it was recorded by the build", "this build completes it"):
             self.assertIn(words, done.stdout)
 
 
