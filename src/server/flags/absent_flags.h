@@ -1,6 +1,6 @@
 // The flags of etcd 3.4 to 3.7 that flags.h lacks, and what happens if one is set, on the command line, as a variable
 // or in a file. A flag that has a new name or has become a feature gate is obeyed. The start is refused if ignoring the
-// flag would change who is in the cluster, where data is kept or who may connect. Otherwise it gets a warning.
+// flag would change the members, the place of the data or the allowed clients. Otherwise it gets a warning.
 #ifndef METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
 #define METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
 
