@@ -27,6 +27,7 @@
 #include "server/flags/config_file_posix.h"
 #include "server/flags/configuration.h"
 #include "server/flags/flags.h"
+#include "server/flags/machine_limits.h"
 #include "server/flight_recorder_asio.h"
 #include "server/init_system_posix.h"
 #include "server/logging/log_posix.h"
@@ -298,7 +299,7 @@ int main(int argc, char** argv) {
   auto flags = parse_flags(arguments, environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
-  const auto configuration = configure(flags.value());
+  const auto configuration = configure(flags.value(), limits_for_memory(usable_memory_bytes()));
   if (!configuration) return leave(configuration.error());
   return serve(configuration.value(), environment);
 }

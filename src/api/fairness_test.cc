@@ -95,21 +95,29 @@ struct Crowd {
   std::vector<std::unique_ptr<TestClient>> floods;
 };
 
-TEST_CASE("while one client sends small requests, large ones are read at a fixed rate, however long a turn lasts") {
-  const std::uint64_t bytes_a_ms = Limits().others_read_bytes;
-  for (const bool have_asked : {true, false}) {
-    for (const std::int64_t turn_ms : {1, 4}) {
-      Crowd crowd(have_asked);
-      const std::size_t before = crowd.requests();
-      for (std::int64_t ms = 0; ms < 40; ms += turn_ms) {
-        crowd.member.loop.advance(Duration::milliseconds(turn_ms));
-        crowd.send_small();
-      }
-      const std::uint64_t bytes = (crowd.requests() - before) * 1'000;
-      CHECK(bytes > bytes_a_ms * 40 * 3 / 4);
-      CHECK(bytes < bytes_a_ms * 40 * 3 / 2);
+TEST_CASE("after a small request the others rest, but for no more than their share of the time") {
+  const Limits limits;
+  const auto rested_of_10000_us = [&](int interval_us) {
+    ReadScheduler scheduler(limits);
+    scheduler.queue(2, ReadScheduler::Waiting::arrived);
+    scheduler.begin_turn(Instant() + Duration::seconds(1));
+    scheduler.charge(limits.turn_read_bytes);
+    int rested_us = 0;
+    for (int us = 0; us < 10'000; ++us) {
+      const Instant now = Instant() + Duration::seconds(1) + Duration::microseconds(us);
+      if (us % interval_us == 0) REQUIRE(scheduler.admits(1, true, 100, now));
+      scheduler.begin_turn(now);
+      const auto share = scheduler.share_of_front(false);
+      if (!share.has_value()) ++rested_us;
+      if (share.has_value()) REQUIRE(*share == limits.light_read_bytes);
+      if (share.has_value()) REQUIRE(scheduler.share_of_front(true) == limits.turn_read_bytes);
     }
-  }
+    return rested_us;
+  };
+  CHECK(rested_of_10000_us(5'000) == 2 * 200);
+  // The first millisecond of rest was saved before.
+  CHECK(rested_of_10000_us(50) > 5'000);
+  CHECK(rested_of_10000_us(50) <= 6'000);
 }
 
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {

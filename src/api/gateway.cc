@@ -50,7 +50,7 @@ void Gateway::read_waiting() {
       reads_.pop_front();
       continue;
     }
-    const auto share_bytes = reads_.share_of_front();
+    const auto share_bytes = reads_.share_of_front(false);
     if (!share_bytes.has_value()) break;
     reads_.pop_front();
     ClientConnection& connection = *found->second;

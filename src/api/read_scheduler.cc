@@ -6,13 +6,15 @@
 namespace metastore::api {
 namespace {
 
-/// After a small request its client is expected to send the next one within this time.
+/// After a small request its client is expected to send the next one within this time. Meanwhile other connections are
+/// read in small pieces, because the next small request waits for the last piece.
 constexpr Duration interactive_time = Duration::milliseconds(10);
-/// Meanwhile other connections are read in pieces of this size, because the next small request waits for the last
-/// piece.
-constexpr std::uint64_t yielding_share_bytes = 1'024;
-/// Connections that yield catch up on this much lost time, so that a long turn does not starve them.
-constexpr Duration share_credit = Duration::milliseconds(4);
+/// After a small request the others rest this long, so that it has the loop to itself.
+constexpr Duration rest_time = Duration::microseconds(200);
+/// Rest that small requests have not used is saved up to this much.
+constexpr Duration saved_rest_max = Duration::milliseconds(1);
+/// The others rest only after so many bytes without a pause. So the first request of a new client does not wait.
+constexpr std::uint64_t short_burst_bytes = 32'768;
 
 }  // namespace
 
@@ -23,7 +25,12 @@ bool ReadScheduler::admits(std::uint64_t connection, bool has_asked, std::uint64
     return true;
   }
   if (connection != interactive_.connection) interactive_ = {.connection = connection, .others_at = interactive_.at};
-  interactive_.at = now;
+  const Duration passed = now - std::max(std::exchange(interactive_.at, now), interactive_.others_at);
+  const auto percent = static_cast<std::int64_t>(std::min<std::uint64_t>(limits_.light_share_percent, 90));
+  saved_rest_ = std::min(saved_rest_max, saved_rest_ + std::min(passed, interactive_time) * percent / 100);
+  const Instant from = std::max(now, rest_until_);
+  rest_until_ = std::min(now + rest_time, from + saved_rest_);
+  saved_rest_ = saved_rest_ - (rest_until_ - from);
   return true;
 }
 
@@ -37,6 +44,7 @@ void ReadScheduler::queue(std::uint64_t connection, Waiting waiting) {
 }
 
 void ReadScheduler::begin_turn(Instant now) {
+  if (now > shared_at_ + interactive_time) burst_bytes_ = 0;
   now_ = next_turn_at_ = now;
   read_bytes_ = std::exchange(admitted_bytes_, 0);
 }
@@ -47,24 +55,24 @@ void ReadScheduler::pop_front() {
   arrived_is_next_ = !was_arrived;
 }
 
-std::optional<std::uint64_t> ReadScheduler::share_of_front() {
-  share_yields_ = yields(front(), now_);
-  if (share_yields_) {
-    next_turn_at_ = share_at_;
-    if (now_ < share_at_) return std::nullopt;
-    return yielding_share_bytes;
+std::optional<std::uint64_t> ReadScheduler::share_of_front(bool is_in_large_request) {
+  const bool must_yield = yields(front(), now_);
+  if (must_yield && now_ < rest_until_ && burst_bytes_ > short_burst_bytes) {
+    next_turn_at_ = rest_until_;
+    return std::nullopt;
   }
-  if (read_bytes_ >= limits_.turn_read_bytes) return std::nullopt;
-  return limits_.turn_read_bytes - read_bytes_;
+  // The bytes of a large request are only copied, which costs far less than as many bytes of small ones.
+  const std::uint64_t bytes_max = must_yield && !is_in_large_request
+                                      ? std::min(limits_.light_read_bytes, limits_.turn_read_bytes)
+                                      : limits_.turn_read_bytes;
+  if (read_bytes_ >= bytes_max) return std::nullopt;
+  return bytes_max - read_bytes_;
 }
 
 void ReadScheduler::charge(std::uint64_t bytes) {
-  if (!share_yields_) {
-    read_bytes_ += bytes;
-    return;
-  }
-  const Duration paid = Duration::nanoseconds(bytes * 1'000'000 / limits_.others_read_bytes);
-  share_at_ = std::max(share_at_, now_ - share_credit) + paid;
+  read_bytes_ += bytes;
+  burst_bytes_ += bytes;
+  shared_at_ = now_;
 }
 
 }  // namespace metastore::api

@@ -1,6 +1,7 @@
 // Decides which connections are read from, and how much, in a turn of the loop. Small requests are served before large
 // ones: bytes of a client that sends little are looked at as they arrive, everything else waits for its share of a
-// turn. It sees connections as numbers and reads no bytes itself.
+// turn. The others also rest for a moment after each small request, but never for more than a share of the time. It
+// sees connections as numbers and reads no bytes itself.
 #ifndef METASTORE_API_READ_SCHEDULER_H_
 #define METASTORE_API_READ_SCHEDULER_H_
 
@@ -37,7 +38,7 @@ class ReadScheduler {
   std::uint64_t front() const { return takes_arrived() ? arrived_.back() : remaining_.front(); }
   void pop_front();
   /// How many bytes may be read from the front. Nothing if it must wait for a later turn, and all others with it.
-  std::optional<std::uint64_t> share_of_front();
+  std::optional<std::uint64_t> share_of_front(bool is_in_large_request);
   /// Charges the cost of the last share.
   void charge(std::uint64_t bytes);
   /// When the next turn is due for those that are still queued.
@@ -61,13 +62,15 @@ class ReadScheduler {
   std::deque<std::uint64_t> remaining_;
   bool arrived_is_next_ = true;
   std::uint64_t admitted_bytes_ = 0;  ///< Since the last turn, without small requests.
-  Instant share_at_;                  ///< When those that yield may be read from again.
+  Instant rest_until_;                ///< When those that yield may be read from again.
+  Duration saved_rest_;               ///< It grows by the share of small requests in the time that passes.
+  Instant shared_at_;                 ///< Of the last share.
+  std::uint64_t burst_bytes_ = 0;     ///< Of the shares since the last pause.
 
   // The current turn.
   Instant now_;
   Instant next_turn_at_;
   std::uint64_t read_bytes_ = 0;
-  bool share_yields_ = false;  ///< The last share was that of a connection that yields.
 };
 
 }  // namespace metastore::api

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/base64.h"
+#include "core/base/limit_line.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 
@@ -70,11 +71,17 @@ std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, boo
   }
   if (asked.password.size() > password_bytes_max) return ErrorCode::password_too_long;
   if (asked.password.find('\0') != BytesView::npos) return ErrorCode::password_has_zero;
-  if (queue_.size() >= limits_.passwords_pending_max) return ErrorCode::too_many_requests;
+  if (!has_room()) return ErrorCode::too_many_requests;
   queue_.add(std::to_string(request.id.value()), HashPassword{std::string(asked.password), draw_bytes(loop_)},
              request.id);
   hashing_.emplace(request.id, request);
   return std::nullopt;
+}
+
+bool Authenticator::has_room() {
+  if (queue_.size() < limits_.passwords_pending_max) return true;
+  if (log_ != nullptr) log_->log({limit_line(&Limits::passwords_pending_max)});
+  return false;
 }
 
 void Authenticator::on_hashed(ClientRequest request, const std::string& hash) {
@@ -98,7 +105,7 @@ void Authenticator::check(std::vector<PasswordCheck> checks) {
     login.work = hashes_.sha256(check_key_ + hashes_.sha256(asked.hash) + login.password);
     if (passed_.contains(login.work)) {
       on_matched(asked.id, login);
-    } else if (queue_.has(login.work) || queue_.size() < limits_.passwords_pending_max) {
+    } else if (queue_.has(login.work) || has_room()) {
       queue_.add(login.work, CheckPassword{login.password, asked.hash}, asked.id);
     } else {
       report(login, ErrorCode::too_many_requests);

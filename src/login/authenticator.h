@@ -36,6 +36,8 @@ class Authenticator final : public port::Inbox,
   ~Authenticator() override { loop_.cancel(*this); }
   /// Must be called before the first call is posted.
   void answer_to(port::ClientExecutor& clients) { clients_ = &clients; }
+  /// Where refusals by a limit are reported.
+  void log_to(port::Logger& log) { log_ = &log; }
 
   void post(Event event) override { post_call(std::move(event), {}); }
   void post_call(Event event, const port::Credentials& credentials) override;
@@ -61,6 +63,8 @@ class Authenticator final : public port::Inbox,
 
   void run() override;
   std::optional<ErrorCode> take_password(ClientRequest request, bool wants_token);
+  /// False if too many passwords wait. That is logged.
+  bool has_room();
   void on_hashed(ClientRequest request, const std::string& hash);
   void on_matched(RequestId id, Login& login);
   void report(const Login& login, std::optional<ErrorCode> error);
@@ -75,6 +79,7 @@ class Authenticator final : public port::Inbox,
   port::Loop& loop_;
   port::Inbox& replica_;
   port::ClientExecutor* clients_ = nullptr;
+  port::Logger* log_ = nullptr;
   Callers callers_;
   std::map<RequestId, Login> logins_;
   std::map<RequestId, ClientRequest> hashing_;  ///< Requests that wait for the hash of their password.

@@ -23,7 +23,9 @@ Limits with_room_for_files(Limits limits) {
   const std::uint64_t all = descriptors.rlim_cur;
   const std::uint64_t sockets = all > descriptors_of_our_own ? all - descriptors_of_our_own : 1;
   limits.connections_refused_max = std::min(limits.connections_refused_max, sockets / 4);
-  limits.connections_max = std::min(limits.connections_max, sockets - limits.connections_refused_max);
+  limits.probe_connections_max = std::min(limits.probe_connections_max, sockets / 8 + 1);
+  const std::uint64_t others = std::min(sockets - 1, limits.connections_refused_max + limits.probe_connections_max);
+  limits.connections_max = std::min(limits.connections_max, sockets - others);
   return limits;
 }
 

@@ -71,8 +71,13 @@ class BlockReader : public Decoder {
       const std::string_view name = take_field_name(saved);
       std::size_t place = 0;
       for (std::string_view rest = names; !rest.empty() && take_field_name(rest) != name;) ++place;
-      if (place == targets.size()) return fail_with("this build has no field " + std::string(name));
-      targets[place].read(*this, targets[place].field);
+      if (place < targets.size()) {
+        targets[place].read(*this, targets[place].field);
+      } else if (is_retired_limit(name)) {
+        u64();
+      } else {
+        fail_with("this build has no field " + std::string(name));
+      }
     }
   }
   std::string_view saved_names() {

@@ -112,11 +112,14 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
     : ports_(std::move(ports)),
       metrics_detail_(options.metrics_detail),
       gates_(options.tuning.gates),
+      limit_log_(options.sessions.limits, ports_.loop, ports_.logger),
       host_(ports_.loop, {options.tuning.slow_apply, options.config.heartbeat_interval}),
       authenticator_(options.logins, options.config.limits, std::move(ports_.crypto), ports_.loop, host_),
       locks_(options.config.limits, ports_.loop, authenticator_, *this),
       gateway_(options.sessions, ports_.loop, locks_, *this),
       log_memory_(host_) {
+  authenticator_.log_to(limit_log_);
+  locks_.log_to(limit_log_);
   authenticator_.answer_to(locks_);
   locks_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
 }
@@ -223,7 +226,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .clients = authenticator_,
                .passwords = authenticator_,
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
-               .logger = ports_.logger,
+               .logger = limit_log_,
                .supervisor = ports_.supervisor,
                .observer = ports_.observer},
               std::move(replica));
@@ -339,6 +342,7 @@ std::string LocalMember::metrics() const {
                        .replica = replica(),
                        .calls = gateway_.call_counts(),
                        .pages = gateway_.page_counts(),
+                       .limits = limit_log_,
                        .turns = host_.times(),
                        .recorded = host_.recorded(),
                        .peers = *peers_.link,

@@ -23,6 +23,7 @@
 #include "core/replica/members/members.h"
 #include "login/authenticator.h"
 #include "net/peer/peer_link.h"
+#include "server/logging/limit_log.h"
 #include "server/member_options.h"
 #include "server/metrics/metrics.h"
 #include "storage/checkpointer.h"
@@ -117,6 +118,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   const MetricsDetail metrics_detail_;
   const FeatureGates gates_;
   MemberId id_;
+  LimitLog limit_log_;
   Host host_;
   login::Authenticator authenticator_;
   api::LockService locks_;

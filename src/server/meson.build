@@ -1,7 +1,7 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, replica_dep, login_dep, peer_dep, backup_dep]
 member_lib = static_library('member',
-  'member.cc', 'logging/log_lines.cc', 'metrics/constant_metrics.cc',
+  'member.cc', 'logging/limit_log.cc', 'logging/log_lines.cc', 'metrics/constant_metrics.cc',
   'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
@@ -16,7 +16,8 @@ if part != 'pure'
     'flags/config_file.cc', 'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc',
     'flags/environment.cc', 'flags/feature_gates.cc', 'flags/flags.cc',
     'flags/former_flags.cc', 'flags/initial_cluster.cc',
-    'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
+    'flags/log_flags.cc', 'flags/machine_limits.cc',
+    'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
     'commands/backup_flags.cc', build_version,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
@@ -34,7 +35,7 @@ if part == 'all' or part == 'checked'
   test('server', executable('server_test', backup_test_source, recorder_test_source, member_test_source,
     'bootstrap_test.cc', 'init_system_test.cc', 'log_worker_test.cc', 'flags/config_file_test.cc',
     'flags/environment_test.cc', 'flags/flags_test.cc', 'flags/initial_cluster_test.cc', 'flags/tls_flags_test.cc',
-    'logging/log_lines_test.cc', 'metrics/metrics_page_test.cc',
+    'logging/limit_log_test.cc', 'logging/log_lines_test.cc', 'metrics/metrics_page_test.cc',
     dependencies: [server_dep, recorder_dep, net_dep, storage_lmdb_dep, storage_posix_dep, sim_world_dep, doctest_dep]),
     suite: 'unit', timeout: 240)
 elif part == 'threads'

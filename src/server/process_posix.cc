@@ -83,6 +83,26 @@ port::ProcessUse ProcessPosix::use() const {
   return use;
 }
 
+std::uint64_t usable_memory_bytes(const std::string& root) {
+  auto bytes = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  std::ifstream groups(root + "/proc/self/cgroup");
+  // Each line is "number:controllers:path". Version 2 names no controllers.
+  for (std::string number, controllers, path;
+       std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
+    if (!controllers.empty() && controllers != "memory") continue;
+    const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory");
+    const char* const file = controllers.empty() ? "/memory.max" : "/memory.limit_in_bytes";
+    // The limits of the groups above apply too. A container may see only the top one.
+    for (path += '/'; path.starts_with('/');) {
+      path.erase(path.rfind('/'));
+      if (std::uint64_t limit = 0; std::ifstream(std::string(mount).append(path).append(file)) >> limit) {
+        bytes = std::min(bytes, limit);
+      }
+    }
+  }
+  return bytes;
+}
+
 void open_standard_descriptors() {
   // open() returns the lowest free number. If /dev/null cannot be opened, the descriptors stay closed.
   for (int opened = 0; opened >= 0 && opened <= STDERR_FILENO;) {

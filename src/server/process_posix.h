@@ -15,6 +15,10 @@ class ProcessPosix final : public port::Process {
   port::ProcessUse use() const override;
 };
 
+/// The machine's memory, or the lowest limit of the process's control groups (cgroups(7), both versions).
+/// `root` stands before the paths in /proc and /sys.
+std::uint64_t usable_memory_bytes(const std::string& root = "");
+
 /// Opens /dev/null in place of each standard descriptor that the parent has closed. Otherwise the next file would get
 /// that number, and log lines would be written into it. Call it before any file is opened.
 void open_standard_descriptors();

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -268,6 +269,13 @@ StorageStatus PosixFiles::link(std::string_view from, std::string_view to) {
   if (::linkat(descriptor_, relative(from).c_str(), descriptor_, relative(to).c_str(), 0) != 0)
     return failed("link", full_path(from));
   return Done{};
+}
+
+StorageResult<std::uint64_t> PosixFiles::free_bytes(std::string_view directory) {
+  struct statvfs space{};
+  if (::statvfs(full_path(directory).c_str(), &space) != 0) return failed("measure the disk of", full_path(directory));
+  // A file system without a size, such as ramfs, reports no blocks at all.
+  return space.f_blocks == 0 ? UINT64_MAX : std::uint64_t{space.f_bavail} * space.f_frsize;
 }
 
 StorageStatus PosixFiles::remove(std::string_view path) {

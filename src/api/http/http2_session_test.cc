@@ -19,7 +19,7 @@ constexpr std::string_view put = "/etcdserverpb.KV/Put";
 
 TEST_CASE("a session opens with its settings and a wide connection window") {
   CHECK(TestServer().opening ==
-        Lines{"SETTINGS 3=4294967295 4=1048576 6=65536", "SETTINGS ack", "WINDOW_UPDATE 0 +4128769"});
+        Lines{"SETTINGS 3=4294967295 4=32768 6=65536", "SETTINGS ack", "WINDOW_UPDATE 0 +4128769"});
 }
 
 TEST_CASE("a unary call is received whole and answered with headers, data and trailers") {

@@ -1,5 +1,7 @@
 #include "api/locks/lock_service.h"
 
+#include "core/base/limit_line.h"
+
 namespace metastore::api {
 namespace {
 
@@ -48,7 +50,10 @@ void LockService::open(const StreamOpened& opened, const port::Credentials& cred
 bool LockService::hold(Call& call, std::uint64_t bytes) {
   call.held_bytes += bytes;
   held_bytes_ += bytes;
-  if (held_bytes_ > limits_.lock_calls_bytes_max) end(call, ErrorCode::too_many_requests);
+  if (held_bytes_ > limits_.lock_calls_bytes_max) {
+    if (log_ != nullptr) log_->log({limit_line(&Limits::lock_calls_bytes_max)});
+    end(call, ErrorCode::too_many_requests);
+  }
   return !call.has_ended;
 }
 

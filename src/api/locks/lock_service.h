@@ -38,6 +38,8 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
   ~LockService() override { loop_.cancel(*this); }
   /// Must be called before the first call is posted.
   void answer_to(port::ClientExecutor& clients) { clients_ = &clients; }
+  /// Where refusals by a limit are reported.
+  void log_to(port::Logger& log) { log_ = &log; }
 
   void post(Event event) override { post_call(std::move(event), {}); }
   void post_call(Event event, const port::Credentials& credentials) override;
@@ -96,6 +98,7 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
   port::Inbox& store_;
   const port::MemberFacts& facts_;
   port::ClientExecutor* clients_ = nullptr;
+  port::Logger* log_ = nullptr;
   std::map<RequestId, Call> calls_;
   std::map<RequestId, Call*> steps_;
   std::set<std::pair<Instant, RequestId>> deadlines_;

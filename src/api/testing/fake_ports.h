@@ -129,6 +129,11 @@ class FakeInbox final : public port::Inbox {
   std::vector<port::Credentials> callers;
 };
 
+struct FakeLog final : port::Logger {
+  void log(const std::vector<LogLine>& more) override { lines.insert(lines.end(), more.begin(), more.end()); }
+  std::vector<LogLine> lines;
+};
+
 class FakeFacts final : public port::MemberFacts {
  public:
   bool has_leader() const override { return leader; }

@@ -47,6 +47,8 @@ class Bytes {
   const char* data() const { return data_; }
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
+  /// Whether another Bytes has the same block. For counting memory; the core must not decide by it.
+  bool is_shared() const { return block_ != nullptr && block_->count > 1; }
 
   /// The bytes [offset, offset + size), sharing this block. Requires: the range lies within this one.
   Bytes slice(std::size_t offset, std::size_t size) const;

@@ -1,9 +1,11 @@
 // The one table of limits (law 9). Each limit has a unit and a reason; `metastore --help-limits` prints the table. The
-// values are data, so that the simulator can draw tiny ones for each seed.
+// values are data, so that the simulator can draw tiny ones for each seed. On a small machine some defaults are lower
+// (server/flags/machine_limits.h). docs/limitations.md compares them with the largest real use.
 #ifndef METASTORE_CORE_BASE_LIMITS_H_
 #define METASTORE_CORE_BASE_LIMITS_H_
 
 #include <cstdint>
+#include <string_view>
 
 namespace metastore {
 
@@ -15,8 +17,8 @@ namespace metastore {
   X(txn_ops_max, 128, "operations", "bounds the work of one apply; etcd's --max-txn-ops")                              \
   X(unapplied_entries_max, 5'000, "entries",                                                                           \
     "committed but not yet applied; beyond it: too many requests, as in etcd")                                         \
-  X(proposals_pending_max, 20'000, "requests", "proposals that wait for their commit; beyond it: too many requests")   \
-  X(reads_pending_max, 20'000, "requests", "linearizable reads that wait; beyond it: too many requests")               \
+  X(proposals_pending_max, 500'000, "requests", "proposals that wait for their commit; beyond it: too many requests")  \
+  X(reads_pending_max, 500'000, "requests", "linearizable reads that wait; beyond it: too many requests")              \
   X(txn_keys_at_once, 1'000, "keys", "a transaction that looks at more keys waits for its turn")                       \
   X(large_txn_rest_ns, 1'400, "nanoseconds",                                                                           \
     "pause after a large transaction, per key that it looked at, while others propose")                                \
@@ -31,6 +33,7 @@ namespace metastore {
   X(log_entries_kept, 5'000, "entries", "applied entries kept in memory for slow followers")                           \
   X(state_hash_entries, 1'000, "entries", "between two comparisons of the members' states; 0: never")                  \
   X(mark_entries, 10'000, "entries", "between marks, which allow old segments to be removed; etcd's --snapshot-count") \
+  X(mark_bytes, 67'108'864, "bytes", "of entries between marks, so that large entries do not fill the disk")           \
   X(checkpoint_bytes, 1'048'576, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
@@ -48,7 +51,7 @@ namespace metastore {
     "a compaction waits this long for snapshots that still read what it frees")                                        \
   X(snapshot_held_bytes_max, 268'435'456, "bytes",                                                                     \
     "compacted, but still read by snapshots; beyond it the snapshots are given up")                                    \
-  X(backups_max, 4, "calls", "Snapshot calls under way; beyond it: too many requests")                                 \
+  X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
   X(backup_slice_bytes, 262'144, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")     \
   X(backup_rest_us, 4'000, "microseconds", "pause between two such slices while entries are applied")                  \
   X(backup_erases_max, 2'000'000, "rows", "compacted, but kept for Snapshot calls; beyond it the calls are ended")     \
@@ -64,14 +67,14 @@ namespace metastore {
   X(wal_segment_bytes, 67'108'864, "bytes", "one WAL file; a new one begins at a record boundary")                     \
   X(wal_files_kept, 5, "files", "WAL segments kept although a checkpoint covers them; 0: all; etcd's --max-wals")      \
   X(wal_batch_bytes_max, 8'388'608, "bytes", "log writes joined into one fdatasync")                                   \
-  X(engine_file_bytes_max, 68'719'476'736, "bytes", "the engine's file; beyond it the member stops and logs why")      \
-  X(connection_send_bytes_max, 1'048'576, "bytes", "unsent bytes of one connection; beyond it reading pauses")         \
+  X(engine_file_bytes_max, 549'755'813'888, "bytes", "the engine's file; beyond it the member stops and logs why")     \
+  X(connection_send_bytes_max, 1'048'576, "bytes", "buffered for one HTTP/1.1 connection; beyond it reading pauses")   \
   X(connection_write_bytes, 262'144, "bytes", "one write to a connection; newer data waits for no more than this")     \
   X(turn_write_bytes, 4'194'304, "bytes", "written in one turn of the loop to connections with much to send")          \
   X(turn_requests, 64, "requests", "taken from one connection in one turn of the loop; the rest waits for the next")   \
   X(turn_read_bytes, 65'536, "bytes", "processed in one turn of the loop, from connections that send much at once")    \
   X(light_read_bytes, 4'096, "bytes", "a connection that sends no more than this at once is served first")             \
-  X(others_read_bytes, 8'192, "bytes", "a millisecond, from all other connections while such a connection is active")  \
+  X(light_share_percent, 50, "percent", "of the time, at most, in which other connections wait for such a connection") \
   X(connection_streams_max, 4'294'967'295, "streams",                                                                  \
     "HTTP/2 streams of one connection; etcd's --max-concurrent-streams")                                               \
   X(range_keys_a_step, 5'000, "keys", "looked at for lists in one step, which keeps a step near 1 ms")                 \
@@ -88,29 +91,34 @@ namespace metastore {
   X(connection_reply_bytes_max, 16'777'216, "bytes",                                                                   \
     "replies blocked by a client's flow control; beyond it its calls wait")                                            \
   X(clients_bytes_max, 100'663'296, "bytes",                                                                           \
-    "held for all clients; beyond it the largest holder is closed; 256 MiB in memory")                                 \
-  X(client_deadline_ms, 60'000, "milliseconds",                                                                        \
-    "a half-sent request is silent, or no reply data is taken; then: closed")                                          \
+    "of clients' requests, and as much of answers; beyond it large ones wait")                                         \
+  X(client_stall_ms, 3'000, "milliseconds",                                                                            \
+    "without progress; then a connection is closed if others wait for its memory")                                     \
+  X(client_deadline_ms, 60'000, "milliseconds", "a half-sent request is silent; then its connection is closed")        \
   X(connection_frames_max, 1'000, "frames", "queued for a socket that accepts no data, before reading pauses")         \
-  X(stream_window_bytes, 1'048'576, "bytes", "HTTP/2 flow control: sent ahead on one stream")                          \
+  X(stream_window_bytes, 32'768, "bytes",                                                                              \
+    "HTTP/2 flow control: sent ahead on one stream; a larger request needs room")                                      \
   X(connection_window_bytes, 4'194'304, "bytes", "HTTP/2 flow control: sent ahead on one connection")                  \
-  X(resets_burst_max, 10'000, "resets", "streams that a client resets at once; beyond it: GOAWAY")                     \
-  X(resets_a_second, 1'000, "resets", "streams that a client resets, sustained; beyond it: GOAWAY")                    \
+  X(resets_burst_max, 100'000, "resets", "streams that a client resets at once; beyond it: GOAWAY")                    \
+  X(resets_a_second, 10'000, "resets", "streams that a client resets, sustained; beyond it: GOAWAY")                   \
   X(lease_expiries_a_step, 1'000, "leases", "revocations proposed in one step, which keeps a step near 1 ms")          \
   X(lease_checkpoint_ms, 300'000, "milliseconds",                                                                      \
     "between notes of a lease's remaining time; 0: none, else at least 1 s")                                           \
   X(lease_checkpoints_a_step, 1'000, "leases",                                                                         \
     "leases noted in one step, which keeps a step near 1 ms; as many as in etcd")                                      \
-  X(watchers_bytes_max, 67'108'864, "bytes",                                                                           \
+  X(watchers_bytes_max, 1'073'741'824, "bytes",                                                                        \
     "keys and positions of all watchers; beyond it new watchers are canceled")                                         \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
   X(watch_response_bytes, 262'144, "bytes", "history read for lagging watchers in one step; revisions are not split")  \
-  X(tokens_max, 100'000, "tokens", "known to one member; beyond it the least recently used one is forgotten")          \
-  X(passwords_pending_max, 2'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")      \
+  X(tokens_max, 500'000, "tokens", "known to one member; beyond it the least recently used one is forgotten")          \
+  X(passwords_pending_max, 20'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")     \
   X(password_cache_ms, 60'000, "milliseconds", "a successful password check is remembered this long; 0: never")        \
-  X(admission_bytes_max, 16'777'216, "bytes", "stream requests that wait for a token to be known; then: refused")      \
-  X(lock_calls_bytes_max, 67'108'864, "bytes", "open calls of Lock and Election; beyond it: too many requests")        \
-  X(connections_max, 10'000, "connections", "client connections of one member")                                        \
+  X(admission_bytes_max, 268'435'456, "bytes", "stream requests that wait for a token to be known; then: refused")     \
+  X(lock_calls_bytes_max, 268'435'456, "bytes", "open calls of Lock and Election; beyond it: too many requests")       \
+  X(streams_max, 1'000'000, "streams", "open streaming calls of all clients; beyond it new ones are refused")          \
+  X(connections_max, 1'000'000, "connections", "client connections of one member")                                     \
+  X(probe_connections_max, 200, "connections",                                                                         \
+    "for health and metrics, besides those; beyond it the oldest is closed")                                           \
   X(peer_frame_bytes_max, 8'388'608, "bytes", "one message to a peer; larger if request_bytes_max requires it")        \
   X(peer_receive_bytes_max, 50'331'648, "bytes", "unfinished frames of all peers; beyond it: disconnected")            \
   X(peer_urgent_bytes_max, 4'194'304, "bytes",                                                                         \
@@ -127,6 +135,12 @@ namespace metastore {
   X(peer_retry_min_ms, 20, "milliseconds", "the first backoff between connection attempts; doubled at each failure")   \
   X(peer_retry_max_ms, 1'000, "milliseconds", "the longest backoff between connection attempts")                       \
   X(connections_refused_max, 100, "connections", "beyond connections_max: they get an error, then they are closed")
+
+/// Limits of released versions that no longer exist. --limits, traces and scenarios may still name them, without
+/// effect.
+inline constexpr std::string_view retired_limits[] = {
+    "others_read_bytes",
+};
 
 struct Limits {
 #define METASTORE_LIMIT_FIELD(name, value, unit, reason) std::uint64_t name = value;
@@ -145,6 +159,14 @@ struct Limits {
 #undef METASTORE_LIMIT_ITEM
   bool operator==(const Limits&) const = default;
 };
+
+/// One of the limits, such as &Limits::streams_max.
+using Limit = std::uint64_t Limits::*;
+
+/// Null if no limit has this name.
+Limit limit_named(std::string_view name);
+std::string_view name(Limit limit);
+bool is_retired_limit(std::string_view name);
 
 }  // namespace metastore
 

@@ -1,7 +1,7 @@
 base_lib = static_library('base',
-  'assert.cc', 'base64.cc', 'bytes.cc', 'crc32c.cc', 'encoder.cc', 'error.cc', 'prng.cc', 'sha1.cc', 'urls.cc',
-  'utf8.cc',
-  include_directories: root_inc)
+  'assert.cc', 'base64.cc', 'bytes.cc', 'crc32c.cc', 'encoder.cc', 'error.cc', 'limits.cc', 'prng.cc', 'sha1.cc',
+  'urls.cc', 'utf8.cc',
+  implicit_include_directories: false, include_directories: root_inc)
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc)
 if part == 'all' or part == 'checked'
   test('base', executable('base_test', 'base64_test.cc', 'base_test.cc', 'sha1_test.cc', 'urls_test.cc',

@@ -120,6 +120,7 @@ void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits) {
     const std::uint64_t applied_entries = applied_.value() - compacted_index_.value();
     if (applied_entries <= limits.log_entries_kept && applied_bytes_ <= limits.log_bytes_max) return;
     applied_bytes_ -= size_bytes(entries_.front());
+    compacted_bytes_ += size_bytes(entries_.front());
     compacted_term_ = entries_.front().term;
     compacted_index_ = compacted_index_.next();
     entries_.pop_front();

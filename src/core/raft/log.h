@@ -26,6 +26,8 @@ class Log {
 
   /// The newest entry that has left memory; its term is still known. 0 if none has.
   LogIndex compacted() const { return compacted_index_; }
+  /// The size of the entries that have left memory since the start.
+  std::uint64_t compacted_bytes() const { return compacted_bytes_; }
   LogIndex applied() const { return applied_; }
   LogIndex persisted() const { return persisted_; }
   LogIndex last_index() const { return compacted_index_.plus(entries_.size()); }
@@ -84,8 +86,9 @@ class Log {
   LogIndex persisted_;
   std::deque<Batch> batches_;        ///< The batches under way; ids and last indexes rise.
   std::uint64_t applied_bytes_ = 0;  ///< The size of the applied entries in memory.
+  std::uint64_t compacted_bytes_ = 0;
   METASTORE_FIELDS(compacted_index_, compacted_term_, entries_, applied_, written_, persisted_, batches_,
-                   applied_bytes_);
+                   applied_bytes_, compacted_bytes_);
 };
 
 /// The size of an entry as limits count it: its data and a fixed overhead.

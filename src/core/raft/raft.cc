@@ -60,7 +60,10 @@ void write(State& state, Output& out) {
   if (hard_state != state.written_hard_state) batch.hard_state = state.written_hard_state = hard_state;
   batch.append = state.log.take_unwritten(batch.id);
   // Entries that have left memory are in a checkpoint. Behind a mark they may also leave the disk.
-  if (state.log.compacted().value() - state.marked.value() >= state.config.limits.mark_entries) {
+  if (state.log.compacted().value() - state.marked.value() >= state.config.limits.mark_entries ||
+      (state.log.compacted() > state.marked &&
+       state.log.compacted_bytes() - state.marked_bytes >= state.config.limits.mark_bytes)) {
+    state.marked_bytes = state.log.compacted_bytes();
     state.marked = state.log.compacted();
     batch.mark = Mark{state.marked, state.log.term_at(state.marked), state.membership.at(state.marked)};
     batch.release_to = state.marked;

@@ -117,7 +117,7 @@ class Raft {
 
   /// The store has everything up to `index`, and a durable checkpoint has everything up to `checkpointed`. Entries up
   /// to `checkpointed` may leave memory (limits.log_entries_kept), and a later mark may replace them in the durable log
-  /// (limits.mark_entries).
+  /// (limits.mark_entries, limits.mark_bytes).
   void on_applied(LogIndex index, LogIndex checkpointed);
 
   /// Starts a leader transfer (thesis 3.10): the leader accepts no proposals, waits until `to` has its whole log, and

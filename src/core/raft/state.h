@@ -76,9 +76,10 @@ struct State {
   Membership membership;
 
   Outbox outbox;
-  LogWriteId vote_write;         ///< This write makes the term, the vote and an installed mark durable.
-  HardState written_hard_state;  ///< The newest one that was written.
-  LogIndex marked;               ///< The index of the newest mark.
+  LogWriteId vote_write;           ///< This write makes the term, the vote and an installed mark durable.
+  HardState written_hard_state;    ///< The newest one that was written.
+  LogIndex marked;                 ///< The index of the newest mark.
+  std::uint64_t marked_bytes = 0;  ///< Log::compacted_bytes() at that mark.
 
   Instant election_deadline;
   Instant leader_heard;            ///< In a follower: when `leader` last sent a message.
@@ -98,8 +99,8 @@ struct State {
   /// The new term and vote become durable with the next write.
   void set_term_and_vote(Term new_term, MemberId new_vote);
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
-                   vote_write, written_hard_state, marked, election_deadline, leader_heard, votes, leadership,
-                   forwarded_reads, is_installing);
+                   vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, votes,
+                   leadership, forwarded_reads, is_installing);
 };
 
 /// Sends `message` once `write` is durable here.

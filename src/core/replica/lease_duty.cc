@@ -79,7 +79,7 @@ void LeaseDuty::keep_alive(Instant now, const StreamRequest& message, Effects& e
   Result<kv::Request> request = kv::decode(kv::Method::lease_keep_alive, message.message, state_.config.limits);
   if (!request) return calls_.end_stream(message.id, request.error(), effects);
   if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
-    return calls_.end_stream(message.id, ErrorCode::too_many_requests, effects);
+    return calls_.refuse_at(&Limits::reads_pending_max, message.id, effects);
   }
   const LeaseId lease(get_as<kv::LeaseKeepAliveRequest>(request.value().body()).id);
   const Waiting::Key key = calls_.waiting.add(message.id, Waiting::For::read, now, Instant::never());

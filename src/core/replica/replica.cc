@@ -354,7 +354,7 @@ void Replica::serve(Instant now, kv::Request request, RequestId id, Instant dead
 
 void Replica::list(kv::Request request, RequestId id, Instant deadline, Effects& effects) {
   if (calls_.ranges.size() >= state_.config.limits.reads_pending_max) {
-    return effects.replies.push_back({id, ErrorCode::too_many_requests});
+    return calls_.refuse_at(&Limits::reads_pending_max, id, effects);
   }
   Result<kv::Listing> listing = state_.applier->list(std::move(request), state_.header());
   if (!listing) return effects.replies.push_back({id, listing.error()});

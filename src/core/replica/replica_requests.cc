@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/limit_line.h"
 #include "core/base/overloaded.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
@@ -20,7 +21,7 @@ void Replica::on_request(Instant now, const ClientRequest& client, Effects& effe
 
 bool Replica::hold(Instant now, RequestId id, Instant deadline, Effects& effects) {
   if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
-    calls_.refuse(id, ErrorCode::too_many_requests, effects);
+    calls_.refuse_at(&Limits::reads_pending_max, id, effects);
     return false;
   }
   const Waiting::Key key = calls_.waiting.add(id, Waiting::For::read, now, deadline);
@@ -70,8 +71,10 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
       [[fallthrough]];
     case kv::Consistency::linearizable: {
       const bool is_local = consistency == kv::Consistency::local;
-      if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
-        return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+      // A health check must not fail for the load of clients.
+      const bool is_probe = client.caller.kind == auth::Caller::Kind::member;
+      if (!is_probe && calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
+        return calls_.refuse_at(&Limits::reads_pending_max, client.id, effects);
       }
       const Waiting::Key key = calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline);
       if (client.method == kv::Method::lease_time_to_live && !state_.is_leader()) {
@@ -99,10 +102,12 @@ void Replica::propose(Instant now, const ClientRequest& client, std::uint64_t ke
   LargeTransactions& large = parts_.large_transactions;
   const Limits& limits = state_.config.limits;
   const std::uint64_t allowance = parts_.proposals.allowance(client.method == kv::Method::lease_revoke);
-  if (calls_.waiting.size() >= allowance * limits.proposals_pending_max || parts_.proposals.is_overloaded(allowance) ||
-      (large.is_large(keys) && large.is_full())) {
-    return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+  if (calls_.waiting.size() >= allowance * limits.proposals_pending_max) {
+    return calls_.refuse_at(&Limits::proposals_pending_max, client.id, effects);
   }
+  if (const Limit limit = parts_.proposals.overload(allowance)) return calls_.refuse_at(limit, client.id, effects);
+  if (large.is_large(keys) && large.is_full())
+    return calls_.refuse_at(&Limits::large_txns_pending_max, client.id, effects);
   const auth::Caller caller = state_.identify(now, client.caller);
   if (caller.kind == auth::Caller::Kind::bad_token)
     return calls_.refuse(client.id, ErrorCode::invalid_auth_token, effects);
@@ -122,7 +127,7 @@ void Replica::change_members(Instant now, const ClientRequest& client, const kv:
   const MembershipChange change = membership_change(request, client.asked_at);
   if (const auto reason = parts_.changes.unsafe(now, change)) return effects.replies.push_back({client.id, *reason});
   if (calls_.waiting.size() >= state_.config.limits.proposals_pending_max) {
-    return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+    return calls_.refuse_at(&Limits::proposals_pending_max, client.id, effects);
   }
   const Bytes command = encode(change, state_.next_proposal_id());
   parts_.proposals.append(now,
@@ -166,7 +171,7 @@ void Replica::on_stream_request(Instant now, const StreamRequest& message, Effec
   if (calls_.admissions.holds(message.id)) {
     if (calls_.admissions.stream_bytes() < state_.config.limits.admission_bytes_max)
       return calls_.admissions.add(message.id, message);
-    return calls_.end_stream(message.id, ErrorCode::too_many_requests, effects);
+    return calls_.refuse_at(&Limits::admission_bytes_max, message.id, effects);
   }
   if (*method == kv::Method::lease_keep_alive) return parts_.leases.keep_alive(now, message, effects);
   if (*method == kv::Method::health_watch) return watch_health(message, effects);
@@ -194,7 +199,9 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
   if (denial.has_value()) {
     calls_.watches.deny(message.id, *denial, state_.store(), state_.header(), responses);
   } else {
+    const std::uint64_t refusals = calls_.watches.refusals();
     calls_.watches.request(message.id, *request, state_.store(), state_.header(), now, responses);
+    if (calls_.watches.refusals() > refusals) effects.log_lines.push_back(limit_line(&Limits::watchers_bytes_max));
   }
   Calls::send(std::move(responses), effects);
 }

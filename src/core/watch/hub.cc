@@ -14,7 +14,8 @@ constexpr std::size_t spare_batches_max = 1024;
 constexpr std::size_t spare_batch_events = 64;
 constexpr std::string_view required_revision_compacted = "etcdserver: mvcc: required revision has been compacted";
 constexpr std::string_view range_is_empty = "mvcc: watcher range is empty";
-constexpr std::string_view too_many_watchers = "metastore: too many watchers, or too long keys (watchers_bytes_max)";
+constexpr std::string_view too_many_watchers =
+    "metastore: too many watchers, or too long keys (--limits=watchers_bytes_max)";
 constexpr std::string_view duplicate_id = "mvcc: duplicate watch ID provided on the WatchStream";
 
 }  // namespace
@@ -95,7 +96,12 @@ void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store
   if (request.start_revision < 0) return refuse(required_revision_compacted);
   if (!range.is_single() && !range.is_open() && range.end <= range.key) return refuse(range_is_empty);
   if (request.watch_id != 0 && stream.watchers.contains(request.watch_id)) return refuse(duplicate_id);
-  if (watchers_bytes_ + watcher->held_bytes() > limits_.watchers_bytes_max) return refuse(too_many_watchers);
+  // A few watchers of huge keys must not take the room of millions of others.
+  const std::uint64_t bytes_max = limits_.watchers_bytes_max / (watcher->held_bytes() > 65'536 ? 16 : 1);
+  if (watchers_bytes_ + watcher->held_bytes() > bytes_max) {
+    ++refusals_;
+    return refuse(too_many_watchers);
+  }
   watcher->id = request.watch_id;
   if (request.watch_id == 0) {
     while (stream.watchers.contains(stream.next_watch_id)) ++stream.next_watch_id;

@@ -75,6 +75,8 @@ class Hub {
   std::size_t slow_watcher_count() const;
   /// The number of events sent since the start; for status pages.
   std::uint64_t events_sent() const { return events_sent_; }
+  /// The number of watchers that watchers_bytes_max has refused.
+  std::uint64_t refusals() const { return refusals_; }
   void check_invariants() const;
 
  private:
@@ -133,10 +135,11 @@ class Hub {
   std::size_t watcher_count_ = 0;
   std::uint64_t watchers_bytes_ = 0;  ///< The memory of all watchers.
   std::uint64_t events_sent_ = 0;
+  std::uint64_t refusals_ = 0;
   // Rebuilt: index_, lagging_. Empty between turns: joined_events_, joined_, touched_, compacted_, the batches in
   // spare_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
-                   watcher_count_, watchers_bytes_, events_sent_);
+                   watcher_count_, watchers_bytes_, events_sent_, refusals_);
 };
 
 }  // namespace metastore::watch

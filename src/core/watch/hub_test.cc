@@ -106,7 +106,7 @@ TEST_CASE("the memory of all watchers is limited, and a removed watcher frees it
   CHECK(described(driver.flush()) ==
         "0: created header@1\n"
         "-1: created canceled (metastore: too many watchers, or too long keys "
-        "(watchers_bytes_max)) header@1\n");
+        "(--limits=watchers_bytes_max)) header@1\n");
   driver.watch({.key = "a"});
   driver.watch({.key = "a", .range_end = "z"});
   driver.watch({.key = "b"});

@@ -225,31 +225,34 @@ Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std:
 }
 
 /// `list`: name=value,... in decimal. It overrides limits that other flags set.
-Verdict set_limits(std::string_view list, Limits& limits) {
-  const std::map<std::string_view, std::uint64_t*> fields = {
-#define METASTORE_LIMIT_ENTRY(name, value, unit, reason) {#name, &limits.name},
-      METASTORE_LIMITS(METASTORE_LIMIT_ENTRY)
-#undef METASTORE_LIMIT_ENTRY
-  };
+Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::string>& warnings) {
   while (!list.empty()) {
     const std::string_view setting = list.substr(0, list.find(','));
     list.remove_prefix(std::min(setting.size() + 1, list.size()));
     const std::size_t equals = setting.find('=');
-    const auto found = fields.find(setting.substr(0, equals));
-    if (equals == std::string_view::npos || found == fields.end()) {
+    const std::string name(setting.substr(0, equals));
+    const Limit limit = limit_named(name);
+    if (equals == std::string_view::npos || (limit == nullptr && !is_retired_limit(name))) {
       return "--limits: '" + std::string(setting) + "' is not name=value with a name of --help-limits";
     }
     const std::string_view digits = setting.substr(equals + 1);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *found->second);
+    std::uint64_t value = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
     if (error != std::errc() || end != digits.data() + digits.size()) {
-      return "--limits: '" + std::string(digits) + "' is not a number for " + std::string(found->first);
+      return "--limits: '" + std::string(digits) + "' is not a number for " + name;
+    }
+    if (limit == nullptr) {
+      warnings.push_back("--limits: " + name + " is no longer a limit, and is ignored");
+    } else {
+      limits.*limit = value;
     }
   }
   return Done{};
 }
 
-Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates) {
-  Limits limits;
+/// `limits` are the defaults.
+Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates, Limits limits,
+                                      std::vector<std::string>& warnings) {
   limits.request_bytes_max = flags.max_request_bytes;
   limits.txn_ops_max = flags.max_txn_ops;
   limits.connection_streams_max = flags.max_concurrent_streams;
@@ -261,7 +264,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
-  if (const Verdict verdict = set_limits(flags.limits, limits); !verdict) return verdict.error();
+  if (const Verdict verdict = set_limits(flags.limits, limits, warnings); !verdict) return verdict.error();
   return limits;
 }
 
@@ -377,13 +380,13 @@ Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::
   return Done{};
 }
 
-Verdict read_member_flags(const Flags& flags, Configuration& configuration) {
+Verdict read_member_flags(const Flags& flags, const Limits& defaults, Configuration& configuration) {
   MemberOptions& member = configuration.member;
   if (const Verdict verdict = read_replica_flags(flags, member.config, configuration.warnings); !verdict)
     return verdict;
   const auto tuning = tuning_of(flags, member.config, configuration.warnings);
   if (!tuning) return tuning.error();
-  const auto limits = limits_of(flags, tuning.value().gates);
+  const auto limits = limits_of(flags, tuning.value().gates, defaults, configuration.warnings);
   if (!limits) return limits.error();
   const auto auth = auth_of(flags, configuration.warnings);
   if (!auth) return auth.error();
@@ -406,7 +409,7 @@ Verdict read_member_flags(const Flags& flags, Configuration& configuration) {
 }
 
 /// Like configure(); the error is a sentence.
-Result<Configuration, std::string> interpret(const Flags& typed) {
+Result<Configuration, std::string> interpret(const Flags& typed, const Limits& defaults) {
   const Result<Flags, std::string> expanded = without_short_form(typed);
   if (!expanded) return expanded.error();
   Flags flags = expanded.value();
@@ -439,7 +442,7 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
       .log = log.value(),
       .warnings = warnings_of(flags, log.value()),
   };
-  if (const Verdict verdict = read_member_flags(flags, configuration); !verdict) return verdict.error();
+  if (const Verdict verdict = read_member_flags(flags, defaults, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
@@ -449,8 +452,8 @@ Result<Configuration, std::string> interpret(const Flags& typed) {
 
 }  // namespace
 
-Result<Configuration, Exit> configure(const Flags& flags) {
-  Result<Configuration, std::string> configuration = interpret(flags);
+Result<Configuration, Exit> configure(const Flags& flags, const Limits& defaults) {
+  Result<Configuration, std::string> configuration = interpret(flags, defaults);
   if (!configuration)
     return after_warnings(flags.warnings, bad_configuration(with_lines(configuration.error(), flags)));
   return std::move(configuration).value();

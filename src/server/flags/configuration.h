@@ -57,7 +57,8 @@ struct Configuration {
   std::vector<std::string> warnings;  ///< To be logged.
 };
 
-Result<Configuration, Exit> configure(const Flags& flags);
+/// `defaults` are the limits that no flag sets.
+Result<Configuration, Exit> configure(const Flags& flags, const Limits& defaults = {});
 
 }  // namespace metastore::server
 

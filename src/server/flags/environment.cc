@@ -27,10 +27,7 @@ bool is_of_limits(std::string_view list) {
   const std::vector<std::string_view> parts = parts_of(list);
   return std::all_of(parts.begin(), parts.end(), [](std::string_view part) {
     const std::string_view name = part.substr(0, part.find('='));
-    bool exists = false;
-#define METASTORE_LIMIT_NAME(limit, value, unit, reason) exists = exists || name == #limit;
-    METASTORE_LIMITS(METASTORE_LIMIT_NAME)
-#undef METASTORE_LIMIT_NAME
+    const bool exists = limit_named(name) != nullptr || is_retired_limit(name);
     return exists && is_number(part.substr(std::min(name.size() + 1, part.size())));
   });
 }

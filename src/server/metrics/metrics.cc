@@ -301,6 +301,11 @@ void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
 }
 
+void write_limits(MetricsPage& page, const LimitLog& limits) {
+  page.counter("metastore_limit_reached_total", "Calls and connections that a limit has refused or ended.");
+  for (const auto& [limit, count] : limits.counts()) page.sample(count.total, {{"limit", limit}});
+}
+
 void write_process(MetricsPage& page, const port::ProcessUse& use) {
   page.counter("process_cpu_seconds_total", "Processor time of all threads.").sample(use.cpu);
   page.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.").sample(use.started);
@@ -328,6 +333,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
   write_recorder(page, sources.recorded);
+  write_limits(page, sources.limits);
   write_pages(page, sources.pages);
   write_constant_metrics(page);
   if (sources.process != nullptr) write_process(page, sources.process->use());

@@ -15,6 +15,7 @@
 #include "core/replica/replica.h"
 #include "net/peer/peer_link.h"
 #include "server/flags/feature_gates.h"
+#include "server/logging/limit_log.h"
 #include "server/member_options.h"
 #include "storage/checkpointer.h"
 #include "storage/log_store.h"
@@ -27,6 +28,7 @@ struct MetricsSources {
   const Replica& replica;
   const api::CallCounts& calls;
   const api::PageCounts& pages;
+  const LimitLog& limits;
   const TurnTimes& turns;
   port::RecorderCounts recorded;
   const net::PeerLink& peers;

@@ -68,6 +68,8 @@ class Files {
   virtual StorageStatus remove(std::string_view path) = 0;
   /// Gives the file a second name, which must not exist. Not every file system can.
   virtual StorageStatus link(std::string_view, std::string_view) { return StorageError{"there are no hard links"}; }
+  /// What may still be written to the file system of `directory`.
+  virtual StorageResult<std::uint64_t> free_bytes(std::string_view) { return UINT64_MAX; }
   /// Makes all earlier creations, renames and removals in `directory` durable. "" is the data directory itself.
   virtual StorageStatus sync_directory(std::string_view directory) = 0;
 };

@@ -23,7 +23,7 @@ void Backups::begin(Instant now, const StreamRequest& request, Effects& effects)
     return calls_.end_stream(request.id, *denial, effects);
   }
   if (backups_.size() >= state_.config.limits.backups_max) {
-    return calls_.end_stream(request.id, ErrorCode::too_many_requests, effects);
+    return calls_.refuse_at(&Limits::backups_max, request.id, effects);
   }
   backups_.emplace(request.id, Backup());
 }

@@ -9,7 +9,7 @@ namespace metastore {
 
 void Defragmentation::begin(Instant now, const ClientRequest& client, Effects& effects) {
   if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
-    return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+    return calls_.refuse_at(&Limits::reads_pending_max, client.id, effects);
   }
   waiting_.push_back(calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline));
   if (std::exchange(is_under_way_, true)) return;

@@ -18,7 +18,7 @@ void KeyHashes::begin(Instant now, const ClientRequest& client, const kv::HashKv
     return effects.replies.push_back({client.id, readable.error()});
   }
   if (calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
-    return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+    return calls_.refuse_at(&Limits::reads_pending_max, client.id, effects);
   }
   const auto known = std::find_if(results_.begin(), results_.end(), [&](const mvcc::HashOfKeys& hash) {
     return hash.revision == Revision(request.revision) && hash.revision == store.compact_revision();

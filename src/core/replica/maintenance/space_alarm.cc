@@ -13,7 +13,7 @@ void SpaceAlarm::refuse(Instant now, const ClientRequest& client, Effects& effec
     return effects.replies.push_back({client.id, ErrorCode::no_space});
   }
   if (calls_.waiting.size() >= state_.config.limits.proposals_pending_max) {
-    return effects.replies.push_back({client.id, ErrorCode::too_many_requests});
+    return calls_.refuse_at(&Limits::proposals_pending_max, client.id, effects);
   }
   refused_.push_back(calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline));
   is_wanted_ = true;

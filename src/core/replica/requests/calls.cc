@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/limit_line.h"
+
 namespace metastore {
 
 Calls::Calls(const Config& config)
@@ -23,6 +25,11 @@ void Calls::refuse(RequestId id, ErrorCode error, Effects& effects) {
   if (streams.find(id).has_value()) return end_stream(id, error, effects);
   admissions.take(id);
   effects.replies.push_back({id, error});
+}
+
+void Calls::refuse_at(Limit limit, RequestId id, Effects& effects) {
+  effects.log_lines.push_back(limit_line(limit));
+  refuse(id, ErrorCode::too_many_requests, effects);
 }
 
 void Calls::end_stream(RequestId id, std::optional<ErrorCode> error, Effects& effects) {

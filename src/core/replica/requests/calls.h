@@ -30,6 +30,8 @@ struct Calls {
   void answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects);
   /// Fails a unary call or ends a stream.
   void refuse(RequestId id, ErrorCode error, Effects& effects);
+  /// The same with "too many requests", and a log line that names the limit.
+  void refuse_at(Limit limit, RequestId id, Effects& effects);
   void end_stream(RequestId id, std::optional<ErrorCode> error, Effects& effects);
   /// Drops all state of the call.
   void close(RequestId id);

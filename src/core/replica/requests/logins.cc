@@ -1,5 +1,6 @@
 #include "core/replica/requests/logins.h"
 
+#include "core/base/limit_line.h"
 #include "core/kv/command.h"
 #include "core/kv/message.h"
 
@@ -26,7 +27,10 @@ void Logins::on_checked(Instant now, const PasswordChecked& checked, Effects& ef
   if (checked.auth_revision != state_.accounts().revision()) return check(key, effects);
   if (checked.error.has_value()) return refuse(key, *checked.error, effects);
   if (checked.token_digest.empty()) return accept(key, effects);
-  if (proposals_.is_overloaded(1)) return refuse(key, ErrorCode::too_many_requests, effects);
+  if (const Limit limit = proposals_.overload(1)) {
+    effects.log_lines.push_back(limit_line(limit));
+    return refuse(key, ErrorCode::too_many_requests, effects);
+  }
   const kv::AuthRequest issue{.method = kv::Method::authenticate, .user = users_[key], .hash = checked.token_digest};
   const Bytes command =
       kv::encode_command(state_.next_proposal_id(), issue.method, kv::encode_without_password(issue).view(),

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/limit_line.h"
 #include "core/kv/command.h"
 #include "core/kv/origin.h"
 
@@ -45,9 +46,10 @@ void ProposalRouter::forget_committed() {
   while (!uncommitted_.empty() && uncommitted_.front() <= state_.raft.commit_index()) uncommitted_.pop_front();
 }
 
-bool ProposalRouter::is_overloaded(std::uint64_t allowance) const {
-  return backlog(state_.raft, uncommitted_.size()) >= allowance * state_.config.limits.proposals_pending_max ||
-         checkpoints_.is_overloaded(allowance);
+Limit ProposalRouter::overload(std::uint64_t allowance) const {
+  const bool is_behind =
+      backlog(state_.raft, uncommitted_.size()) >= allowance * state_.config.limits.proposals_pending_max;
+  return is_behind ? &Limits::proposals_pending_max : checkpoints_.overload(allowance);
 }
 
 void ProposalRouter::append_change(Instant now, Proposal proposal, Effects& effects) {
@@ -75,6 +77,7 @@ void ProposalRouter::append_held(Instant now, Effects& effects) {
     if (!calls_.waiting.contains(proposal.key)) continue;
     // It was admitted before this member knew the length of its log as the leader.
     if (proposal.type == raft::EntryType::normal && backlog(state_.raft, uncommitted_.size()) >= backlog_max) {
+      effects.log_lines.push_back(limit_line(&Limits::proposals_pending_max));
       calls_.answer(proposal.key, ErrorCode::too_many_requests, effects);
     } else {
       append(now, std::move(proposal), effects);
@@ -109,10 +112,13 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
   newest = number;
   proposed_at_ = now;
   if (forward.type == raft::EntryType::normal) {
-    if (is_overloaded(1)) {
+    if (overload(1) != nullptr) {
       const auto command = kv::decode_command(forward.data.view());
       const bool is_revocation = command && holds_alternative<kv::LeaseRevokeRequest>(command.value().body);
-      if (is_overloaded(allowance(is_revocation))) return refuse(from, forward, ErrorCode::too_many_requests);
+      if (const Limit limit = overload(allowance(is_revocation))) {
+        state_.raft_output.log_lines.push_back(limit_line(limit));
+        return refuse(from, forward, ErrorCode::too_many_requests);
+      }
     }
     append_as_leader(now, forward.data);
     return;

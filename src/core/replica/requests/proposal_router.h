@@ -45,9 +45,9 @@ class ProposalRouter {
   void forget_all() { proposals_.forget_all(); }
   void forget_late();
 
-  /// Whether proposals of clients must be refused: too many are uncommitted, or applying or checkpoints are too far
-  /// behind.
-  bool is_overloaded(std::uint64_t allowance) const;
+  /// The limit for which proposals of clients must be refused: too many are uncommitted, or applying or checkpoints are
+  /// too far behind. Null if there is none.
+  Limit overload(std::uint64_t allowance) const;
   /// The factor by which a proposal may exceed the limits of overload.
   std::uint64_t allowance(bool is_revocation) const {
     return is_revocation && state_.config.prefers_revocations ? 2 : 1;

@@ -30,9 +30,10 @@ void CheckpointSchedule::on_replaced() {
   checkpoints_.on_replaced(state_.applied_index);
 }
 
-bool CheckpointSchedule::is_overloaded(std::uint64_t allowance) const {
+Limit CheckpointSchedule::overload(std::uint64_t allowance) const {
   const std::uint64_t unapplied = state_.raft.commit_index().value() - state_.applied_index.value();
-  return unapplied > allowance * state_.config.limits.unapplied_entries_max || checkpoints_.is_overdue(state_.store());
+  if (unapplied > allowance * state_.config.limits.unapplied_entries_max) return &Limits::unapplied_entries_max;
+  return checkpoints_.is_overdue(state_.store()) ? &Limits::checkpoint_waiting_bytes_max : nullptr;
 }
 
 bool CheckpointSchedule::is_allowed() const {

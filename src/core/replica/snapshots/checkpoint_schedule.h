@@ -35,9 +35,9 @@ class CheckpointSchedule {
   LogIndex written() const { return checkpoints_.written(); }
   LogIndex emitted() const { return checkpoints_.emitted(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
-  /// Whether too many entries wait to be applied, or too many changes wait for the engine.
+  /// The limit that is exceeded if too many entries wait to be applied, or too many changes for the engine. Else null.
   /// `allowance` multiplies the limit of entries.
-  bool is_overloaded(std::uint64_t allowance) const;
+  Limit overload(std::uint64_t allowance) const;
   Instant wake_at(Instant now) const;
 
  private:

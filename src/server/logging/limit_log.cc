@@ -1,0 +1,35 @@
+#include "server/logging/limit_log.h"
+
+#include <string>
+
+#include "core/base/limit_line.h"
+
+namespace metastore::server {
+namespace {
+
+/// Each limit gets so many lines in such a period.
+constexpr std::uint64_t limit_lines_max = 5;
+constexpr Duration limit_period = Duration::seconds(10);
+
+}  // namespace
+
+void LimitLog::log(const std::vector<LogLine>& lines) {
+  std::vector<LogLine> passed;
+  for (const LogLine& line : lines) {
+    if (line.message != limit_message) {
+      passed.push_back(line);
+      continue;
+    }
+    const Limit limit = limit_named(get_as<std::string>(line.fields.front().value));
+    Count& count = counts_[name(limit)];
+    if (++count.total == 1 || loop_.now() >= count.period_began + limit_period) count = {count.total, 0, loop_.now()};
+    if (++count.logged > limit_lines_max) continue;
+    std::vector<LogField>& fields = passed.emplace_back(line).fields;
+    fields.push_back({"value", limits_.*limit});
+    fields.push_back({"raise-with", "--limits=" + std::string(name(limit)) + "=N"});
+    fields.push_back({"times", count.total});
+  }
+  if (!passed.empty()) log_.log(passed);
+}
+
+}  // namespace metastore::server

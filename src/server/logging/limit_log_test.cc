@@ -1,0 +1,65 @@
+#include "server/logging/limit_log.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "api/testing/fake_ports.h"
+#include "core/base/limit_line.h"
+#include "server/flags/configuration.h"
+#include "server/flags/machine_limits.h"
+#include "server/process_posix.h"
+#include "storage/temp_directory_posix.h"
+
+namespace metastore::server::limit_log_test {
+namespace {
+
+TEST_CASE("every refusal is counted, and a few are logged with the flag that raises the limit") {
+  api::testing::ManualLoop loop;
+  api::testing::FakeLog sink;
+  LimitLog log({.backups_max = 3}, loop, sink);
+  for (int i = 0; i < 100; ++i) log.log({limit_line(&Limits::backups_max)});
+  log.log({limit_line(&Limits::streams_max), {LogLevel::info, "another line", {}}});
+  CHECK(sink.lines.size() == 5 + 2);
+  loop.advance(Duration::seconds(10));
+  log.log({limit_line(&Limits::backups_max)});
+  CHECK(log.counts().at("backups_max").total == 101);
+  CHECK(sink.lines.back().fields == std::vector<LogField>{{"limit", std::string("backups_max")},
+                                                          {"value", std::uint64_t{3}},
+                                                          {"raise-with", std::string("--limits=backups_max=N")},
+                                                          {"times", std::uint64_t{101}}});
+}
+
+TEST_CASE("a small machine lowers defaults, --limits overrides them, and retired names are accepted") {
+  CHECK(limits_for_memory(std::uint64_t{1} << 40) == Limits());
+  CHECK(limits_for_memory(0).connections_max == 10'000);
+  const Limits small = limits_for_memory(std::uint64_t{2} << 30);
+  CHECK(small.watchers_bytes_max == 256 << 20);
+  const std::vector<std::string_view> arguments = {"--limits=others_read_bytes=1,streams_max=1000000"};
+  const auto configuration = configure(parse_flags(arguments, {}).value(), small);
+  REQUIRE(configuration.ok());
+  CHECK(configuration.value().member.config.limits.streams_max == 1'000'000);
+  CHECK(configuration.value().member.config.limits.watchers_bytes_max == small.watchers_bytes_max);
+  CHECK(configuration.value().warnings.back() == "--limits: others_read_bytes is no longer a limit, and is ignored");
+  for (const std::string_view retired : retired_limits) CHECK(limit_named(retired) == nullptr);
+}
+
+TEST_CASE("the usable memory is the lowest limit of the control groups") {
+  const storage::TempDirectory root;
+  const auto put = [&](const std::string& path, std::string_view text) {
+    std::filesystem::create_directories(std::filesystem::path(root.path() + path).parent_path());
+    std::ofstream(root.path() + path) << text;
+  };
+  CHECK(usable_memory_bytes(root.path()) > 1 << 20);
+  put("/proc/self/cgroup", "3:cpu:/x\n0::/pods/one\n");
+  put("/sys/fs/cgroup/pods/one/memory.max", "max\n");
+  put("/sys/fs/cgroup/pods/memory.max", "5000\n");
+  CHECK(usable_memory_bytes(root.path()) == 5'000);
+  put("/proc/self/cgroup", "4:memory:/docker/hidden\n");
+  put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
+  CHECK(usable_memory_bytes(root.path()) == 7'000);
+}
+
+}  // namespace
+}  // namespace metastore::server::limit_log_test
