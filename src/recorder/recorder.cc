@@ -17,14 +17,18 @@ constexpr std::uint64_t entry_frame_bytes = 40;
 /// After a failed write, and after a slow one.
 constexpr Duration failure_pause = Duration::seconds(10);
 constexpr Duration overflow_pause = Duration::seconds(1);
+/// The recorder leaves room for so many segments of the log. The member may write them before the next look at the
+/// disk.
+constexpr std::uint64_t spared_segments = 4;
 
 }  // namespace
 
 Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports)
     : replica_(replica),
+      wanted_bytes_(bytes_max),
       bytes_max_(bytes_max),
       ports_(ports),
-      ring_(ports.files, ports.data, bytes_max),
+      ring_(ports.files, ports.data, bytes_max, spared_segments * replica.config().limits.wal_segment_bytes),
       writer_(&replica.raft()) {
   ASSERT(replica.config().erases_wait);
 }
@@ -44,6 +48,11 @@ void Recorder::end_turn(Effects& effects) {
   if (is_recording_) record(inputs, effects);
   keep_records(effects);
   if (!wants_anchor(now)) return;
+  if (bytes_max_ == 0) {
+    // An empty ring drops the block, and only looks at the disk.
+    resumes_at_ = now + failure_pause;
+    return submit({BlockKind::note}, {});
+  }
   if (replica_.can_be_saved()) return take_anchor(now);
   if (is_recording_ && file_bytes_ > bytes_max_ / 2 + anchor_bytes_) {
     run();
@@ -64,9 +73,10 @@ void Recorder::record(std::span<const Input> inputs, const Effects& effects) {
 void Recorder::keep_records(Effects& effects) {
   if (effects.checkpoint.has_value()) {
     const mvcc::Store& store = replica_.store();
-    const Revision unneeded = erases_.weight() / 4 > bytes_max_ ? store.compact_revision()
-                              : erases_.weight() > bytes_max_   ? newest_compaction_
-                                                                : oldest_compaction_;
+    // The ring shrinks as the erases grow, and that lets old erases go. Its last two files need a quarter of the size.
+    const Revision unneeded = erases_.weight() >= bytes_max_ / 4 * 3  ? store.compact_revision()
+                              : erases_.weight() > bytes_max_ / 8 * 5 ? newest_compaction_
+                                                                      : oldest_compaction_;
     erases_.exchange(*effects.checkpoint, store, unneeded);
   }
   for (const ImageStep& step : effects.image_steps) {
@@ -79,8 +89,9 @@ void Recorder::keep_records(Effects& effects) {
 
 bool Recorder::wants_anchor(Instant now) const {
   if (!is_recording_) return writes_.empty() && now >= resumes_at_;
-  const bool holds_too_much = erases_.weight() > bytes_max_ && newest_compaction_ < replica_.store().compact_revision();
-  return file_bytes_ >= bytes_max_ / ring_files + anchor_bytes_ || holds_too_much ||
+  const bool holds_too_much =
+      erases_.weight() > bytes_max_ / 8 * 5 && newest_compaction_ < replica_.store().compact_revision();
+  return file_bytes_ >= bytes_max_ / ring_files + anchor_bytes_ || holds_too_much || ring_needs_anchor_ ||
          newest_compaction_ < erases_.released();
 }
 
@@ -95,6 +106,7 @@ void Recorder::take_anchor(Instant now) {
   head.wall_now = {ports_.loop.wall_now().unix_nanoseconds - (began - now).nanoseconds()};
   Block anchor = writer_.anchor(replica_);
   ++number_;
+  ring_needs_anchor_ = false;
   newest_compaction_ = head.compacted;
   anchor_bytes_ = anchor.size();
   counts_.anchors_took = counts_.anchors_took + (ports_.loop.now() - began);
@@ -125,12 +137,17 @@ void Recorder::write(Block block, std::optional<Head> head) {
   if (!is_recording_) return;
   if (has_worker_ && unwritten_bytes_ > unwritten_bytes_max + anchor_bytes_)
     return drop("the disk is too slow", overflow_pause);
-  unwritten_bytes_ += block.size();
   file_bytes_ += block.size();
   counts_.bytes += block.size();
+  submit(std::move(block), std::move(head));
+}
+
+void Recorder::submit(Block block, std::optional<Head> head) {
+  unwritten_bytes_ += block.size();
   Write& job = writes_.emplace_back(*this, std::move(block));
   job.head = std::move(head);
   job.number = number_;
+  job.erases_bytes = erases_.weight();
   if (has_worker_) ports_.worker.submit(job);
 }
 
@@ -138,7 +155,9 @@ void Recorder::Write::run() {
   Ring& ring = owner.ring_;
   if (head.has_value()) written = ring.begin_file(number, *head);
   if (written) written = ring.append(block);
-  kept_up = ring.keep_up(!block.payloads.empty());
+  kept_up = ring.keep_up(!block.payloads.empty(), erases_bytes);
+  bytes_max = ring.bytes_max();
+  needs_anchor = ring.needs_anchor();
   oldest_compaction = ring.oldest_compaction();
   has_run = true;
 }
@@ -148,8 +167,19 @@ void Recorder::on_written() {
   if (!job.written) drop(job.written.error().message, failure_pause);
   warn(job.kept_up);
   oldest_compaction_ = job.oldest_compaction;
+  ring_needs_anchor_ = job.needs_anchor && job.number == number_;
+  resize(job.bytes_max);
   unwritten_bytes_ -= job.block.size();
   writes_.pop_front();
+}
+
+void Recorder::resize(std::uint64_t bytes_max) {
+  bytes_max_ = bytes_max;
+  if (bytes_max == 0) return drop("the disk is nearly full; the trace is removed", failure_pause);
+  if (bytes_max == wanted_bytes_ || std::exchange(has_shrunk_, true)) return;
+  ports_.log.log({{LogLevel::warn,
+                   "the flight recorder keeps less than --trace-size, because the disk is small or full",
+                   {{"bytes", bytes_max}}}});
 }
 
 void Recorder::EngineLink::run() {

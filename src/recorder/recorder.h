@@ -1,6 +1,6 @@
 // The flight recorder on the loop: it encodes each turn, decides when to take an anchor, and hands blocks to the ring
 // on a worker. It never waits for the disk. If the disk is slow or fails, it drops the rest of the file, logs that, and
-// begins again at a later anchor.
+// begins again at a later anchor. If the disk runs short, it shrinks and at last stops, so that the member can go on.
 #ifndef METASTORE_RECORDER_RECORDER_H_
 #define METASTORE_RECORDER_RECORDER_H_
 
@@ -49,10 +49,13 @@ class Recorder final : public port::Recorder, private port::Task {
     const Block block;
     std::optional<Head> head;  ///< The block is the anchor of the file `number`.
     std::uint64_t number = 0;
+    std::uint64_t erases_bytes = 0;
     bool has_run = false;
     port::StorageStatus written = Done{};
     port::StorageStatus kept_up = Done{};
     Revision oldest_compaction;
+    std::uint64_t bytes_max = 0;
+    bool needs_anchor = false;
   };
   /// Keeps the engine's file for the anchors up to `number`, before a snapshot replaces it.
   struct EngineLink final : port::Job {
@@ -71,12 +74,15 @@ class Recorder final : public port::Recorder, private port::Task {
   bool wants_anchor(Instant now) const;
   void take_anchor(Instant now);
   void write(Block block, std::optional<Head> head = {});
+  void submit(Block block, std::optional<Head> head);
   void on_written();
+  void resize(std::uint64_t bytes_max);
   void drop(std::string reason, Duration pause);
   void warn(const port::StorageStatus& status);
 
   const Replica& replica_;
-  const std::uint64_t bytes_max_;
+  const std::uint64_t wanted_bytes_;
+  std::uint64_t bytes_max_;  ///< For the ring and the waiting erases together, as the disk allows. 0: stopped.
   const RecorderPorts ports_;
   Ring ring_;  ///< After start(), only the worker uses it.
   BlockWriter writer_;
@@ -92,6 +98,8 @@ class Recorder final : public port::Recorder, private port::Task {
   Revision oldest_compaction_;  ///< At the oldest anchor.
   Revision newest_compaction_;
   bool is_recording_ = false;
+  bool ring_needs_anchor_ = false;
+  bool has_shrunk_ = false;  ///< That was logged.
   bool has_worker_ = true;
   Instant resumes_at_;
   std::string last_warning_;

@@ -25,7 +25,8 @@ struct Recorded final : testing::Driver, port::Logger {
     REQUIRE(recorder.start().ok());
   }
   void log(const std::vector<LogLine>& lines) override {
-    logged.push_back(get_as<std::string>(lines[0].fields[0].value));
+    const auto* reason = get_if<std::string>(&lines[0].fields[0].value);
+    logged.push_back(reason != nullptr ? *reason : std::string(lines[0].message));
   }
   /// Returns whether the request was answered in its turn.
   bool read(std::size_t key_bytes) {
@@ -75,6 +76,53 @@ TEST_CASE("a slow or full disk costs turns of the trace, and no request") {
     member.run_disk();
     CHECK_FALSE(FileReader::open(member.files, numbered_name(2, turns_suffix)).value().next_head().value().continues);
   }
+}
+
+TEST_CASE("the ring takes half of what the disk can spare, and nothing of a disk that is nearly full") {
+  storage::MemoryFiles files;
+  files.disk_bytes = 300'000;
+  Ring ring(files, files, 1'000'000, 100'000);
+  std::uint64_t number = 0;
+  const auto files_after = [&](int count, std::uint64_t erases_bytes) {
+    for (int i = 0; i < count; ++i) {
+      REQUIRE(ring.begin_file(++number, {}).ok());
+      REQUIRE(ring.append({BlockKind::anchor, std::string(9'900, 'a')}).ok());
+      REQUIRE(ring.keep_up(false, erases_bytes).ok());
+    }
+    return files.contents.size();
+  };
+  CHECK(files_after(30, 0) == 10);
+  CHECK(files_after(1, 50'000) == 5);
+  // A replaced engine's file counts too, and leaves with the anchors that need it.
+  files.contents[storage::path_in(engine_directory, numbered_name(number, engine_link_suffix))].resize(150'000);
+  CHECK(files_after(0, 0) == 6);
+  REQUIRE(ring.keep_up(false, 0).ok());
+  CHECK(ring.needs_anchor());
+  CHECK(files_after(1, 0) == 1);
+  files.disk_bytes = 110'000;
+  CHECK(files_after(1, 0) == 0);
+}
+
+TEST_CASE("the recorder stops before the disk is full, and begins again when there is room") {
+  Recorded member;
+  struct Idle final : port::Job {
+    void run() override {}
+    void done() override {}
+  } idle;
+  const auto files_with = [&](std::uint64_t disk_bytes) {
+    member.files.disk_bytes = disk_bytes;
+    for (int i = 0; i < 3; ++i) {
+      // A job of the disk takes longer than the recorder pauses.
+      member.worker.submit(idle);
+      member.run_disk();
+      CHECK(member.read(1));
+      member.run_disk();
+    }
+    return member.files.contents.size();
+  };
+  CHECK(files_with(200 << 20) == 0);
+  CHECK(member.logged == std::vector<std::string>{"the disk is nearly full; the trace is removed"});
+  CHECK(files_with(2'000 << 20) == 1);
 }
 
 TEST_CASE("a flipped bit is found in every byte of a file") {

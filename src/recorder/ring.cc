@@ -76,25 +76,66 @@ port::StorageStatus Ring::append(const Block& block) {
   return removed ? status : removed;
 }
 
-port::StorageStatus Ring::keep_up(bool has_log_grown) {
-  port::StorageStatus linked = has_log_grown ? link_segments() : Done{};
-  // The newest anchor is usable only once its checkpoint is durable.
-  while (bytes_ > bytes_max_ && held_.size() > 2) {
+port::StorageStatus Ring::keep_up(bool has_log_grown, std::uint64_t erases_bytes) {
+  port::StorageStatus first = has_log_grown ? link_segments() : Done{};
+  // Whatever fails here, the ring must still shrink.
+  for (const port::StorageStatus& status : {measure_engine_links(), fit_to_disk()}) {
+    if (first) first = status;
+  }
+  // The newest anchor is usable only once its checkpoint is durable, so the one before it stays if it can.
+  const auto files_kept = [this]() -> std::size_t { return bytes_max_ == 0 ? 0 : needs_anchor() ? 1 : 2; };
+  while (bytes_ + erases_bytes > bytes_max_ && held_.size() > files_kept()) {
     const std::string name = numbered_name(held_.front().number, turns_suffix);
     bytes_ -= held_.front().bytes;
     held_.pop_front();
+    if (held_.empty()) writer_.reset();
     if (const auto status = files_.remove(name); !status) return status;
     if (const auto status = remove_links(); !status) return status;
+    if (const auto status = measure_engine_links(); !status) return status;
   }
-  return linked;
+  if (bytes_max_ > 0) return first;
+  next_segment_ = 0;
+  return first ? remove_links() : first;
+}
+
+port::StorageStatus Ring::measure_engine_links() {
+  const auto names = data_.list(engine_directory);
+  if (!names) return names.error();
+  std::uint64_t total = 0;
+  for (const std::string& name : names.value()) {
+    if (!number_in(name, engine_link_suffix)) continue;
+    std::uint64_t bytes = 0;
+    if (const auto status = measure(data_, storage::path_in(engine_directory, name), bytes, total); !status)
+      return status;
+  }
+  bytes_ += total - std::exchange(engine_bytes_, total);
+  return Done{};
+}
+
+port::StorageStatus Ring::fit_to_disk() {
+  // The three directories may be on different file systems. The fullest one decides.
+  std::uint64_t free_bytes = UINT64_MAX / 2;
+  for (const auto& free :
+       {files_.free_bytes(""), data_.free_bytes(storage::wal_directory), data_.free_bytes(engine_directory)}) {
+    if (!free) return free.error();
+    free_bytes = std::min(free_bytes, free.value());
+  }
+  std::uint64_t room = free_bytes + bytes_;
+  for (auto link = links_.lower_bound(first_live_segment_); link != links_.end(); ++link) room -= link->second.bytes;
+  const std::uint64_t share = (room - std::min(room, spared_bytes_)) / 2;
+  // A much smaller ring would consist of anchors.
+  bytes_max_ = share < std::min(wanted_bytes_, spared_bytes_ / 16) ? 0 : std::min(wanted_bytes_, share);
+  return Done{};
 }
 
 port::StorageStatus Ring::link_segments() {
   const auto names = data_.list(storage::wal_directory);
   if (!names) return names.error();
   const std::uint64_t first_new = next_segment_;
+  first_live_segment_ = UINT64_MAX;
   for (const std::string& name : names.value()) {
     const auto segment = storage::parse_segment_name(name);
+    if (segment) first_live_segment_ = std::min(first_live_segment_, segment->sequence);
     if (!segment || segment->sequence < first_new) continue;
     next_segment_ = segment->sequence + 1;
     // In a copied directory, the link of an earlier run is a file of its own.

@@ -23,6 +23,8 @@ class MemoryFiles final : public port::Files {
   std::map<std::string, std::string, std::less<>> contents;
   /// How many bytes can still be written. The write that needs more writes this many and fails.
   std::uint64_t room = std::numeric_limits<std::uint64_t>::max();
+  /// The size of the disk, for free_bytes() only.
+  std::uint64_t disk_bytes = std::numeric_limits<std::uint64_t>::max();
 
   port::StorageResult<std::unique_ptr<port::File>> open(std::string_view path, port::OpenMode mode) override {
     const bool create = mode == port::OpenMode::create;
@@ -56,6 +58,11 @@ class MemoryFiles final : public port::Files {
   port::StorageStatus remove(std::string_view path) override {
     if (contents.erase(std::string(path)) == 0) return port::StorageError{"cannot remove " + std::string(path)};
     return Done{};
+  }
+  port::StorageResult<std::uint64_t> free_bytes(std::string_view) override {
+    std::uint64_t free = disk_bytes;
+    for (const auto& [path, bytes] : contents) free -= std::min<std::uint64_t>(free, bytes.size());
+    return free;
   }
   port::StorageStatus sync_directory(std::string_view) override { return Done{}; }
 
