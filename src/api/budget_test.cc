@@ -1,68 +1,279 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "api/testing/test_member.h"
+#include "core/kv/message.h"
 
 namespace metastore::api::budget_test {
 namespace {
 
+using testing::FakeSocket;
+using testing::FrameWriter;
 using testing::TestClient;
 using testing::TestMember;
-using testing::unlimited;
 
 constexpr std::string_view put = "/etcdserverpb.KV/Put";
+constexpr std::string_view range = "/etcdserverpb.KV/Range";
+constexpr std::string_view txn = "/etcdserverpb.KV/Txn";
+constexpr std::string_view watch = "/etcdserverpb.Watch/Watch";
+constexpr std::uint64_t budget_bytes = 1'000'000;
+constexpr Duration stall = Duration::seconds(3);
+constexpr Duration two_looks = Duration::milliseconds(200);
 
-TEST_CASE("past the memory budget the largest connection is closed, and the others are served") {
-  SessionOptions options;
-  options.limits.connection_send_bytes_max = 10'000;
-  options.limits.clients_bytes_max = 130'000;
-  TestMember member(options);
-  TestClient healthy(member);
-  TestClient large(member);
-  TestClient largest(member);
-  for (TestClient* client : {&healthy, &large, &largest}) {
-    client->http2.call(put, Bytes(), std::nullopt);
-    client->exchange();
-  }
-  member.answer(RequestId(2), Bytes::copy_of(std::string(60'000, 'a')));
-  member.answer(RequestId(3), Bytes::copy_of(std::string(50'000, 'b')));
-  member.loop.settle();
-  CHECK(!large.socket.destroyed);
-  CHECK(!largest.socket.destroyed);
-  large.socket.drain();
-  member.loop.settle();
-  CHECK(!large.socket.destroyed);
-  largest.http2.call(put, Bytes(), std::nullopt);
-  std::string bytes;
-  largest.http2.write_to(bytes, unlimited, largest.results);
-  largest.socket.user->on_bytes(bytes);
-  member.loop.settle();
-  REQUIRE(member.inbox.requests.size() == 4);
-  member.answer(RequestId(4), Bytes::copy_of(std::string(50'000, 'b')));
-  member.loop.settle();
-  CHECK(!large.socket.destroyed);
-  CHECK(largest.socket.destroyed);
-  member.answer(RequestId(1), Bytes::copy_of("answer"));
-  healthy.exchange();
-  REQUIRE(healthy.results.size() == 1);
-  CHECK(healthy.results[0].code == StatusCode::ok);
+Bytes filler(std::size_t bytes) { return Bytes::copy_of(std::string(bytes, 'x')); }
+Bytes key() {
+  return kv::build_message([](auto& out) { out.text(1, "key"); });
 }
 
-TEST_CASE("requests past the memory budget are refused until the replica has answered others") {
-  SessionOptions options;
-  options.limits.clients_bytes_max = 10'000;
-  TestMember member(options);
-  TestClient client(member);
-  client.http2.call(put, Bytes::copy_of(std::string(6'000, 'a')), std::nullopt);
+struct SmallMember : TestMember {
+  SmallMember() : TestMember({.limits = {.clients_bytes_max = budget_bytes, .streams_max = 1'000}}) {}
+
+  TestClient& client() {
+    TestClient& added = *clients.emplace_back(std::make_unique<TestClient>(*this));
+    added.exchange();
+    return added;
+  }
+  /// The client sends what it has. No socket takes anything.
+  void send(TestClient& client) {
+    client.socket.user->on_bytes(client.output());
+    loop.advance(Duration::milliseconds(20));
+  }
+  void answer_all(std::size_t bytes) {
+    for (const ClientRequest& request : std::exchange(inbox.requests, {})) answer(request.id, filler(bytes));
+    loop.settle();
+  }
+  std::uint64_t held(Pool pool) { return gateway.budget().bytes(pool); }
+  std::uint64_t credit() const {
+    std::uint64_t bytes = 0;
+    for (const Event& event : inbox.stream_events) {
+      if (const auto* drained = get_if<StreamDrained>(&event)) bytes += drained->bytes;
+    }
+    return bytes;
+  }
+  std::string logged(std::size_t field) const { return get_as<std::string>(log.lines.at(0).fields.at(field).value); }
+
+  std::vector<std::unique_ptr<TestClient>> clients;
+};
+
+std::ptrdiff_t successes(const TestClient& client) {
+  return std::ranges::count(client.results, StatusCode::ok, &CallResult::code);
+}
+
+TEST_CASE("large requests wait for room, and small calls on the same connection pass them") {
+  SmallMember member;
+  TestClient& client = member.client();
+  for (int i = 0; i < 20; ++i) client.http2.call(put, filler(100'000), std::nullopt);
   client.exchange();
-  client.http2.call(put, Bytes::copy_of(std::string(6'000, 'b')), std::nullopt);
+  CHECK(member.inbox.requests.size() == 3);
+  client.http2.call(put, Bytes::copy_of("small"), std::nullopt);
   client.exchange();
+  CHECK(member.inbox.requests.back().message.view() == "small");
+  // Waiting for room is not the client's fault.
+  member.loop.advance(Duration::seconds(200));
+  for (int i = 0; i < 20; ++i) {
+    member.answer_all(0);
+    client.exchange();
+    CHECK(member.held(Pool::reserved) <= budget_bytes / 4 + 100'000);
+  }
+  CHECK(successes(client) == 21);
+  CHECK(member.log.lines.empty());
+}
+
+TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stalled request loses") {
+  SmallMember member;
+  const std::string head = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 300000\r\n\r\n";
+  FakeSocket& stalled = member.connect();
+  member.exchange(stalled, head);
+  member.loop.advance(stall * 2);
+  FakeSocket& waiting = member.connect();
+  CHECK(!stalled.paused);
+  member.exchange(waiting, head);
+  CHECK(waiting.paused);
+  member.loop.advance(two_looks);
+  CHECK(stalled.destroyed);
+  REQUIRE(!waiting.paused);
+  member.exchange(waiting, "{}" + std::string(299'998, ' '));
   CHECK(member.inbox.requests.size() == 1);
-  REQUIRE(client.results.size() == 1);
-  CHECK(client.results[0].text == "etcdserver: too many requests");
-  member.answer(RequestId(1), Bytes());
-  client.http2.call(put, Bytes::copy_of(std::string(6'000, 'c')), std::nullopt);
+  CHECK(member.held(Pool::reserved) == 0);
+}
+
+TEST_CASE("reads whose answers find no room are made again, and each is answered once") {
+  SmallMember member;
+  TestClient& client = member.client();
+  for (int i = 0; i < 30; ++i) client.http2.call(range, key(), std::nullopt);
+  const StreamId canceled = client.http2.call(range, key(), std::nullopt);
   client.exchange();
-  CHECK(member.inbox.requests.size() == 2);
+  member.answer_all(300'000);
+  client.http2.cancel(canceled, client.results);
+  std::size_t repeated = 0;
+  for (int i = 0; i < 30; ++i) {
+    CHECK(member.held(Pool::answers) < budget_bytes);
+    client.exchange();
+    repeated += member.inbox.requests.size();
+    member.answer_all(300'000);
+  }
+  CHECK(successes(client) == 30);
+  CHECK(repeated == 28);
+  CHECK(member.held(Pool::answers) == 0);
+  CHECK(member.gateway.call_counts().of(kv::Method::range).started == 31);
+}
+
+TEST_CASE("a list that finds no room is closed and made again, and its credit and its end follow it") {
+  SmallMember member;
+  TestClient& client = member.client();
+  client.http2.call(put, Bytes(), std::nullopt);
+  const StreamId list = client.http2.call(range, key(), std::nullopt);
+  client.exchange();
+  member.answer(RequestId(1), filler(budget_bytes));
+  member.gateway.stream({{RequestId(2), 90'000, {filler(10'000)}}, {RequestId(2), 0, {filler(10'000)}}}, {});
+  client.exchange();
+  REQUIRE(member.inbox.requests.size() == 3);
+  member.gateway.stream({{RequestId(3), 90'000, {filler(10'000)}}}, {});
+  client.exchange();
+  client.http2.cancel(list, client.results);
+  client.exchange();
+  CHECK(member.inbox.stream_events == std::vector<Event>{StreamClosed{RequestId(2)},
+                                                         StreamDrained{RequestId(3), 10'000},
+                                                         StreamClosed{RequestId(3)}});
+  CHECK(member.held(Pool::answers) == 0);
+}
+
+TEST_CASE("a transaction is made again only if it does not write") {
+  for (const bool writes : {false, true}) {
+    SmallMember member;
+    TestClient& client = member.client();
+    const Bytes request =
+        kv::build_message([&](auto& out) { out.message(2, [&] { out.text(writes ? 2 : 1, key().view()); }); });
+    for (int i = 0; i < 2; ++i) client.http2.call(txn, request, std::nullopt);
+    client.exchange();
+    member.answer_all(budget_bytes);
+    client.exchange();
+    CHECK(successes(client) == (writes ? 2 : 1));
+    CHECK(member.inbox.requests.size() == (writes ? 0 : 1));
+  }
+}
+
+TEST_CASE("an event for many watchers counts once") {
+  SmallMember member;
+  std::vector<Chunk> chunks;
+  const Bytes event = filler(500'000);
+  for (std::uint64_t id = 1; id <= 50; ++id) {
+    TestClient& client = member.client();
+    client.http2.open(watch, std::nullopt);
+    client.exchange();
+    chunks.push_back({RequestId(id), event.size(), {event}});
+  }
+  member.gateway.stream(std::move(chunks), {});
+  member.loop.settle();
+  CHECK(member.held(Pool::answers) < 510'000);
+  CHECK(member.held(Pool::writes) < 600'000);
+  for (const auto& client : member.clients) {
+    client->exchange();
+    CHECK(client->http2.take_received().size() == 1);
+  }
+  CHECK(member.held(Pool::answers) == 0);
+}
+
+TEST_CASE("without room a stream gets no credit, until a stalled connection is closed and named in the log") {
+  SmallMember member;
+  TestClient& watcher = member.client();
+  watcher.http2.open(watch, std::nullopt);
+  watcher.exchange();
+  FakeSocket& stalled = member.connect();
+  FrameWriter write;
+  member.exchange(stalled, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + write.call(1, put, "a"));
+  member.answer_all(budget_bytes);
+  member.gateway.stream({{RequestId(1), 1'000, {filler(1'000)}}}, {});
+  watcher.exchange();
+  CHECK(watcher.http2.take_received().size() == 1);
+  // Neither a ping nor a trickle is progress.
+  member.loop.advance(stall - two_looks);
+  member.exchange(stalled, FrameWriter::ping() + FrameWriter::window_update(1, 100));
+  CHECK(member.credit() == 0);
+  member.loop.advance(two_looks * 2);
+  CHECK(stalled.destroyed);
+  CHECK(member.credit() == 1'000);
+  CHECK(member.logged(0) == "clients_bytes_max");
+  CHECK(member.logged(1) == "127.0.0.1:1");
+  CHECK(member.logged(2).starts_with("closed: stalled for 3"));
+}
+
+TEST_CASE("a slow reader is not closed, although it holds more than the budget") {
+  SmallMember member;
+  FakeSocket& slow = member.connect();
+  FrameWriter write;
+  member.exchange(slow, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + write.call(1, put, "a"));
+  member.answer_all(budget_bytes * 3 / 2);
+  for (int i = 0; i < 30; ++i) {
+    member.exchange(slow, FrameWriter::window_update(1, 10'000) + FrameWriter::window_update(0, 10'000));
+    member.loop.advance(stall - two_looks);
+    REQUIRE(!slow.destroyed);
+  }
+}
+
+TEST_CASE("at eight times the budget the largest holder is closed at once") {
+  SmallMember member;
+  for (int i = 0; i < 2; ++i) {
+    TestClient& client = member.client();
+    client.http2.call(put, Bytes(), std::nullopt);
+    member.send(client);
+  }
+  member.answer(RequestId(1), filler(budget_bytes * 3));
+  member.answer(RequestId(2), filler(budget_bytes * 6));
+  member.loop.settle();
+  CHECK(!member.clients.front()->socket.destroyed);
+  CHECK(member.clients.back()->socket.destroyed);
+}
+
+TEST_CASE("past the limits new calls are refused with a status, and a small client is still served") {
+  SmallMember member;
+  TestClient& crowd = member.client();
+  for (int i = 0; i < 1'001; ++i) crowd.http2.open(watch, std::nullopt);
+  crowd.exchange();
+  REQUIRE(crowd.results.size() == 1);
+  CHECK(crowd.results[0].text == "metastore: too many open calls (--limits=streams_max)");
+  CHECK(member.held(Pool::requests) < 10'000);
+  for (int i = 0; i < 10; ++i) {
+    for (int j = 0; j < 100; ++j) crowd.http2.call(put, Bytes(), std::nullopt);
+    crowd.exchange();
+  }
+  CHECK(member.inbox.requests.size() == 500);
+  CHECK(crowd.results.back().code == StatusCode::unavailable);
+  CHECK(crowd.results.back().text == "metastore: too many open calls (--limits=clients_bytes_max)");
+  TestClient& small = member.client();
+  small.http2.call(put, Bytes(), std::nullopt);
+  member.send(small);
+  CHECK(member.inbox.requests.size() == 501);
+  CHECK(crowd.http2.usable());
+}
+
+TEST_CASE("while the replica has many requests, a connection that sends much is not read") {
+  SmallMember member;
+  TestClient& client = member.client();
+  for (int i = 0; i < 60; ++i) {
+    client.http2.call(put, filler(20'000), std::nullopt);
+    if (client.socket.paused) break;
+    member.send(client);
+  }
+  CHECK(member.inbox.requests.size() == 26);
+  CHECK(client.socket.paused);
+  for (int i = 0; i < 2; ++i) {
+    member.answer_all(0);
+    client.exchange();
+  }
+  CHECK(successes(client) == 28);
+}
+
+TEST_CASE("probes are answered at the limit of connections, and make room for each other") {
+  TestMember member({.limits = {.connections_max = 1, .probe_connections_max = 2}});
+  member.connect();
+  FakeSocket& oldest = member.connect_to(member.gateway.pages());
+  FakeSocket& second = member.connect_to(member.gateway.pages());
+  FakeSocket& third = member.connect_to(member.gateway.pages());
+  CHECK(member.exchange(third, "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n").starts_with("HTTP/1.1 200"));
+  CHECK(oldest.destroyed);
+  CHECK(!second.destroyed);
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 #include "api/call_table.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
+#include "core/kv/request.h"
 
 namespace metastore::api {
 namespace {
@@ -12,12 +14,17 @@ namespace {
 /// How often held calls look whether a leader is known.
 constexpr Duration leader_glance = Duration::milliseconds(5);
 
+bool may_be_read(kv::Method method) {
+  return method == kv::Method::range || method == kv::Method::range_stream || method == kv::Method::txn;
+}
+
 }  // namespace
 
 void CallTable::add(const CallStart& start, bool is_counted) {
   ASSERT(start.id == unary_first_.plus(unary_.size()));
   unary_.push_back({.sink = &start.sink,
                     .tag = start.tag,
+                    .account = start.account,
                     .method = start.method,
                     .require_leader = start.context.require_leader,
                     .is_counted = is_counted,
@@ -48,11 +55,13 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     refuse(id, ErrorCode::no_leader);
     return false;
   }
-  if (!budget_.reserve_request(request.size())) {
+  if (!budget_.submit(request.size())) {
+    call.account->report(&Limits::clients_bytes_max, "a call is refused: too many wait for their answers");
     refuse(id, ErrorCode::too_many_requests);
     return false;
   }
   call.request_bytes = request.size();
+  if (may_be_read(call.method)) call.repeatable = {request, credentials};
   const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
   if (!lacks_leader) {
     inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
@@ -122,9 +131,9 @@ CallTable::Call& CallTable::unary(RequestId id) {
 CallTable::Call CallTable::take_unary(RequestId id) {
   Call& call = unary(id);
   ASSERT(!call.is_ended);
-  const Call taken = call;
-  call.is_ended = true;
-  budget_.release_request(taken.request_bytes);
+  Call taken = std::exchange(call, {.is_ended = true});
+  budget_.on_answered(taken.request_bytes);
+  if (taken.account != nullptr) taken.account->remove(Pool::answers, std::exchange(taken.answer_bytes, 0));
   while (!unary_.empty() && unary_.front().is_ended) {
     unary_.pop_front();
     unary_first_ = unary_first_.next();
@@ -132,20 +141,94 @@ CallTable::Call CallTable::take_unary(RequestId id) {
   return taken;
 }
 
+RequestId CallTable::current_id(RequestId id) const {
+  const auto found = repeated_.find(id);
+  return found == repeated_.end() ? id : found->second;
+}
+
 void CallTable::cancel(RequestId id) {
+  if (const auto postponed = postponed_.extract(id)) {
+    postponed.mapped().account->postponed_bytes -= postponed.mapped().repeatable->size();
+    return on_end(postponed.mapped(), StatusCode::canceled);
+  }
+  id = current_id(id);
   const auto found = streams_.find(id);
   if (found == streams_.end()) {
-    count_end(unary(id), StatusCode::canceled);
-    unary(id).sink = nullptr;
+    Call& call = unary(id);
+    on_end(call, StatusCode::canceled);
+    if (call.account != nullptr) call.account->remove(Pool::answers, call.answer_bytes);
+    call.sink = nullptr;
+    call.account = nullptr;
     return;
   }
-  const Call stream = found->second;
-  streams_.erase(found);
-  count_end(stream, StatusCode::canceled);
+  const Call stream = std::move(streams_.extract(found).mapped());
+  on_end(stream, StatusCode::canceled);
   if (stream.is_open) inbox_.post(StreamClosed{id});
 }
 
-void CallTable::count_end(const Call& call, StatusCode status) {
+void CallTable::on_drained(StreamDrained event) {
+  event.id = current_id(event.id);
+  if (budget_.has_room(Pool::answers)) return inbox_.post(event);
+  const auto found = streams_.find(event.id);
+  if (found == streams_.end()) return;
+  Call& call = found->second;
+  if (call.withheld_bytes == 0) call.account->streams_without_credit.push_back(event.id);
+  call.withheld_bytes += event.bytes;
+  call.account->wait_for(Pool::answers);
+}
+
+bool CallTable::lacks_room(const Call& call, std::uint64_t answer_bytes) const {
+  if (!budget_.is_large_answer(answer_bytes) || call.account == nullptr || !call.repeatable) return false;
+  if (call.account->has_room(Pool::answers) && call.account->postponed_reads.empty()) return false;
+  const Result<kv::Request> request = kv::decode(call.method, call.repeatable->request, limits_);
+  return request && request.value().consistency() != kv::Consistency::proposed;
+}
+
+void CallTable::postpone(RequestId id, std::uint64_t answer_bytes) {
+  Call& call = postponed_.emplace(id, take_unary(id)).first->second;
+  call.request_bytes = 0;
+  call.answer_bytes = answer_bytes;
+  call.account->postponed_bytes += call.repeatable->size();
+  call.account->postponed_reads.push_back(id);
+  call.account->wait_for(Pool::answers);
+}
+
+std::uint64_t CallTable::use_room(Account& account) {
+  std::uint64_t bytes = give_credit(account);
+  bytes += repeat_read(account);
+  if (!account.streams_without_credit.empty() || !account.postponed_reads.empty()) account.wait_for(Pool::answers);
+  return bytes;
+}
+
+std::uint64_t CallTable::give_credit(Account& account) {
+  for (auto& waiting = account.streams_without_credit; !waiting.empty();) {
+    const auto found = streams_.find(waiting.front());
+    waiting.pop_front();
+    if (found == streams_.end()) continue;
+    const std::uint64_t bytes = std::exchange(found->second.withheld_bytes, 0);
+    inbox_.post(StreamDrained{found->first, bytes});
+    return bytes;
+  }
+  return 0;
+}
+
+std::uint64_t CallTable::repeat_read(Account& account) {
+  auto& waiting = account.postponed_reads;
+  while (!waiting.empty() && !postponed_.contains(waiting.front())) waiting.pop_front();
+  if (waiting.empty() || !account.has_room(Pool::answers)) return 0;
+  Call& call = unary_.emplace_back(std::move(postponed_.extract(waiting.front()).mapped()));
+  call.first_id = waiting.front();
+  waiting.pop_front();
+  const RequestId id = repeated_[call.first_id] = ids_.take();
+  account.add(Pool::answers, call.answer_bytes);
+  Repeatable read = *std::exchange(call.repeatable, std::nullopt);
+  account.postponed_bytes -= read.size();
+  inbox_.post_call(ClientRequest{id, call.method, std::move(read.request), call.deadline}, read.credentials);
+  return call.answer_bytes;
+}
+
+void CallTable::on_end(const Call& call, StatusCode status) {
+  if (call.first_id != RequestId()) repeated_.erase(call.first_id);
   if (!call.is_counted) return;
   const Instant now = loop_.now();
   counts_.handled(call.method, status, now - call.began);
@@ -163,20 +246,25 @@ void CallTable::count_end(const Call& call, StatusCode status) {
                {"request size", call.request_bytes}}}});
 }
 
-CallTable::Call* CallTable::find_stream(RequestId id) {
+CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
+  const RequestId id = chunk.id;
   if (const auto found = streams_.find(id); found != streams_.end()) return &found->second;
   // The client has canceled the stream while this chunk was on its way.
   if (id < unary_first_ || unary(id).is_ended) return nullptr;
-  Call call = take_unary(id);
-  call.is_open = true;
-  if (call.sink != nullptr) return &streams_.emplace(id, call).first->second;
+  if (lacks_room(unary(id), chunk.message_bytes)) {
+    postpone(id, std::min(chunk.message_bytes, limits_.stream_credit_bytes));
+  } else if (Call call = take_unary(id); call.sink != nullptr) {
+    call.is_open = true;
+    call.repeatable.reset();
+    return &streams_.emplace(id, std::move(call)).first->second;
+  }
   inbox_.post(StreamClosed{id});
   return nullptr;
 }
 
 void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends) {
   for (Chunk& chunk : chunks) {
-    const Call* call = find_stream(chunk.id);
+    const Call* call = find_stream(chunk);
     if (call == nullptr) continue;
     std::optional<std::uint64_t> message_bytes;
     if (chunk.message_bytes > 0) {
@@ -188,24 +276,27 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
   for (const StreamEnd& end : ends) {
     const auto found = streams_.find(end.id);
     if (found == streams_.end()) continue;
-    const Call stream = found->second;
-    streams_.erase(found);
-    count_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
+    const Call stream = std::move(streams_.extract(found).mapped());
+    on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
     finish(stream, end.error);
   }
 }
 
 void CallTable::reply(std::vector<Reply> replies) {
   for (Reply& reply : replies) {
+    if (const auto* answer = get_if<Bytes>(&reply.result); answer && lacks_room(unary(reply.id), answer->size())) {
+      postpone(reply.id, answer->size());
+      continue;
+    }
     const Call call = take_unary(reply.id);
     if (call.sink == nullptr) continue;
     if (const auto* error = get_if<ErrorCode>(&reply.result)) {
-      count_end(call, status_code(*error));
+      on_end(call, status_code(*error));
       finish(call, *error);
       continue;
     }
     Bytes& message = get_as<Bytes>(reply.result);
-    count_end(call, StatusCode::ok);
+    on_end(call, StatusCode::ok);
     if (call.is_counted) counts_.sent(call.method, message.size());
     call.sink->send(call.tag, message.size(), {&message, 1});
     finish(call, std::nullopt);

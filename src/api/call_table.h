@@ -1,5 +1,9 @@
 // All calls of clients that have not ended, each with the sink that takes its answer. The table hands requests to the
-// replica and its answers to the sinks; it decodes nothing and knows neither protocols nor connections.
+// replica and its answers to the sinks; it knows neither protocols nor connections.
+//
+// Here the replica is slowed down to the pace of the clients. Without room for answers, streams get no credit. The size
+// of a read's answer is not known before, so a large one that finds no room is dropped. The read is made again later,
+// with room set aside for it. That is correct, because the call is still open, and a read changes nothing.
 #ifndef METASTORE_API_CALL_TABLE_H_
 #define METASTORE_API_CALL_TABLE_H_
 
@@ -36,6 +40,7 @@ struct CallStart {
   const CallContext& context;
   port::CallSink& sink;
   port::CallTag tag;
+  Account* account = nullptr;  ///< Of its connection.
 };
 
 /// Invariants:
@@ -44,8 +49,9 @@ struct CallStart {
 class CallTable final : private port::Task {
  public:
   /// All arguments outlive the table.
-  CallTable(port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts, MemoryBudget& budget)
-      : loop_(loop), inbox_(inbox), facts_(facts), budget_(budget) {}
+  CallTable(const Limits& limits, port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts,
+            MemoryBudget& budget)
+      : limits_(limits), loop_(loop), inbox_(inbox), facts_(facts), budget_(budget) {}
   ~CallTable() { loop_.cancel(*this); }
   CallTable(const CallTable&) = delete;
   CallTable& operator=(const CallTable&) = delete;
@@ -74,7 +80,9 @@ class CallTable final : private port::Task {
   void send_request(StreamRequest request);
   void end_requests(const StreamRequestsEnded& end);
   /// The client has taken a part of an answer.
-  void on_drained(const StreamDrained& event) { inbox_.post(event); }
+  void on_drained(StreamDrained event);
+  /// Goes on with one call of the connection that waits for room for its answer. Returns the room that it takes.
+  std::uint64_t use_room(Account& account);
 
   /// The client no longer wants an answer.
   void cancel(RequestId id);
@@ -84,17 +92,29 @@ class CallTable final : private port::Task {
   void stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends);
 
  private:
+  /// What is needed to make a request again.
+  struct Repeatable {
+    Bytes request;
+    port::Credentials credentials;
+    std::uint64_t size() const { return request.size() + credentials.token.size(); }
+  };
+
   struct Call {
     port::CallSink* sink = nullptr;  ///< Null once the call is canceled.
-    port::CallTag tag;
+    port::CallTag tag = {};
+    Account* account = nullptr;  ///< Null once the call is canceled, and for probes.
     kv::Method method = kv::Method::range;
     bool require_leader = false;
     bool is_counted = true;
     bool is_open = false;   ///< A stream that the replica knows.
     bool is_ended = false;  ///< It keeps its place until those before it have ended.
-    Instant deadline;
-    Instant began;
-    std::uint64_t request_bytes = 0;  ///< As reserved in the budget.
+    Instant deadline = {};
+    Instant began = {};
+    std::uint64_t request_bytes = 0;            ///< As counted in the budget.
+    std::optional<Repeatable> repeatable = {};  ///< Of a call that may be a read, the first time that it is made.
+    RequestId first_id = {};                    ///< Of a read that is made again: the id that its sink knows.
+    std::uint64_t answer_bytes = 0;    ///< The room that such a read needs. It is set aside until the answer begins.
+    std::uint64_t withheld_bytes = 0;  ///< Credit of a stream.
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.
@@ -110,12 +130,21 @@ class CallTable final : private port::Task {
   /// Requires: the unary call has not been removed.
   Call& unary(RequestId id);
   Call take_unary(RequestId id);
-  /// The stream that a chunk of `id` belongs to: the first one makes a stream of a unary call. Null if it was canceled.
-  Call* find_stream(RequestId id);
+  /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled or
+  /// postponed.
+  Call* find_stream(const Chunk& chunk);
+  /// The id by which the replica knows the call.
+  RequestId current_id(RequestId id) const;
+  /// Whether the answer must be dropped for now.
+  bool lacks_room(const Call& call, std::uint64_t answer_bytes) const;
+  void postpone(RequestId id, std::uint64_t answer_bytes);
+  std::uint64_t repeat_read(Account& account);
+  std::uint64_t give_credit(Account& account);
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
   static void finish(const Call& call, std::optional<ErrorCode> error) { call.sink->finish(call.tag, error); }
-  void count_end(const Call& call, StatusCode status);
+  void on_end(const Call& call, StatusCode status);
 
+  const Limits& limits_;
   port::Loop& loop_;
   port::Inbox& inbox_;
   const port::MemberFacts& facts_;
@@ -131,6 +160,8 @@ class CallTable final : private port::Task {
   RequestId unary_first_{1};
   /// Streams, and unary calls that are answered in chunks.
   absl::btree_map<RequestId, Call> streams_;
+  absl::btree_map<RequestId, Call> postponed_;
+  absl::btree_map<RequestId, RequestId> repeated_;  ///< The current id of each read that is made again, by its first.
   std::vector<Reply> refused_;
   std::vector<Held> held_;
 };

@@ -12,7 +12,7 @@ namespace {
 /// The first bytes of every HTTP/2 client, which no HTTP/1 client sends (RFC 9113, 3.4).
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n";
 
-constexpr std::string_view too_many_connections = "too many connections";
+constexpr std::string_view too_many_connections = "too many connections (--limits=connections_max, ulimit -n)";
 constexpr std::string_view only_pages = "only pages of metrics and health are served here";
 constexpr std::string_view only_http = "only HTTP is served here; gRPC is served at --listen-client-urls";
 
@@ -26,7 +26,8 @@ constexpr std::uint64_t first_request_cost = 1'024;
 }  // namespace
 
 void UnreadBytes::clear() {
-  bytes_.clear();
+  // An idle connection keeps no buffer.
+  std::string().swap(bytes_);
   at_ = 0;
 }
 
@@ -44,6 +45,7 @@ ClientConnection::ClientConnection(Gateway& gateway, port::Loop& loop, const Ses
       number_(number),
       admission_(admission),
       connection_(std::move(connection)),
+      account_(gateway.budget(), number, connection_->remote_address()),
       heard_at_(loop.now()) {
   connection_->set_user(*this);
   const Duration timeout = admission == Admission::refused ? options.closing_timeout : options.client_deadline();
@@ -69,6 +71,7 @@ void ClientConnection::on_bytes(BytesView bytes) {
 }
 
 void ClientConnection::receive(BytesView bytes) {
+  sending_.on_moved(bytes.size());
   if (auto* opening = get_if<Opening>(&protocol_)) {
     opening->bytes.append(bytes);
     const std::size_t compared = std::min(opening->bytes.size(), http2_preface.size());
@@ -76,7 +79,7 @@ void ClientConnection::receive(BytesView bytes) {
     if (may_be_http2 && compared < http2_preface.size()) return;
     begin_protocol(std::exchange(opening->bytes, {}));
   } else if (auto* http2 = get_if<Http2Calls>(&protocol_)) {
-    http2->receive(bytes, heard_at_);
+    http2->receive(bytes, loop_.now());
   } else {
     get_as<Http1Exchanges>(protocol_).receive(bytes, loop_.now());
   }
@@ -85,7 +88,8 @@ void ClientConnection::receive(BytesView bytes) {
 void ClientConnection::begin_protocol(std::string bytes) {
   const bool is_refused = admission_ == Admission::refused;
   if (!is_refused) set_timer();
-  const ConnectionContext context{options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(), *this};
+  const ConnectionContext context{options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(),
+                                  *this,    account_};
   if (bytes.starts_with(http2_preface)) {
     auto& http2 = protocol_.emplace<Http2Calls>(context);
     if (is_refused) http2.refuse_all(too_many_connections);
@@ -127,9 +131,20 @@ bool ClientConnection::has_unread() const {
   return !unread_.empty() || visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_);
 }
 
-std::uint64_t ClientConnection::held_bytes() const {
-  return unread_.held_bytes() + written_bytes_ +
-         visit([](const auto& protocol) { return protocol.held_bytes(); }, protocol_);
+std::uint64_t ClientConnection::use_room(Pool pool) {
+  if (is_gone_ || is_closing_) return 0;
+  if (pool == Pool::answers) return gateway_.calls().use_room(account_);
+  if (pool == Pool::writes) return flush(options_.limits.connection_write_bytes);
+  const std::uint64_t bytes =
+      visit([this](auto& protocol) { return protocol.use_reserved_room(loop_.now()); }, protocol_);
+  if (bytes > 0) flush_soon();
+  return bytes;
+}
+
+Instant ClientConnection::stalled_since() const {
+  // Then it is this member that keeps the client waiting.
+  if (is_gone_ || is_parked || account_.waits_for(Pool::writes)) return Instant::never();
+  return std::min(taking_.lacking_since(), sending_.lacking_since());
 }
 
 bool ClientConnection::is_bulky() const {
@@ -141,7 +156,11 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (is_gone_ || is_closing_) return 0;
   std::uint64_t written_bytes = 0;
   visit([this](auto& protocol) { protocol.begin_turn(loop_.now()); }, protocol_);
-  if (!is_writing_) {
+  if (!account_.has_room(Pool::writes) && is_bulky() && !is_probe(admission_)) {
+    account_.wait_for(Pool::writes);
+  } else if (!is_writing_) {
+    // A write is a copy, even of shared bytes. With small ones, thousands of slow readers fit into the pool.
+    if (account_.budget().is_half_full(Pool::writes)) bytes_max = std::min(bytes_max, bulky_bytes);
     std::string out;
     writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
     if (!out.empty()) {
@@ -153,7 +172,7 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
     }
   }
   update_reading();
-  update_owed();
+  update_account();
   return written_bytes;
 }
 
@@ -165,12 +184,17 @@ void ClientConnection::begin_closing() {
   connection_->shut_down();
 }
 
-void ClientConnection::update_owed() {
-  if (!is_writing_ && visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
-    owed_since_.reset();
-  } else if (!owed_since_) {
-    owed_since_ = loop_.now();
-  }
+void ClientConnection::update_account() {
+  const Instant now = loop_.now();
+  visit(
+      [&](const auto& protocol) {
+        account_.set(Pool::requests, unread_.held_bytes() + protocol.held_bytes() + account_.postponed_bytes);
+        account_.set(Pool::writes, written_bytes_ + protocol.buffered_bytes());
+        const std::uint64_t unsent_bytes = protocol.unsent_reply_bytes();
+        taking_.update((is_writing_ || unsent_bytes > 0) && !account_.waits_for(Pool::writes), unsent_bytes, now);
+        sending_.update(protocol.awaits_input() && unread_.empty(), account_.bytes(Pool::reserved), now);
+      },
+      protocol_);
 }
 
 void ClientConnection::update_reading() {
@@ -183,11 +207,11 @@ void ClientConnection::update_reading() {
 
 void ClientConnection::on_drained() {
   is_writing_ = false;
-  written_bytes_ = 0;
-  // A client that takes only acknowledgements, and not its replies, still counts as slow.
+  // A client that takes only acknowledgements, and not its replies, makes no progress.
   if (writes_replies_ || visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
-    owed_since_.reset();
+    taking_.on_moved(written_bytes_);
   }
+  account_.remove(Pool::writes, std::exchange(written_bytes_, 0));
   flush_soon();
 }
 
@@ -219,8 +243,7 @@ bool ClientConnection::is_idle() const {
 
 Instant ClientConnection::too_slow_at() const {
   const auto unfinished = visit([](const auto& protocol) { return protocol.unfinished_since(); }, protocol_);
-  return std::min(unfinished.value_or(Instant::never()), owed_since_.value_or(Instant::never())) +
-         options_.client_deadline();
+  return std::max(unfinished.value_or(Instant::never()), parked_until_) + options_.client_deadline();
 }
 
 Instant ClientConnection::silent_at() const {
@@ -237,10 +260,9 @@ void ClientConnection::set_timer() {
 
 void ClientConnection::run() {
   const Instant now = loop_.now();
-  if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_) ||
-      now >= too_slow_at()) {
-    return drop();
-  }
+  if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_)) return drop();
+  if (is_parked) parked_until_ = now;
+  if (now >= too_slow_at()) return evict(&Limits::client_deadline_ms, "closed: it has left a request unfinished");
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.
   if (const auto* http1 = get_if<Http1Exchanges>(&protocol_); http1 != nullptr && !http1->is_idle()) heard_at_ = now;
   // Source: grpc-go's server keepalive.
@@ -251,6 +273,11 @@ void ClientConnection::run() {
     flush_soon();
   }
   set_timer();
+}
+
+void ClientConnection::evict(Limit limit, std::string_view cause) {
+  if (!is_gone_) account_.report(limit, cause);
+  drop();
 }
 
 void ClientConnection::drop() {

@@ -1,5 +1,5 @@
 // One client connection: its first bytes show whether it uses HTTP/2 or HTTP/1.1, and that protocol reads the rest.
-// It reads when the gateway allows it, writes at most once a turn, and closes clients that are silent or too slow. It
+// It reads when the gateway allows it, writes at most once a turn, and closes clients that are silent. It
 // knows nothing of requests.
 #ifndef METASTORE_API_CLIENT_CONNECTION_H_
 #define METASTORE_API_CLIENT_CONNECTION_H_
@@ -13,6 +13,8 @@
 
 #include "api/grpc/http2_calls.h"
 #include "api/http/http1_exchanges.h"
+#include "api/memory_budget.h"
+#include "api/progress.h"
 #include "api/session_options.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
@@ -30,6 +32,7 @@ class UnreadBytes {
   void append(BytesView bytes) { bytes_.append(bytes); }
   void clear();
   bool empty() const { return bytes_.empty(); }
+  std::size_t size() const { return bytes_.size() - at_; }
   /// What they occupy, including those that were read since it was last empty.
   std::size_t held_bytes() const { return bytes_.size(); }
   /// The first bytes, `size` at most. They are valid until the next call of another function.
@@ -58,15 +61,21 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   /// There is something to write.
   void flush_soon();
 
-  /// What is held for this client, as the budget of all clients counts it.
-  std::uint64_t held_bytes() const;
+  Account& account() { return account_; }
+  /// Goes on with one thing that waits for room in the pool. Returns its size, or 0 if it must still wait.
+  std::uint64_t use_room(Pool pool);
+  /// Since when this connection waits for its client, without progress. Never, if it does not wait.
+  Instant stalled_since() const;
   /// Closes the connection at once and cancels its calls.
   void drop();
+  /// The same because of a limit, with a log line.
+  void evict(Limit limit, std::string_view cause);
 
   /// Its share of a turn: requests that wait, then up to `bytes_max` of what has arrived. Returns the cost in bytes.
   std::uint64_t read_share(std::uint64_t bytes_max);
   /// Whether something waits for the next share.
   bool has_unread() const;
+  std::uint64_t unread_bytes() const { return unread_.size(); }
 
   /// Writes up to `bytes_max`, and returns how much that was. To be called once a turn, if anything happened.
   std::uint64_t flush(std::uint64_t bytes_max);
@@ -82,10 +91,10 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   /// The connection has ended and all its calls are canceled: it is to be destroyed.
   bool is_gone() const { return is_gone_; }
 
-  /// Kept by the gateway: where this connection is queued, and what the budget counts for it.
+  /// Kept by the gateway: where this connection is queued.
   bool waits_for_flush = false;
   bool waits_for_share = false;
-  std::uint64_t counted_bytes = 0;
+  bool is_parked = false;
 
  private:
   /// Stands for the protocol until the first bytes show which one it is. It has the functions that both have.
@@ -100,8 +109,11 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     bool write_to(std::string&, std::uint64_t) { return false; }
     std::uint64_t unsent_reply_bytes() const { return 0; }
     std::uint64_t held_bytes() const { return 0; }
+    std::uint64_t buffered_bytes() const { return 0; }
+    std::uint64_t use_reserved_room(Instant) { return 0; }
     bool is_backed_up(bool) const { return false; }
     std::optional<Instant> unfinished_since() const { return std::nullopt; }
+    bool awaits_input() const { return false; }
     bool send_ping() { return false; }
     void end_shutdown() {}
     bool is_announcing_shutdown() const { return false; }
@@ -120,8 +132,9 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   void begin_protocol(std::string bytes);
   void begin_closing();
   void update_reading();
-  void update_owed();
-  /// When this client is too slow, as far as is known now.
+  /// Tells the budget what this connection holds, and notes whether the client makes progress.
+  void update_account();
+  /// When a request has been unfinished for too long, as far as is known now.
   Instant too_slow_at() const;
   /// When a silent client is pinged, or has not answered the ping in time.
   Instant silent_at() const;
@@ -133,13 +146,16 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   const std::uint64_t number_;
   const Admission admission_;
   std::unique_ptr<port::Connection> connection_;
+  Account account_;
   Variant<Opening, Http2Calls, Http1Exchanges> protocol_;
   UnreadBytes unread_;
   std::uint64_t written_bytes_ = 0;  ///< Those that the socket has not taken.
   Instant heard_at_;
   std::optional<Instant> pinged_at_;
-  std::optional<Instant> owed_since_;  ///< Something waits for the client, and it has taken nothing since.
-  bool writes_replies_ = false;        ///< The write under way contains replies.
+  Instant parked_until_;         ///< The last time at which the connection was found parked.
+  Progress taking_;              ///< Of answers.
+  Progress sending_;             ///< Of unfinished requests.
+  bool writes_replies_ = false;  ///< The write under way contains replies.
   bool is_writing_ = false;
   bool is_reading_paused_ = false;
   bool is_closing_ = false;  ///< Our side is shut down, the client's is not.

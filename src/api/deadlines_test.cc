@@ -127,52 +127,23 @@ TEST_CASE("an HTTP/1.1 request that arrives slowly times out, counted from its b
   CHECK(slow.ends_after(timeout / 6));
 }
 
-TEST_CASE("a client whose socket takes nothing times out, one that takes something in time does not") {
+TEST_CASE("the body of an HTTP/1.1 request may take long while it arrives") {
   SlowClient slow;
-  slow.send(FrameWriter::opening() + slow.write.call(1, put, "a"));
-  slow.send(slow.write.call(3, put, "b"));
-  slow.member.answer(RequestId(1), Bytes::copy_of("answer"));
-  slow.member.loop.settle();
-  CHECK(slow.socket.writing);
-  CHECK(slow.lasts_for(timeout - moment));
-  slow.socket.drain();
-  CHECK(slow.lasts_for(timeout * 3));
-  slow.member.answer(RequestId(2), Bytes::copy_of("answer"));
-  slow.member.loop.settle();
+  slow.send("POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n");
+  for (int i = 0; i < 5; ++i) {
+    CHECK(slow.lasts_for(timeout - moment));
+    slow.send(" ");
+  }
   CHECK(slow.ends_after(timeout));
 }
 
-TEST_CASE("a client whose flow control lets no reply through times out, though it sends pings and calls") {
+TEST_CASE("a client may take nothing of its replies for long, if no other needs the memory") {
   SlowClient slow;
-  slow.send(FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + slow.write.call(1, put, "a"));
-  slow.send(slow.write.call(3, "/no.Service/Method", "b"));
-  slow.member.answer(RequestId(1), Bytes::copy_of("the answer"));
-  slow.send({});
-  for (int i = 0; i < 3; ++i) {
-    CHECK(slow.lasts_for(timeout - moment));
-    slow.send(FrameWriter::window_update(1, 2));
-  }
-  CHECK(slow.lasts_for(timeout / 2));
-  slow.send(FrameWriter::ping());
-  slow.send(slow.write.call(5, "/no.Service/Method", "b"));
-  CHECK(slow.ends_after(timeout / 2));
-}
-
-TEST_CASE("a client that always has answers to take, and takes them, does not time out") {
-  SlowClient slow;
-  slow.send(FrameWriter::opening());
-  std::int32_t stream = 1;
-  for (int i = 0; i < 100; ++i) {
-    slow.socket.user->on_bytes(slow.write.call(stream, "/no.Service/Method", "a"));
-    slow.member.loop.settle();
-    REQUIRE(slow.socket.writing);
-    slow.socket.user->on_bytes(slow.write.call(stream + 2, "/no.Service/Method", "a"));
-    REQUIRE(slow.lasts_for(timeout / 5));
-    slow.socket.drain();
-    slow.member.loop.settle();
-    stream += 4;
-  }
-  CHECK(!slow.socket.destroyed);
+  slow.send(FrameWriter::opening() + slow.write.call(1, put, "a"));
+  slow.member.answer(RequestId(1), Bytes::copy_of(std::string(1'000'000, 'a')));
+  slow.member.loop.settle();
+  CHECK(slow.socket.writing);
+  CHECK(slow.lasts_for(timeout * 10));
 }
 
 TEST_CASE("during an election, a call that requires a leader waits for one") {

@@ -10,17 +10,36 @@ void Gateway::serve() {
   for (const auto& listener : listeners_) listener->accept();
 }
 
+void Gateway::reply(std::vector<Reply> replies) {
+  calls_.reply(std::move(replies));
+  // Even the answer to a canceled call makes room.
+  loop_.run_soon(*this);
+}
+
+void Gateway::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
+  calls_.stream(std::move(chunks), ends);
+  loop_.run_soon(*this);
+}
+
 void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission admission) {
   if (is_shutting_down_) return;
-  const bool is_full = connections_.size() - connections_refused_ >= options_.limits.connections_max;
-  if (is_full && connections_refused_ >= options_.limits.connections_refused_max) return;
-  if (is_full) {
+  const Limits& limits = options_.limits;
+  const std::uint64_t number = ++connection_last_;
+  if (is_probe(admission)) {
+    probes_.insert(number);
+  } else if (clients_ < limits.connections_max) {
+    ++clients_;
+  } else {
+    budget_.report(&Limits::connections_max, connection->remote_address(), "a connection is refused");
+    if (connections_refused_ >= limits.connections_refused_max) return;
     admission = Admission::refused;
     ++connections_refused_;
   }
-  const std::uint64_t number = ++connection_last_;
   connections_.emplace(
       number, std::make_unique<ClientConnection>(*this, loop_, options_, number, admission, std::move(connection)));
+  if (probes_.size() <= limits.probe_connections_max) return;
+  connections_.at(probes_.extract(probes_.begin()).value())
+      ->evict(&Limits::probe_connections_max, "closed: it is the oldest");
 }
 
 void Gateway::read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting) {
@@ -39,10 +58,15 @@ void Gateway::run() {
   calls_.answer_refused();
   read_waiting();
   flush_all();
-  close_largest();
+  hand_out_room();
+  stalled_.watch();
 }
 
 void Gateway::read_waiting() {
+  if (!budget_.is_replica_behind()) {
+    for (const std::uint64_t number : std::exchange(parked_, {}))
+      reads_.queue(number, ReadScheduler::Waiting::remaining);
+  }
   reads_.begin_turn(loop_.now());
   for (std::size_t queued = reads_.queued(); queued > 0; --queued) {
     const auto found = connections_.find(reads_.front());
@@ -50,10 +74,16 @@ void Gateway::read_waiting() {
       reads_.pop_front();
       continue;
     }
-    const auto share_bytes = reads_.share_of_front(false);
+    ClientConnection& connection = *found->second;
+    connection.is_parked = must_wait(connection.unread_bytes());
+    if (connection.is_parked) {
+      parked_.push_back(reads_.front());
+      reads_.pop_front();
+      continue;
+    }
+    const auto share_bytes = reads_.share_of_front(connection.account().bytes(Pool::reserved) > 0);
     if (!share_bytes.has_value()) break;
     reads_.pop_front();
-    ClientConnection& connection = *found->second;
     connection.waits_for_share = false;
     reads_.charge(connection.read_share(*share_bytes));
     if (connection.has_unread()) read_soon(connection, ReadScheduler::Waiting::remaining);
@@ -89,25 +119,31 @@ void Gateway::flush_all() {
 std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_max) {
   connection.waits_for_flush = false;
   const std::uint64_t written_bytes = connection.flush(bytes_max);
-  count(connection, connection.is_gone() ? 0 : connection.held_bytes());
   if (connection.is_gone()) {
     // A connection ends in a callback of the loop, never in its own flush, so to_flush_ does not point to it.
     ASSERT(!connection.waits_for_flush);
-    if (connection.admission() == Admission::refused) --connections_refused_;
+    if (is_probe(connection.admission())) {
+      probes_.erase(connection.number());
+    } else {
+      --(connection.admission() == Admission::refused ? connections_refused_ : clients_);
+    }
     connections_.erase(connection.number());
   }
   return written_bytes;
 }
 
-void Gateway::count(ClientConnection& connection, std::uint64_t bytes) {
-  budget_.update_connection(connection.number(), std::exchange(connection.counted_bytes, bytes), bytes);
-}
-
-void Gateway::close_largest() {
-  while (const auto number = budget_.connection_to_close()) {
-    ClientConnection& connection = *connections_.at(*number);
-    count(connection, 0);
-    connection.drop();
+void Gateway::hand_out_room() {
+  // Credit is not counted until the replica uses it, and writes take time. So a turn hands out only so much.
+  std::uint64_t bytes_left = options_.limits.turn_write_bytes;
+  for (const Pool pool : {Pool::reserved, Pool::writes, Pool::answers}) {
+    // Each connection gets one thing at a time, until none of them can use the room.
+    for (std::size_t unserved = 0; unserved < budget_.waiting(pool) && budget_.has_room(pool);) {
+      if (bytes_left == 0) return loop_.run_soon(*this);
+      const Account& account = *budget_.take_waiting(pool);
+      const std::uint64_t used_bytes = connections_.at(account.connection())->use_room(pool);
+      if (pool != Pool::reserved) bytes_left -= std::min(bytes_left, used_bytes);
+      unserved = used_bytes > 0 ? 0 : unserved + (account.waits_for(pool) ? 1 : 0);
+    }
   }
 }
 

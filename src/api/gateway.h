@@ -1,12 +1,13 @@
 // Serves a member's clients. It owns their connections and gives each its share of a turn of the loop. Requests go
-// through the call table to the replica. Everything that a turn has for a connection leaves in one write.
+// through the call table to the replica. Everything that a turn has for a connection leaves in one write. It also hands
+// out the room of the memory budget to the connections that wait for it.
 #ifndef METASTORE_API_GATEWAY_H_
 #define METASTORE_API_GATEWAY_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "api/memory_budget.h"
 #include "api/read_scheduler.h"
 #include "api/session_options.h"
+#include "api/stalled_clients.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/member_facts.h"
@@ -31,8 +33,9 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
         loop_(loop),
         facts_(facts),
         budget_(options_.limits),
-        calls_(loop, inbox, facts, budget_),
-        reads_(options_.limits) {}
+        calls_(options_.limits, loop, inbox, facts, budget_),
+        reads_(options_.limits),
+        stalled_(options_.limits, loop, budget_, connections_) {}
   ~Gateway() override { loop_.cancel(*this); }
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
@@ -40,10 +43,10 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   /// Accepts connections from `listeners` once it is told to serve.
   void serve_at(std::vector<std::unique_ptr<port::Listener>> listeners) { listeners_ = std::move(listeners); }
   void serve() override;
-  void reply(std::vector<Reply> replies) override { calls_.reply(std::move(replies)); }
-  void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override {
-    calls_.stream(std::move(chunks), ends);
-  }
+  /// Where refusals and closed connections are reported.
+  void log_to(port::Logger& log) { budget_.log_to(log); }
+  void reply(std::vector<Reply> replies) override;
+  void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override;
   void on_accepted(std::unique_ptr<port::Connection> connection) override {
     accept(std::move(connection), Admission::served);
   }
@@ -66,6 +69,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   std::size_t connections() const { return connections_.size(); }
 
   const port::MemberFacts& facts() const { return facts_; }
+  MemoryBudget& budget() { return budget_; }
   CallTable& calls() { return calls_; }
   const CallCounts& call_counts() const { return calls_.counts(); }
   PageCounts& page_counts() { return page_counts_; }
@@ -75,7 +79,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise they wait, and read_soon() is due.
   bool admits(const ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
-    return reads_.admits(connection.number(), has_asked, bytes, loop_.now());
+    return !must_wait(bytes) && reads_.admits(connection.number(), has_asked, bytes, loop_.now());
   }
   void read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting);
   void flush_soon(ClientConnection& connection);
@@ -92,12 +96,15 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
   void run() override;
   void accept(std::unique_ptr<port::Connection> connection, Admission admission);
+  /// Whether so many bytes of a connection must wait until the replica has answered earlier requests.
+  bool must_wait(std::uint64_t bytes) const {
+    return budget_.is_replica_behind() && bytes > options_.limits.light_read_bytes;
+  }
   void read_waiting();
   void flush_all();
   /// Returns how much was written. A connection that has ended is destroyed.
   std::uint64_t flush(ClientConnection& connection, std::uint64_t bytes_max);
-  void count(ClientConnection& connection, std::uint64_t bytes);
-  void close_largest();
+  void hand_out_room();
 
   const SessionOptions options_;
   port::Loop& loop_;
@@ -111,8 +118,12 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   CallTable calls_;
   ReadScheduler reads_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;
-  std::map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;
+  ClientConnections connections_;
+  StalledClients stalled_;
+  std::set<std::uint64_t> probes_;     ///< The connections for health and metrics.
+  std::vector<std::uint64_t> parked_;  ///< Connections that are read again once the replica has caught up.
   std::uint64_t connection_last_ = 0;
+  std::uint64_t clients_ = 0;  ///< The connections that are neither probes nor refused.
   std::uint64_t connections_refused_ = 0;
   std::vector<ClientConnection*> to_flush_;
   std::vector<ClientConnection*> flushing_;  ///< Scratch.

@@ -198,24 +198,27 @@ TEST_CASE("the protocol is recognized by the first bytes, however few arrive at 
   CHECK(member.inbox.requests[1].message.view() == "question");
 }
 
-TEST_CASE("reading pauses while the socket does not take a large write") {
+TEST_CASE("while the socket takes nothing, reading goes on beside large replies, and pauses for a flood of frames") {
   SessionOptions options;
   options.limits.connection_send_bytes_max = 10'000;
+  options.limits.connection_frames_max = 20;
   TestMember member(options);
   TestClient client(member);
   for (int i = 0; i < 10; ++i) client.http2.call(put, Bytes(), std::nullopt);
   client.exchange();
   for (std::uint64_t id = 1; id <= 10; ++id) member.answer(RequestId(id), Bytes::copy_of(std::string(5'000, 'r')));
   member.loop.settle();
-  CHECK(client.socket.paused);
+  CHECK(!client.socket.paused);
   CHECK(client.socket.written.size() < 30'000);
   const int writes = client.socket.writes;
-  client.socket.user->on_bytes(testing::FrameWriter::ping());
+  for (int i = 0; i < 30; ++i) client.http2.call("/no.Service/Method", Bytes(), std::nullopt);
+  client.socket.user->on_bytes(client.output());
   member.loop.settle();
+  CHECK(client.socket.paused);
   CHECK(client.socket.writes == writes);
   client.exchange();
   CHECK(!client.socket.paused);
-  CHECK(client.results.size() == 10);
+  CHECK(client.results.size() == 40);
 }
 
 TEST_CASE("replies that wait for flow control do not pause reading, because WINDOW_UPDATE must be read") {
@@ -315,7 +318,7 @@ TEST_CASE("connections past the limit get an error, further ones are closed, and
   refused.http2.call(put, Bytes(), std::nullopt);
   refused.exchange();
   CHECK(!refused.http2.usable());
-  CHECK(refused.http2.goaway_reason() == "too many connections");
+  CHECK(refused.http2.goaway_reason() == "too many connections (--limits=connections_max, ulimit -n)");
   CHECK(member.inbox.requests.empty());
   CHECK(refused.socket.shut_down);
   FakeSocket& plain = member.connect();

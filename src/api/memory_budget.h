@@ -1,39 +1,173 @@
-// How much memory a member's clients may take. Connections are counted by what is held for each of them, and past the
-// limit the largest one is closed: a client that takes its replies has little here. Requests are counted until the
-// replica has answered them, and refused past the same limit.
+// The memory that a member holds for its clients. One rule bounds it: what finds no room waits. The budget only counts
+// and says whether there is room. The gateway hands out room that became free, and closes stalled connections whose
+// memory others wait for (stalled_clients.h).
+//
+// A connection that already holds something gets more only while the pool is less than half full. So a few busy
+// connections leave room for all others.
 #ifndef METASTORE_API_MEMORY_BUDGET_H_
 #define METASTORE_API_MEMORY_BUDGET_H_
 
-#include <absl/container/btree_set.h>
+#include <absl/container/btree_map.h>
 
+#include <array>
 #include <cstdint>
-#include <optional>
+#include <list>
+#include <string_view>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/tagged.h"
+#include "core/host/port/executors.h"
 
 namespace metastore::api {
 
-class MemoryBudget {
+/// Each pool empties without room in another one, so nothing waits in a circle.
+enum class Pool : std::uint8_t {
+  requests,  ///< Open calls and their requests. Without room, a connection that holds much gets its new calls refused.
+  reserved,  ///< Large requests, from their first bytes until they are answered. Without room, they are not read.
+  answers,   ///< They wait to be written. Without room, streams get no credit, and large reads wait.
+  writes,    ///< Copies that a socket has not taken yet. Without room, large answers are not written.
+};
+inline constexpr std::array<Pool, 4> all_pools = {Pool::requests, Pool::reserved, Pool::answers, Pool::writes};
+/// Whether the pool can grow although it is full. The others are exceeded by one request or answer at most.
+inline bool is_open_ended(Pool pool) { return pool == Pool::requests || pool == Pool::answers; }
+
+template <typename T>
+class PerPool {
  public:
-  explicit MemoryBudget(const Limits& limits);
-
-  /// False if the request has no room.
-  [[nodiscard]] bool reserve_request(std::uint64_t bytes);
-  void release_request(std::uint64_t bytes) { request_bytes_ -= bytes; }
-
-  /// What is held for a connection was `before` at the last call, 0 before the first.
-  void update_connection(std::uint64_t number, std::uint64_t before, std::uint64_t now);
-  /// The largest connection if all of them exceed the limit together.
-  std::optional<std::uint64_t> connection_to_close() const;
+  T& operator[](Pool pool) { return values_[static_cast<std::size_t>(pool)]; }
+  const T& operator[](Pool pool) const { return values_[static_cast<std::size_t>(pool)]; }
 
  private:
-  const std::uint64_t bytes_max_;
-  /// Connections up to this size cannot exceed the limit, so only larger ones are kept in order.
-  const std::uint64_t large_bytes_;
-  std::uint64_t request_bytes_ = 0;
-  std::uint64_t connection_bytes_ = 0;
-  absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> large_;  ///< Size and number.
+  std::array<T, all_pools.size()> values_{};
+};
+
+class Account;
+
+class MemoryBudget {
+ public:
+  /// `limits` outlives this.
+  explicit MemoryBudget(const Limits& limits);
+
+  void log_to(port::Logger& log) { log_ = &log; }
+  /// Logs that `limit` has refused or ended something of this client.
+  void report(Limit limit, std::string_view client, std::string_view cause);
+
+  std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
+  std::uint64_t bytes_max(Pool pool) const { return bytes_max_[pool]; }
+  /// The last one that gets room may exceed the pool. So no request or answer is too large for it.
+  bool has_room(Pool pool) const { return bytes_[pool] < bytes_max_[pool]; }
+  bool is_half_full(Pool pool) const { return bytes_[pool] >= bytes_max_[pool] / 2; }
+  /// Whether clients wait or are refused because of what others hold.
+  bool is_needed(Pool pool) const;
+  /// The next connection that waits for room, in turn. It must wait again if it needs more. Null if none waits.
+  Account* take_waiting(Pool pool);
+  std::size_t waiting(Pool pool) const { return waiting_[pool].size(); }
+
+  /// Counts a request while the replica has it. False if the replica has too many.
+  [[nodiscard]] bool submit(std::uint64_t bytes);
+  void on_answered(std::uint64_t bytes);
+  /// The replica has so many requests that connections which send much must wait.
+  bool is_replica_behind() const { return submitted_bytes_ > limits_.clients_bytes_max / 2; }
+  /// Whether a request of this size needs a reservation.
+  bool is_large_request(std::uint64_t bytes) const { return bytes > limits_.stream_window_bytes; }
+  /// Smaller answers never wait.
+  bool is_large_answer(std::uint64_t bytes) const { return bytes > small_answer_bytes_; }
+
+ private:
+  friend class Account;
+  friend class QueuedBytes;
+
+  const Limits& limits_;
+  const std::uint64_t small_answer_bytes_;
+  port::Logger* log_ = nullptr;
+  PerPool<std::uint64_t> bytes_;
+  PerPool<std::uint64_t> bytes_max_;
+  PerPool<std::list<Account*>> waiting_;
+  std::uint64_t submitted_bytes_ = 0;
+  std::uint64_t streams_ = 0;
+  /// How often each shared part is queued, by its address and size. It is only searched, so its order decides nothing.
+  absl::btree_map<std::pair<const char*, std::size_t>, std::uint64_t> shared_;
+};
+
+/// What one connection holds of the budget. Shared bytes count in full here, and once in the budget.
+class Account {
+ public:
+  /// `budget` and the text of `client` outlive this.
+  Account(MemoryBudget& budget, std::uint64_t connection, std::string_view client)
+      : budget_(budget), connection_(connection), client_(client) {}
+  /// Gives back all that it holds. Requires: its QueuedBytes are destroyed.
+  ~Account();
+  Account(const Account&) = delete;
+  Account& operator=(const Account&) = delete;
+
+  const MemoryBudget& budget() const { return budget_; }
+  std::uint64_t connection() const { return connection_; }
+  void report(Limit limit, std::string_view cause) { budget_.report(limit, client_, cause); }
+
+  std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
+  void add(Pool pool, std::uint64_t bytes) { set(pool, bytes_[pool] + bytes); }
+  void remove(Pool pool, std::uint64_t bytes) { set(pool, bytes_[pool] - bytes); }
+  void set(Pool pool, std::uint64_t bytes) { budget_.bytes_[pool] += bytes - std::exchange(bytes_[pool], bytes); }
+
+  /// Whether this connection may take more of the pool now.
+  bool has_room(Pool pool) const;
+  /// Asks for a call of ClientConnection::use_room() once the pool has room.
+  void wait_for(Pool pool);
+  bool waits_for(Pool pool) const { return waits_[pool]; }
+
+  /// Streaming calls may stay for long, so they are counted apart. False if there are too many.
+  [[nodiscard]] bool open_stream();
+  void close_stream();
+
+  /// Kept by the call table: the calls that wait for room for their answers. Some may have ended.
+  std::list<RequestId> postponed_reads;
+  std::list<RequestId> streams_without_credit;
+  std::uint64_t postponed_bytes = 0;  ///< The requests of those reads.
+
+ private:
+  friend class MemoryBudget;
+  friend class QueuedBytes;
+
+  MemoryBudget& budget_;
+  const std::uint64_t connection_;
+  const std::string_view client_;
+  PerPool<std::uint64_t> bytes_;
+  PerPool<bool> waits_;
+  PerPool<std::list<Account*>::iterator> places_;  ///< Valid where it waits.
+  std::uint64_t streams_ = 0;
+};
+
+/// A part of an answer. It counts in Pool::answers as long as it exists.
+class QueuedBytes {
+ public:
+  QueuedBytes() = default;
+  /// Without an account it is not counted.
+  QueuedBytes(Bytes bytes, Account* account);
+  QueuedBytes(QueuedBytes&& other) noexcept
+      : bytes_(std::move(other.bytes_)),
+        account_(std::exchange(other.account_, nullptr)),
+        is_shared_(other.is_shared_) {}
+  QueuedBytes& operator=(QueuedBytes other) noexcept {
+    std::swap(bytes_, other.bytes_);
+    std::swap(account_, other.account_);
+    std::swap(is_shared_, other.is_shared_);
+    return *this;
+  }
+  ~QueuedBytes() {
+    if (account_ != nullptr) release();
+  }
+
+  BytesView view() const { return bytes_.view(); }
+  std::size_t size() const { return bytes_.size(); }
+
+ private:
+  void release();
+
+  Bytes bytes_;
+  Account* account_ = nullptr;
+  bool is_shared_ = false;
 };
 
 }  // namespace metastore::api

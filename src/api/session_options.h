@@ -25,6 +25,9 @@ enum class Admission : std::uint8_t {
   refused,  ///< An answer that there are too many connections.
 };
 
+/// Such connections do not count as clients, so that they are answered at any load.
+inline bool is_probe(Admission admission) { return admission == Admission::pages || admission == Admission::peers; }
+
 struct SessionOptions {
   Limits limits;
   Duration keepalive_min_time = Duration::seconds(5);  ///< Between a client's pings (--grpc-keepalive-min-time).
@@ -40,7 +43,7 @@ struct SessionOptions {
   /// Host names that an HTTP request without TLS may have (--host-whitelist). Empty or with "*": all.
   std::vector<std::string> allowed_hosts = {};
 
-  /// How long a client may leave a request unfinished, or take nothing of its replies.
+  /// How long a client may leave a request unfinished.
   Duration client_deadline() const {
     return Duration::milliseconds(static_cast<std::int64_t>(limits.client_deadline_ms));
   }

@@ -137,7 +137,8 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
     writing_ = false;
     // What was written is lost if the connection broke. Reading would report that too, unless it is paused.
     if (error) return on_ended();
-    outgoing_.clear();
+    // An idle connection keeps no buffer.
+    std::string().swap(outgoing_);
     if (ending_) end();
     if (user_ != nullptr) user_->on_drained();
   }

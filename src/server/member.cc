@@ -120,6 +120,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
       log_memory_(host_) {
   authenticator_.log_to(limit_log_);
   locks_.log_to(limit_log_);
+  gateway_.log_to(limit_log_);
   authenticator_.answer_to(locks_);
   locks_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "api/http/http2_session.h"
+#include "api/testing/lone_account.h"
 #include "tests/fuzz/property.h"
 
 namespace metastore::api {
@@ -22,7 +23,8 @@ SessionOptions small_options() {
 /// All events if no call is answered.
 std::vector<CallEvent> listen(const std::vector<BytesView>& pieces) {
   RequestIds ids;
-  Http2Session session(small_options(), ids);
+  testing::LoneAccount lone;
+  Http2Session session(small_options(), ids, lone.account);
   std::vector<CallEvent> events;
   std::string sent;
   for (const BytesView piece : pieces) session.receive(piece, Instant(), events);
@@ -35,7 +37,8 @@ std::vector<CallEvent> listen(const std::vector<BytesView>& pieces) {
 /// Answers every call as soon as it is known, unless it was canceled before.
 void serve(const std::vector<BytesView>& pieces) {
   RequestIds ids;
-  Http2Session session(small_options(), ids);
+  testing::LoneAccount lone;
+  Http2Session session(small_options(), ids, lone.account);
   std::vector<CallEvent> events;
   std::string sent;
   for (const BytesView piece : pieces) {

@@ -16,7 +16,8 @@ import unittest
 
 import attacks
 from attacks import ARGUMENTS, PUTS, attacked
-from hostile_test import call, greeting
+from frames import greeting
+from hostile_test import call
 from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports
 
 METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])

@@ -18,25 +18,11 @@ import unittest
 
 import attacks
 from attacks import ARGUMENTS, PUTS, attacked
+from frames import PREFACE, field, frame, greeting, head, literal
 from servers import HOST, Server, etcdctl
 
 METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
 GROWTH_MAX = 256 << 20
-PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-
-
-def frame(kind, flags, stream, payload=b""):
-    return struct.pack(">I", len(payload))[1:] + bytes([kind, flags]) + struct.pack(">I", stream) + payload
-
-
-def literal(name, value):
-    """An HPACK header that is not indexed. Name and value are shorter than 127 bytes."""
-    return b"\0" + bytes([len(name)]) + name + bytes([len(value)]) + value
-
-
-def head(path):
-    return (b"\x83\x86" + literal(b":path", path) + literal(b":authority", b"a") +
-            literal(b"content-type", b"application/grpc") + literal(b"te", b"trailers"))
 
 
 def data(stream, message, ends=True):
@@ -49,21 +35,7 @@ def call(stream, path, message):
     return frame(1, 4, stream, head(path)) + data(stream, message)
 
 
-def greeting(window=65535):
-    widened = frame(8, 0, 0, struct.pack(">I", 0x7FFFFFFF - 65535)) if window > 65535 else b""
-    return PREFACE + frame(4, 0, 0, struct.pack(">HI", 4, window)) + widened
-
-
 RANGE_ALL = b"\x0a\x05list/\x12\x05list0"
-
-
-def varint(value):
-    low = bytes([value & 0x7F | (0x80 if value > 0x7F else 0)])
-    return low + varint(value >> 7) if value > 0x7F else low
-
-
-def field(number, payload):
-    return varint(number << 3 | 2) + varint(len(payload)) + payload
 
 
 def hundred_puts(batch):

@@ -54,6 +54,8 @@ else
     suite: 'integration')
 endif
 test('hostile', python_test, args: [integration[4], metastore, load_client], suite: 'integration', timeout: 180)
+test('backpressure', python_test, args: [files('backpressure_test.py'), metastore, load_client], suite: 'integration',
+  timeout: 180)
 test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)
 test('flags', python_test, args: [files('flags_test.py'), metastore], suite: 'integration', timeout: 180)

@@ -56,7 +56,7 @@ void OutgoingBody::add(Bytes part) {
   Piece piece{.prefix = next_prefix_, .prefix_size = has_next_prefix_ ? message_prefix_bytes : 0, .bytes = {}};
   has_next_prefix_ = false;
   unsent_bytes_ += piece.prefix_size + part.size();
-  piece.bytes = std::move(part);
+  piece.bytes = QueuedBytes(std::move(part), account_);
   pieces_.push_back(std::move(piece));
 }
 
@@ -100,7 +100,7 @@ std::uint64_t OutgoingBody::send(std::uint64_t bytes, std::string& out) {
     bytes -= size;
     payload += size;
     if (sent_bytes_ < piece.prefix_size + piece.bytes.size()) break;
-    piece.bytes = Bytes();
+    piece.bytes = QueuedBytes();
     sent_bytes_ = 0;
     ++first_;
   }
@@ -136,15 +136,18 @@ std::optional<GrpcStatus> MessageReader::check_prefix() {
   return message_too_large(message_bytes_, message_bytes_max_);
 }
 
+void MessageReader::grow_to(std::size_t size) {
+  if (size <= message_.size()) return;
+  message_ = Bytes::build(size, [this](char* larger) {
+    std::copy_n(buffer_, filled_, larger);
+    buffer_ = larger;
+  });
+}
+
 void MessageReader::append(BytesView piece) {
   const std::size_t needed = filled_ + piece.size();
   // The buffer grows with the bytes received, and not with the length that the prefix claims.
-  if (needed > message_.size()) {
-    message_ = Bytes::build(std::min(2 * needed, message_bytes_), [this](char* larger) {
-      std::copy_n(buffer_, filled_, larger);
-      buffer_ = larger;
-    });
-  }
+  if (needed > message_.size()) grow_to(std::min(2 * needed, message_bytes_));
   std::ranges::copy(piece, buffer_ + filled_);
   filled_ = needed;
 }

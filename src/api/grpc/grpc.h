@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/memory_budget.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/result.h"
@@ -37,6 +38,9 @@ using MessagePrefix = std::array<char, message_prefix_bytes>;
 /// copied.
 class OutgoingBody {
  public:
+  /// `account` counts the parts, and outlives this. A client has none.
+  explicit OutgoingBody(Account* account = nullptr) : account_(account) {}
+
   /// Begins a message of this size. Requires: the last one is complete; the size fits in 32 bits.
   void begin_message(std::uint64_t bytes);
   /// The message's next part. Requires: it does not exceed the message's size.
@@ -57,11 +61,12 @@ class OutgoingBody {
   struct Piece {
     MessagePrefix prefix;
     std::size_t prefix_size = 0;  ///< 0 for a part that continues a message.
-    Bytes bytes;
+    QueuedBytes bytes;
   };
 
   void drop_pieces();
 
+  Account* account_;
   std::vector<Piece> pieces_;
   std::size_t first_ = 0;         ///< The piece that is being sent.
   std::uint64_t sent_bytes_ = 0;  ///< Of that piece.
@@ -83,11 +88,18 @@ class MessageReader {
   [[nodiscard]] std::optional<GrpcStatus> read(BytesView bytes, std::vector<Bytes>& messages);
   /// Of an incomplete message.
   std::uint64_t held_bytes() const { return filled_; }
+  /// The size of the incomplete message with its prefix, once that is known. Otherwise 0.
+  std::uint64_t expected_bytes() const {
+    return prefix_filled_ == message_prefix_bytes ? message_prefix_bytes + message_bytes_ : 0;
+  }
+  /// Allocates all of the incomplete message, so that its bytes are copied only once.
+  void allocate_message() { grow_to(message_bytes_); }
   /// Whether the bytes so far end with a complete message.
   bool at_boundary() const { return prefix_filled_ == 0; }
 
  private:
   std::optional<GrpcStatus> check_prefix();
+  void grow_to(std::size_t size);
   void append(BytesView piece);
 
   std::uint64_t message_bytes_max_;

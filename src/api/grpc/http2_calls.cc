@@ -64,11 +64,11 @@ bool Http2Calls::announce(CallEvent& event) {
         return false;
       },
       [this](const CallReceived& call) {
-        calls_.begin({call.id, call.method, call.context, *this, tag_of(call.stream)}, call.message.size());
+        calls_.begin({call.id, call.method, call.context, *this, tag_of(call.stream), &account_}, call.message.size());
         return true;
       },
       [this](const CallOpened& call) {
-        calls_.begin_stream({call.id, call.method, call.context, *this, tag_of(call.stream)});
+        calls_.begin_stream({call.id, call.method, call.context, *this, tag_of(call.stream), &account_});
         return true;
       },
       [this](HttpReceived& received) {
@@ -165,8 +165,7 @@ bool Http2Calls::write_to(std::string& out, std::uint64_t bytes_max) {
 }
 
 bool Http2Calls::is_backed_up(bool is_writing) const {
-  return is_writing && (http2_.waiting_bytes() > limits_.connection_send_bytes_max ||
-                        http2_.waiting_frames() > limits_.connection_frames_max);
+  return is_writing && http2_.waiting_frames() > limits_.connection_frames_max;
 }
 
 bool Http2Calls::send_ping() {

@@ -28,7 +28,8 @@ class Http2Calls final : public port::CallSink {
       : limits_(context.options.limits),
         calls_(context.calls),
         connection_(context.connection),
-        http2_(context.options, calls_.ids()),
+        account_(context.account),
+        http2_(context.options, calls_.ids(), account_),
         exchanges_(context, http2_) {}
   Http2Calls(const Http2Calls&) = delete;
   Http2Calls& operator=(const Http2Calls&) = delete;
@@ -48,10 +49,13 @@ class Http2Calls final : public port::CallSink {
   bool write_to(std::string& out, std::uint64_t bytes_max);
   std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes() + exchanges_.unsent_bytes(); }
   std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
-  /// Whether reading must pause because the socket does not take what was written. Replies that wait for the client's
-  /// flow control do not count: its WINDOW_UPDATE must be read.
+  std::uint64_t buffered_bytes() const { return 0; }
+  std::uint64_t use_reserved_room(Instant now) { return http2_.use_reserved_room(now); }
+  /// Whether reading must pause because the socket does not take the frames that reading causes. Replies do not count:
+  /// resets, window updates and small calls must be read beside a large reply.
   bool is_backed_up(bool is_writing) const;
   std::optional<Instant> unfinished_since() const { return http2_.unfinished_since(); }
+  bool awaits_input() const { return unfinished_since().has_value(); }
   bool send_ping();
 
   void begin_shutdown() { http2_.begin_shutdown(); }
@@ -78,6 +82,7 @@ class Http2Calls final : public port::CallSink {
   const Limits& limits_;
   CallTable& calls_;
   ClientConnection& connection_;
+  Account& account_;
   Http2Session http2_;
   Http2Exchanges exchanges_;
   Instant turn_began_;

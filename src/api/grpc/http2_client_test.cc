@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "api/http/http2_session.h"
+#include "api/testing/lone_account.h"
 #include "core/base/prng.h"
 
 namespace metastore::api::http2_client_test {
@@ -15,7 +16,7 @@ constexpr std::size_t unlimited = 1u << 30;
 /// A client and a server session that exchange their bytes in pieces of `piece`.
 struct ConnectedPair {
   explicit ConnectedPair(std::size_t piece_bytes = unlimited, Http2ClientOptions client_options = {})
-      : piece(piece_bytes), client(client_options), session(SessionOptions{}, ids) {}
+      : piece(piece_bytes), client(client_options), session(SessionOptions{}, ids, lone.account) {}
 
   /// Until neither has anything to send. Returns how many bytes were exchanged.
   std::size_t exchange() {
@@ -46,6 +47,7 @@ struct ConnectedPair {
   Instant now;
   RequestIds ids;
   Http2Client client;
+  testing::LoneAccount lone;
   Http2Session session;
   std::vector<CallEvent> events;
   std::vector<CallResult> results;

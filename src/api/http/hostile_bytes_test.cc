@@ -9,6 +9,7 @@
 #include "api/gateway.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
+#include "api/testing/lone_account.h"
 #include "core/base/prng.h"
 
 namespace metastore::api::hostile_bytes_test {
@@ -123,6 +124,9 @@ struct RandomRun {
     options.limits.turn_requests = prng.below(5) + 1;
     options.limits.connection_write_bytes = prng.below(5'000) + 1;
     options.limits.turn_write_bytes = prng.below(10'000) + 1;
+    options.limits.clients_bytes_max = prng.below(200'000);
+    options.limits.client_stall_ms = prng.below(300);
+    options.limits.streams_max = prng.below(4);
     return options;
   }
 
@@ -165,13 +169,13 @@ struct RandomRun {
         if (prng.chance(1, 2) || socket.paused) loop.settle();
         if (prng.chance(1, 2) || socket.paused) drain_all();
         if (prng.chance(1, 3)) answer_one();
-        if (prng.chance(1, 50)) loop.advance(Duration::milliseconds(prng.between(0, 300)));
+        if (prng.chance(1, socket.paused ? 3 : 50)) loop.advance(Duration::milliseconds(prng.between(0, 300)));
       }
       if (prng.chance(1, 3) && !socket.destroyed) socket.user->on_closed();
     }
     if (prng.chance(1, 2)) gateway.begin_shutdown();
-    while (!inbox.requests.empty()) answer_one();
     for (int i = 0; i < 300; ++i) {
+      while (!inbox.requests.empty()) answer_one();
       loop.settle();
       drain_all();
     }
@@ -179,6 +183,7 @@ struct RandomRun {
       if (!socket->destroyed) socket->user->on_closed();
     }
     loop.settle();
+    while (!inbox.requests.empty()) answer_one();
   }
 
   Prng prng;
@@ -197,6 +202,7 @@ TEST_CASE("no bytes from clients break the gateway or leave a call open") {
     run.play();
     CHECK(run.gateway.connections() == 0);
     CHECK(run.gateway.is_idle());
+    for (const Pool pool : all_pools) CHECK(run.gateway.budget().bytes(pool) == 0);
     posted += run.gateway.calls().ids().last().value();
   }
   // Enough calls must have stayed valid, or nothing was tested.
@@ -207,7 +213,8 @@ TEST_CASE("no bytes from clients break the gateway or leave a call open") {
 std::vector<CallEvent> events_of(std::string_view bytes) {
   const auto run = [bytes](std::size_t piece) {
     RequestIds ids;
-    Http2Session session(SessionOptions{}, ids);
+    testing::LoneAccount lone;
+    Http2Session session(SessionOptions{}, ids, lone.account);
     std::vector<CallEvent> events;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
       session.receive(bytes.substr(at, piece), Instant(), events);

@@ -180,16 +180,24 @@ std::optional<std::string> Http1Session::take_messages() {
 }
 
 std::uint64_t Http1Session::held_bytes() const {
-  return waiting_bytes() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
+  return in_.size() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
 }
 
-void Http1Session::write_to(std::string& out) {
-  if (out.empty()) {
-    out.swap(out_);
-    return;
-  }
-  out.append(out_);
-  out_.clear();
+std::uint64_t Http1Session::expected_bytes() const {
+  if (parser_ == nullptr || !parser_->request.is_header_done()) return 0;
+  if (const auto length = parser_->request.content_length()) return *length;
+  const std::uint64_t received = parser_->taken_bytes;
+  return received < options_.limits.stream_window_bytes ? received : options_.body_bytes_max();
+}
+
+void Http1Session::write_to(std::string& out, std::size_t bytes_max) {
+  if (out.empty() && out_at_ == 0 && out_.size() <= bytes_max) return out.swap(out_);
+  const std::string_view part = std::string_view(out_).substr(out_at_, bytes_max);
+  out.append(part);
+  out_at_ += part.size();
+  if (out_at_ < out_.size()) return;
+  std::string().swap(out_);
+  out_at_ = 0;
 }
 
 void Http1Session::begin_shutdown() {

@@ -43,11 +43,16 @@ class Http1Session {
   /// Answers without a request and ends the connection. Requires: no request is open.
   void reject(int status, std::string_view reason);
 
-  void write_to(std::string& out);
+  /// Appends up to `bytes_max`, so that the client's progress shows within a large response.
+  void write_to(std::string& out, std::size_t bytes_max = std::string::npos);
+  /// The memory of output that is not all written yet.
+  std::uint64_t buffered_bytes() const { return out_.size(); }
   /// Of output and input.
-  std::uint64_t waiting_bytes() const { return out_.size() + in_.size(); }
-  /// With the request that is arriving.
+  std::uint64_t waiting_bytes() const { return out_.size() - out_at_ + in_.size(); }
+  /// Of input, with the request that is arriving.
   std::uint64_t held_bytes() const;
+  /// The size that the body of the arriving request may reach. 0 until its head is complete.
+  std::uint64_t expected_bytes() const;
   bool request_open() const { return request_open_; }
   /// A request has arrived in part.
   bool request_unfinished() const { return !request_open_ && !ending_ && (parser_ != nullptr || !in_.empty()); }
@@ -69,6 +74,7 @@ class Http1Session {
   std::unique_ptr<Parser> parser_;  ///< Of the request that is arriving.
   std::string in_;
   std::string out_;
+  std::size_t out_at_ = 0;  ///< The bytes before it are written.
   Framing framing_ = Framing::length;
   WebSocket web_socket_{options_.body_bytes_max()};
   bool knows_chunks_ = true;  ///< The open request is not of HTTP/1.0.

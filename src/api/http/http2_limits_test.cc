@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/http/http2_server_test.h"
+#include "api/testing/lone_account.h"
 
 namespace metastore::api::http2_limits_test {
 namespace {
@@ -193,7 +194,8 @@ TEST_CASE("bytes that break HTTP/2 end the connection and cancel its calls") {
 
 TEST_CASE("a wrong preface gets GOAWAY with PROTOCOL_ERROR") {
   RequestIds ids;
-  Http2Session session(SessionOptions{}, ids);
+  testing::LoneAccount lone;
+  Http2Session session(SessionOptions{}, ids, lone.account);
   std::vector<CallEvent> events;
   session.receive("PRI * HTTP/2.0\r\n\r\nXX", Instant(), events);
   std::string out;

@@ -11,6 +11,7 @@
 
 #include "api/http/http2_session.h"
 #include "api/testing/frames.h"
+#include "api/testing/lone_account.h"
 
 namespace doctest {
 template <>
@@ -29,7 +30,8 @@ using Lines = std::vector<std::string>;
 
 /// It begins after the exchange of settings.
 struct TestServer {
-  explicit TestServer(SessionOptions session_options = {}) : options(session_options), session(options, ids) {
+  explicit TestServer(SessionOptions session_options = {})
+      : options(session_options), session(options, ids, lone.account) {
     receive(FrameWriter::opening());
     opening = lines();
   }
@@ -57,6 +59,7 @@ struct TestServer {
   SessionOptions options;
   RequestIds ids;
   Instant now = Instant::from_nanoseconds(1'000'000'000);
+  LoneAccount lone{options.limits};
   Http2Session session;
   FrameWriter write;
   FrameReader reader;

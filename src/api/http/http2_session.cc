@@ -18,6 +18,8 @@ constexpr std::array<std::uint8_t, 8> shutdown_ping = {'s', 'h', 'u', 't', 'd', 
 
 /// The memory of an open stream without its messages: ours, nghttp2's, and the strings of its headers.
 constexpr std::uint64_t stream_bytes = 2'048;
+/// A connection keeps so many closed streams for its next calls.
+constexpr std::size_t unused_streams_max = 256;
 
 }  // namespace
 
@@ -59,7 +61,11 @@ struct Http2Session::Callbacks {
         }
         return 0;
       case NGHTTP2_RST_STREAM:
+        // A client may end any number of its watches at once.
+        if (const Stream* stream = session.find_stream(frame->hd.stream_id); stream != nullptr && stream->was_served)
+          return 0;
         if (!session.flood_guard_.on_reset(session.now_)) {
+          session.account_.report(&Limits::resets_burst_max, "closed: it resets too many calls");
           session.terminate(NGHTTP2_ENHANCE_YOUR_CALM, "too_many_resets");
         }
         return 0;
@@ -73,6 +79,7 @@ struct Http2Session::Callbacks {
         }
         if (!stream->has_request_ended || stream->is_request_ignored) return 0;
         session.unfinished_.remove(stream->unfinished);
+        session.release(*stream);
         stream->is_http ? session.on_http_request_end(*stream) : session.on_grpc_request_end(*stream);
         return 0;
       }
@@ -81,13 +88,18 @@ struct Http2Session::Callbacks {
     }
   }
 
-  static int on_data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* data, std::size_t size,
+  static int on_data(nghttp2_session* handle, std::uint8_t, std::int32_t id, const std::uint8_t* data, std::size_t size,
                      void* user) {
     Http2Session& session = self(user);
+    // The connection's window never closes. Requests that wait would fill it, and block those that have room.
+    nghttp2_must(nghttp2_session_consume_connection(handle, size));
     Stream* stream = session.is_terminated_ ? nullptr : session.find_stream(id);
-    if (stream == nullptr || stream->is_request_ignored) return 0;
+    if (stream == nullptr) return 0;
     const BytesView bytes = text_of(data, size);
-    stream->is_http ? session.on_http_body(*stream, bytes) : session.on_grpc_body(*stream, bytes);
+    if (!stream->is_request_ignored) {
+      stream->is_http ? session.on_http_body(*stream, bytes) : session.on_grpc_body(*stream, bytes);
+    }
+    session.pace(*stream, size);
     return 0;
   }
 
@@ -137,6 +149,7 @@ struct Http2Session::Callbacks {
     Stream& stream = *static_cast<Stream*>(source->ptr);
     const std::uint64_t payload = stream.body.send(size, *session.out_);
     session.waiting_bytes_ -= size;
+    stream.was_served = stream.is_counted;
     if (!stream.has_ended && payload > 0) {
       if (stream.drained_bytes == 0) session.draining_.push_back(&stream);
       stream.drained_bytes += payload;
@@ -145,8 +158,8 @@ struct Http2Session::Callbacks {
   }
 };
 
-Http2Session::Http2Session(const SessionOptions& options, RequestIds& ids)
-    : options_(options), ids_(ids), flood_guard_(options) {
+Http2Session::Http2Session(const SessionOptions& options, RequestIds& ids, Account& account)
+    : options_(options), ids_(ids), account_(account), flood_guard_(options) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_must(nghttp2_session_callbacks_new(&callbacks));
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, Callbacks::on_begin_headers);
@@ -167,6 +180,8 @@ Http2Session::Http2Session(const SessionOptions& options, RequestIds& ids)
   nghttp2_option_set_no_closed_streams(option, 1);
   // nghttp2 would refuse an :authority that is a URL, which etcd's clients send. RequestHead checks headers instead.
   nghttp2_option_set_no_http_messaging(option, 1);
+  // A stream's window opens only when its request has room (http2_session_room.cc).
+  nghttp2_option_set_no_auto_window_update(option, 1);
 
   nghttp2_session* session = nullptr;
   nghttp2_must(nghttp2_session_server_new2(&session, callbacks, this, option));
@@ -194,7 +209,7 @@ Http2Session::~Http2Session() = default;
 
 Http2Session::Stream& Http2Session::open_stream(std::int32_t number) {
   if (unused_.empty()) {
-    streams_.push_back(std::make_unique<Stream>(options_));
+    streams_.push_back(std::make_unique<Stream>(options_, account_, streams_.size()));
     unused_.push_back(streams_.back().get());
   }
   Stream& stream = *unused_.back();
@@ -236,14 +251,23 @@ void Http2Session::on_stream_close(Stream& stream) {
   unfinished_.remove(stream.unfinished);
   waiting_bytes_ -= stream.body.unsent_bytes();
   cancel_call(stream, *events_);
-  std::erase(draining_, &stream);
+  if (stream.drained_bytes > 0) std::erase(draining_, &stream);
+  release(stream);
+  if (stream.is_counted) {
+    --streaming_calls_;
+    account_.close_stream();
+  }
   static_cast<CallState&>(stream) = CallState();
   stream.head.context.credentials.token.shrink_to_fit();
   stream.headers.clear();
   stream.reader.clear();
   stream.body.clear();
   count_received(stream);
-  unused_.push_back(&stream);
+  if (unused_.size() < unused_streams_max && !account_.budget().is_half_full(Pool::requests))
+    return unused_.push_back(&stream);
+  streams_.back()->place = stream.place;
+  std::swap(streams_[stream.place], streams_.back());
+  streams_.pop_back();
 }
 
 void Http2Session::count_received(Stream& stream) {
@@ -277,6 +301,11 @@ void Http2Session::cancel_all(std::vector<CallEvent>& events) {
 void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   unfinished_.remove(stream.unfinished);
   stream.is_request_ignored = true;
+  release(stream);
+  stream.reader.clear();
+  stream.message.reset();
+  stream.request.reset();
+  count_received(stream);
   cancel_call(stream, *events_);
   if (stream.is_http) {
     return send_response(stream, {.head = HttpResponse{status.http_status, plain_text, status.message + '\n'},
@@ -335,7 +364,7 @@ void Http2Session::write_to(std::string& out, std::size_t bytes, std::vector<Cal
 }
 
 std::uint64_t Http2Session::held_bytes() const {
-  return waiting_bytes_ + received_bytes_ + streams_.size() * stream_bytes;
+  return received_bytes_ + (streams_.size() - streaming_calls_) * stream_bytes;
 }
 
 std::size_t Http2Session::waiting_frames() const { return nghttp2_session_get_outbound_queue_size(session_.get()); }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include "api/grpc/grpc.h"
 #include "api/http/flood_guard.h"
 #include "api/http/http_message.h"
+#include "api/memory_budget.h"
 #include "api/session_options.h"
 #include "api/unfinished_requests.h"
 #include "core/base/bytes.h"
@@ -84,8 +86,8 @@ using CallEvent = Variant<CallReceived, CallOpened, StreamRequest, StreamRequest
 /// 2. The same bytes give the same events, however they are split.
 class Http2Session {
  public:
-  /// `ids` is shared by all sessions of a member and outlives this one.
-  Http2Session(const SessionOptions& options, RequestIds& ids);
+  /// `ids` is shared by all sessions of a member. It and `account` outlive this one.
+  Http2Session(const SessionOptions& options, RequestIds& ids, Account& account);
   ~Http2Session();
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;
@@ -106,8 +108,10 @@ class Http2Session {
   void write_to(std::string& out, std::size_t bytes, std::vector<CallEvent>& events);
   /// Replies that wait for flow control or for the socket.
   std::uint64_t waiting_bytes() const { return waiting_bytes_; }
-  /// Memory that this client occupies: replies, incomplete messages and open streams.
+  /// The memory of incomplete messages, and of open streams besides those of streaming calls.
   std::uint64_t held_bytes() const;
+  /// Lets the client send the rest of one large request that waits for room. Returns its size, or 0.
+  std::uint64_t use_reserved_room(Instant now);
   /// Frames that wait to be written, without DATA.
   std::size_t waiting_frames() const;
   /// Since when the client has sent nothing more of a preface, headers or message that it began. The oldest one counts.
@@ -156,6 +160,17 @@ class Http2Session {
   void on_http_request_end(Stream& stream);
   void send_response(Stream& stream, const ResponseParts& parts);
 
+  // In http2_session_room.cc.
+  /// Refuses the call if the budget has no room for it. False then.
+  bool admit(Stream& stream);
+  /// `bytes` of a body were taken. Lets the client send more, unless the request must wait for room.
+  void pace(Stream& stream, std::uint64_t bytes);
+  std::uint64_t expected_bytes(const Stream& stream) const;
+  void reserve(Stream& stream);
+  void open_window(Stream& stream);
+  /// The request that was arriving is complete, or never will be.
+  void release(Stream& stream);
+
   void on_stream_close(Stream& stream);
   void count_received(Stream& stream);
   void begin_call(Stream& stream);
@@ -172,9 +187,12 @@ class Http2Session {
 
   const SessionOptions options_;
   RequestIds& ids_;
+  Account& account_;
   std::unique_ptr<nghttp2_session, Deleter> session_;
-  std::vector<std::unique_ptr<Stream>> streams_;  ///< As many as were ever open at once.
+  std::vector<std::unique_ptr<Stream>> streams_;  ///< The open ones, and some that are kept for later.
   std::vector<Stream*> unused_;
+  std::size_t streaming_calls_ = 0;      ///< Open streams that count in limits.streams_max.
+  std::set<std::int32_t> without_room_;  ///< Streams whose large requests wait.
   std::size_t calls_open_ = 0;
   std::uint64_t waiting_bytes_ = 0;
   std::uint64_t received_bytes_ = 0;  ///< Of messages that are not handed out.

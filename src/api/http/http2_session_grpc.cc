@@ -39,6 +39,7 @@ void Http2Session::on_grpc_headers(Stream& stream) {
   }
   if (!head) return refuse(stream, head.error());
   stream.head = std::move(head).value();
+  if (!admit(stream)) return;
   stream.reader.accept_gzip(stream.head.is_gzip);
   // A unary call still lacks its message. The client of a stream may be silent from here on.
   if (!stream.is_stream()) return count_received(stream);
@@ -52,6 +53,7 @@ void Http2Session::on_grpc_headers(Stream& stream) {
 void Http2Session::on_grpc_body(Stream& stream, BytesView bytes) {
   messages_.clear();
   const auto error = stream.reader.read(bytes, messages_);
+  if (!messages_.empty()) release(stream);
   for (Bytes& message : messages_) {
     if (stream.is_stream()) {
       // The client may not know yet that the stream has ended.
@@ -110,6 +112,7 @@ void Http2Session::finish(StreamId id, const GrpcStatus& status) {
   ASSERT(!is_ok || stream.body.is_complete());
   end_call(stream);
   stream.is_request_ignored = !is_ok;
+  if (!is_ok) release(stream);
   end_answer(stream, status);
 }
 

@@ -16,6 +16,7 @@ void Http2Session::on_http_headers(Stream& stream) {
   stream.is_http = true;
   if (!request) return refuse(stream, request.error());
   stream.is_head = request.value().method == "HEAD";
+  if (!admit(stream)) return;
   stream.request = std::move(request).value();
   stream.request_head_bytes = stream.request->held_bytes();
   count_received(stream);

@@ -21,16 +21,20 @@ namespace metastore::api {
 /// The state of one call, from its first header until its stream is closed.
 struct CallState {
   CallHead head;
-  std::optional<Bytes> message;     ///< The request of a unary call, until it is handed out.
-  bool has_request_ended = false;   ///< The client has closed its side.
-  bool is_request_ignored = false;  ///< The call has failed: whatever else the client sends for it is dropped.
-  RequestId id;                     ///< 0 until the request of a unary call, or the head of a stream, is complete.
-  bool has_begun = false;           ///< The call was reported by an event.
-  bool has_ended = false;           ///< finish() was called, or the call was canceled.
-  bool has_answer_headers = false;  ///< They are submitted.
-  bool is_answer_complete = false;  ///< Trailers follow once the body is sent.
-  GrpcStatus status;                ///< Of the complete answer.
-  std::uint64_t drained_bytes = 0;  ///< Sent in this write_to, before the call has ended.
+  std::optional<Bytes> message;      ///< The request of a unary call, until it is handed out.
+  bool has_request_ended = false;    ///< The client has closed its side.
+  bool is_request_ignored = false;   ///< The call has failed: whatever else the client sends for it is dropped.
+  RequestId id;                      ///< 0 until the request of a unary call, or the head of a stream, is complete.
+  bool has_begun = false;            ///< The call was reported by an event.
+  bool has_ended = false;            ///< finish() was called, or the call was canceled.
+  bool has_answer_headers = false;   ///< They are submitted.
+  bool is_answer_complete = false;   ///< Trailers follow once the body is sent.
+  GrpcStatus status;                 ///< Of the complete answer.
+  std::uint64_t drained_bytes = 0;   ///< Sent in this write_to, before the call has ended.
+  bool is_counted = false;           ///< A streaming call, which counts in limits.streams_max.
+  bool was_served = false;           ///< Such a call has sent a response.
+  std::uint64_t reserved_bytes = 0;  ///< For the request that is arriving.
+  std::uint64_t unacknowledged_bytes = 0;  ///< Received, and not yet given back to the stream's window.
 
   bool is_http = false;                  ///< The request is not gRPC. Only such streams use the following fields.
   bool is_head = false;                  ///< Its method is HEAD.
@@ -45,9 +49,10 @@ struct CallState {
 struct Http2Session::HeaderList : std::span<const nghttp2_nv> {};
 
 struct Http2Session::Stream : CallState {
-  explicit Stream(const SessionOptions& options)
-      : headers(options.limits.header_bytes_max), reader(options.message_bytes_max()) {}
+  Stream(const SessionOptions& options, Account& account, std::size_t place_)
+      : place(place_), headers(options.limits.header_bytes_max), reader(options.message_bytes_max()), body(&account) {}
 
+  std::size_t place;  ///< In the session's list.
   std::int32_t number = 0;
   RequestHead headers;
   MessageReader reader;

@@ -11,10 +11,11 @@
 
 namespace metastore::api {
 
-HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, ResponseParts& out, port::Task& on_ready,
-                   Format format)
+HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out,
+                   port::Task& on_ready, Format format)
     : options_(options),
       calls_(calls),
+      account_(account),
       out_(out),
       on_ready_(on_ready),
       format_(std::move(format)),
@@ -48,7 +49,7 @@ void HttpCall::begin(const HttpRequest& request, std::string_view common_name, I
 
 void HttpCall::call_unary(StoreRequest request) {
   id_ = calls_.ids().take();
-  calls_.begin({*id_, request.method, context_, *this, {}}, request.message.size());
+  calls_.begin({*id_, request.method, context_, *this, {}, &account_}, request.message.size());
   // A refused call is answered when the connection is flushed.
   if (!calls_.submit(*id_, std::move(request.message), context_.credentials)) on_ready_.run();
 }
@@ -89,7 +90,7 @@ void HttpCall::send_requests(Http1Session* web_socket) {
 void HttpCall::send_on_stream(Bytes request) {
   const RequestId id = id_ ? *id_ : calls_.ids().take();
   if (!std::exchange(id_, id)) {
-    calls_.begin_stream({id, method_, context_, *this, {}});
+    calls_.begin_stream({id, method_, context_, *this, {}, &account_});
     calls_.open_stream(id, context_.credentials);
   }
   calls_.send_request({id, std::move(request)});
@@ -107,7 +108,7 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
     if (part.empty() && message_bytes != 0U) continue;
     expected_bytes_ -= part.size();
     unsent_bytes_ += part.size();
-    parts_.push_back({std::move(part), expected_bytes_ == 0});
+    parts_.push_back({QueuedBytes(std::move(part), &account_), expected_bytes_ == 0});
   }
   on_ready_.run();
 }
@@ -189,7 +190,7 @@ void HttpCall::end_response() {
 }
 
 std::uint64_t HttpCall::held_bytes() const {
-  return unsent_bytes_ + parts_.size() * sizeof(Part) + message_.size() + context_.credentials.token.size() +
+  return message_.size() + context_.credentials.token.size() +
          visit([](const auto& format) { return format.held_bytes(); }, format_);
 }
 

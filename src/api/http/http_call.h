@@ -33,7 +33,8 @@ class HttpCall final : public port::CallSink {
   using Format = Variant<JsonCall, KeyCall>;
 
   /// All references outlive this. `on_ready` runs when send_requests() or write() has more to do.
-  HttpCall(const SessionOptions& options, CallTable& calls, ResponseParts& out, port::Task& on_ready, Format format);
+  HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out, port::Task& on_ready,
+           Format format);
   HttpCall(const HttpCall&) = delete;
   HttpCall& operator=(const HttpCall&) = delete;
 
@@ -47,11 +48,12 @@ class HttpCall final : public port::CallSink {
   void cancel();
 
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  /// Without the parts of the answer, which count themselves.
   std::uint64_t held_bytes() const;
 
  private:
   struct Part {
-    Bytes bytes;
+    QueuedBytes bytes;
     bool ends_message = false;
   };
 
@@ -71,6 +73,7 @@ class HttpCall final : public port::CallSink {
 
   const SessionOptions& options_;
   CallTable& calls_;
+  Account& account_;
   ResponseParts& out_;
   port::Task& on_ready_;
   Format format_;

@@ -37,6 +37,7 @@ struct ConnectionContext {
   PageCounts& counts;
   CallTable& calls;
   ClientConnection& connection;
+  Account& account;
 };
 
 class HttpExchange final : public port::CallSink {

@@ -18,7 +18,9 @@
 namespace metastore::api::testing {
 
 struct TestMember {
-  explicit TestMember(SessionOptions session_options = {}) : gateway(session_options, loop, inbox, facts) {}
+  explicit TestMember(SessionOptions session_options = {}) : gateway(session_options, loop, inbox, facts) {
+    gateway.log_to(log);
+  }
 
   FakeSocket& connect() { return connect_to(gateway); }
   FakeSocket& connect_to(port::Acceptor& acceptor) {
@@ -57,6 +59,7 @@ struct TestMember {
   ManualLoop loop;
   FakeInbox inbox;
   FakeFacts facts;
+  FakeLog log;
   std::vector<std::unique_ptr<FakeSocket>> sockets;
   Gateway gateway;
 };

@@ -1,0 +1,97 @@
+// How Http2Session keeps requests within the memory budget. A client may send one small window on each stream. For a
+// larger request, the window opens only when all of the request is reserved. So half-read requests cannot block each
+// other, and the connection is still read: small calls, pings and resets pass those that wait.
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <utility>
+
+#include "api/http/http2_header.h"
+#include "api/http/http2_session.h"
+#include "api/http/http2_stream.h"
+
+namespace metastore::api {
+namespace {
+
+/// A stream's window until the client has acknowledged our settings. Then it shrinks by the difference (RFC
+/// 9113, 6.9.2).
+constexpr std::uint64_t window_before_settings = 65'535;
+
+}  // namespace
+
+bool Http2Session::admit(Stream& stream) {
+  const bool begins_streaming = !stream.is_http && stream.is_stream() && !stream.is_counted;
+  if (begins_streaming && account_.open_stream()) {
+    stream.is_counted = true;
+    ++streaming_calls_;
+    return true;
+  }
+  if (!begins_streaming && account_.has_room(Pool::requests)) return true;
+  const Limit limit = begins_streaming ? &Limits::streams_max : &Limits::clients_bytes_max;
+  account_.report(limit, "a call is refused");
+  // Clients repeat a watch or a read after Unavailable, and give up after other codes.
+  refuse(stream, {StatusCode::unavailable, "metastore: too many open calls (--limits=" + std::string(name(limit)) + ")",
+                  stream.is_http ? 503 : 200});
+  return false;
+}
+
+std::uint64_t Http2Session::expected_bytes(const Stream& stream) const {
+  if (stream.is_request_ignored) return 0;
+  if (!stream.is_http) return stream.reader.expected_bytes();
+  const std::string_view digits = stream.request->header("content-length").value_or("0");
+  std::uint64_t length = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), length);
+  const std::uint64_t received = stream.request->body.size();
+  if (length >= received) return std::min(length, options_.body_bytes_max());
+  // Its length is unknown. Once it fills the first window, it may be the largest.
+  return received < options_.limits.stream_window_bytes ? received : options_.body_bytes_max();
+}
+
+void Http2Session::pace(Stream& stream, std::uint64_t bytes) {
+  stream.unacknowledged_bytes += bytes;
+  const std::uint64_t expected = stream.reserved_bytes > 0 ? 0 : expected_bytes(stream);
+  if (expected > 0 && !admit(stream)) return;
+  if (!account_.budget().is_large_request(expected)) return open_window(stream);
+  if (without_room_.empty() && account_.has_room(Pool::reserved)) return reserve(stream);
+  // Now it is not the client that leaves the request unfinished.
+  unfinished_.remove(stream.unfinished);
+  without_room_.insert(stream.number);
+  account_.wait_for(Pool::reserved);
+}
+
+void Http2Session::reserve(Stream& stream) {
+  stream.reserved_bytes = expected_bytes(stream);
+  account_.add(Pool::reserved, stream.reserved_bytes);
+  if (!stream.is_http) stream.reader.allocate_message();
+  const auto window = static_cast<std::int32_t>(std::min<std::uint64_t>(stream.reserved_bytes + window_before_settings,
+                                                                        std::numeric_limits<std::int32_t>::max()));
+  if (window > nghttp2_session_get_stream_effective_local_window_size(session_.get(), stream.number)) {
+    nghttp2_must(nghttp2_session_set_local_window_size(session_.get(), NGHTTP2_FLAG_NONE, stream.number, window));
+  }
+  open_window(stream);
+}
+
+void Http2Session::open_window(Stream& stream) {
+  nghttp2_must(
+      nghttp2_session_consume_stream(session_.get(), stream.number, std::exchange(stream.unacknowledged_bytes, 0)));
+}
+
+std::uint64_t Http2Session::use_reserved_room(Instant now) {
+  if (without_room_.empty() || is_terminated_) return 0;
+  std::uint64_t bytes = 0;
+  if (account_.has_room(Pool::reserved)) {
+    Stream& stream = *find_stream(without_room_.extract(without_room_.begin()).value());
+    reserve(stream);
+    unfinished_.on_part(stream.unfinished, now);
+    bytes = stream.reserved_bytes;
+  }
+  if (!without_room_.empty()) account_.wait_for(Pool::reserved);
+  return bytes;
+}
+
+void Http2Session::release(Stream& stream) {
+  account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
+  without_room_.erase(stream.number);
+}
+
+}  // namespace metastore::api

@@ -1,0 +1,50 @@
+// Closes connections that have stalled, when others need their memory. While the budget has room, a client may pause
+// for as long as it likes.
+//
+// A pool can be exceeded, by the answers of writes and by the credit that streams already have. The further it is
+// exceeded, the shorter is the pause that counts as a stall. Only to keep the process alive, far beyond the budget, is
+// a connection closed that still makes progress.
+#ifndef METASTORE_API_STALLED_CLIENTS_H_
+#define METASTORE_API_STALLED_CLIENTS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "api/client_connection.h"
+#include "api/memory_budget.h"
+#include "core/host/port/loop.h"
+
+namespace metastore::api {
+
+/// By their numbers.
+using ClientConnections = std::map<std::uint64_t, std::unique_ptr<ClientConnection>>;
+
+class StalledClients final : private port::Task {
+ public:
+  /// All arguments outlive this.
+  StalledClients(const Limits& limits, port::Loop& loop, const MemoryBudget& budget,
+                 const ClientConnections& connections);
+  ~StalledClients() { loop_.cancel(*this); }
+  StalledClients(const StalledClients&) = delete;
+  StalledClients& operator=(const StalledClients&) = delete;
+
+  /// To be called after each turn in which the budget may have changed.
+  void watch();
+
+ private:
+  /// Looks for stalled connections.
+  void run() override;
+  /// Of the connections without progress since `stalled_by`, closes the largest until the rest hold `kept_bytes`.
+  void close_largest(Pool pool, Instant stalled_by, std::uint64_t kept_bytes);
+
+  const Duration stall_time_;
+  port::Loop& loop_;
+  const MemoryBudget& budget_;
+  const ClientConnections& connections_;
+  Instant looked_at_ = Instant::never();  ///< Never, while no memory is needed.
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_STALLED_CLIENTS_H_
