@@ -13,7 +13,6 @@ from servers import READY_SECONDS, Cluster, etcdctl
 
 METASTORE = os.path.abspath(sys.argv[1])
 KILLS, WATCHES = map(int, sys.argv[2:4] or (3, 10))
-ELECTION_SECONDS = 3
 
 
 class Failover(unittest.TestCase):
@@ -40,7 +39,7 @@ class Failover(unittest.TestCase):
         return value in text
 
     def test_no_watch_ends_during_a_quick_election(self):
-        with Cluster(METASTORE, 3, [f"--election-timeout={ELECTION_SECONDS * 1000}"]) as cluster:
+        with Cluster(METASTORE, 3, ["--election-timeout=3000"]) as cluster:
             endpoints = ",".join(member.endpoint for member in cluster.members)
             watches = [self.watch(endpoints) for _ in range(WATCHES)]
             for kill in range(KILLS + 1):
@@ -48,15 +47,8 @@ class Failover(unittest.TestCase):
                 self.assertEqual(0, etcdctl(leader.endpoint, "put", "key", value)[0])
                 self.wait_for(lambda value=value: all(self.has_seen(*watch, value) for watch in watches))
                 if kill < KILLS:
-                    killed_at = time.monotonic()
                     leader.kill()
                     cluster.leader([member for member in cluster.members if member is not leader])
-                    # A split vote takes a whole election timeout. "No leader" is the right answer then.
-                    if time.monotonic() - killed_at >= ELECTION_SECONDS:
-                        print(f"kill {kill}: the election was not quick")
-                        for client, _ in watches:
-                            client.kill()
-                        watches[:] = [self.watch(endpoints) for _ in range(WATCHES)]
                     leader.start()
             for member in cluster.members:
                 self.assertIn("established TCP streaming connection with remote peer", member.log())

@@ -22,6 +22,19 @@ bool is_up_to_date(const State& state, const VoteRequest& request) {
   return std::tuple(request.last_term, request.last_index) >= std::tuple(state.log.last_term(), state.log.last_index());
 }
 
+/// Of two candidates that split the votes, one tries again soon: the one that the other can vote for.
+bool precedes(const State& state, MemberId rival, const VoteRequest& request) {
+  return std::tuple(state.log.last_term(), state.log.last_index(), state.config.id) >
+         std::tuple(request.last_term, request.last_index, rival);
+}
+
+/// The delay is random, because other members may have the same reason at the same time.
+void campaign_soon(State& state) {
+  const Duration interval = state.config.heartbeat_interval;
+  const Instant soon = state.now + state.deadlines.between(interval, interval * 2);
+  state.election_deadline = std::min(state.election_deadline, soon);
+}
+
 enum class Campaign { pre_vote, vote, handed_over };
 
 void ask_for_votes(State& state, Campaign campaign, Term term, LogWriteId write, Output& out) {
@@ -125,10 +138,7 @@ void on_election_deadline(State& state, Output& out) {
 void forget_leader(State& state, Output& out) {
   log_line(out, LogLevel::info, "leader out of reach -> forget it", {{"leader", state.leader}, {"term", state.term}});
   become_follower(state, state.term, MemberId(), out);
-  // The delay is random, because all followers lose the leader at the same time.
-  const Duration interval = state.config.heartbeat_interval;
-  const Instant soon = state.now + state.deadlines.between(interval, interval * 2);
-  state.election_deadline = std::min(state.election_deadline, soon);
+  campaign_soon(state);
 }
 
 Instant election_due_at(const State& state) { return may_campaign(state) ? state.election_deadline : Instant::never(); }
@@ -188,6 +198,7 @@ void on_vote_request(State& state, MemberId from, const VoteRequest& request, Ou
     return refuse(state, from, request, "vote asked for an old term -> refuse", out);
   }
   if (!request.pre_vote && state.vote != MemberId() && state.vote != from) {
+    if (state.role == Role::candidate && precedes(state, from, request)) campaign_soon(state);
     return refuse(state, from, request, "vote asked but already given in this term -> refuse", out);
   }
   if (!is_up_to_date(state, request)) {
