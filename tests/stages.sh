@@ -192,6 +192,8 @@ stage_upgrade() {
     compile "released/$release/build" src/metastore
     check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
       build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
+    check "large transactions beside $release" /usr/bin/python3 tests/integration/large_answers_test.py \
+      build/gcc/src/metastore build/gcc/tests/integration/rpc.descriptors --older "$tree/build/src/metastore"
   done
 }
 

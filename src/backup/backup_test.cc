@@ -200,7 +200,7 @@ TEST_CASE("a key that is deleted and compacted during a snapshot stays deleted i
 }
 
 TEST_CASE("a snapshot ends when too many erases wait for it") {
-  Rig rig({.backup_erases_max = 5});
+  Rig rig({.pinned_bytes_max = 5});
   rig.open();
   rig.compact();
   rig.write_on();

@@ -24,7 +24,7 @@ constexpr std::size_t transaction_bytes = 16 << 20;
 
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
 StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::Logger* sink) {
-  const auto records = records_by_revision(store);
+  const auto records = records_by_revision(store, store.compact_revision());
 
   Progress progress(sink, "writing the data directory", records.size());
   RowWriter rows;

@@ -8,15 +8,28 @@
 namespace metastore::recorder {
 namespace {
 
+/// The number of all `names` if `name` is not among them.
+std::size_t place_of(std::string_view name, std::string_view names) {
+  std::size_t place = 0;
+  while (!names.empty() && take_field_name(names) != name) ++place;
+  return place;
+}
+
+/// Fields that had other names in 7a16fd9.
+std::string_view newer_name(std::string_view name) {
+  return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name;
+}
+
 /// An input for read_value().
 class BlockReader : public Decoder {
  public:
-  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction)
+  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction, const mvcc::Store* store = nullptr)
       : Decoder(block.fields),
         payloads_(block.payloads),
         is_anchor_(block.kind == BlockKind::anchor),
         log_(log),
-        redaction_(redaction) {}
+        redaction_(redaction),
+        store_(store) {}
 
   Turn turn() {
     now_ = now_ + Duration::nanoseconds(i64());
@@ -36,6 +49,13 @@ class BlockReader : public Decoder {
   void get(Bytes* value) { *value = boolean() ? payload() : Bytes::copy_of(bytes()); }
   void get(auth::Caller* caller) {
     if (boolean()) get_fields(*caller);
+  }
+  void get(mvcc::Record* record) {
+    const BytesView key = bytes();
+    mvcc::RevisionPair revision;
+    read_value(*this, revision);
+    *record = store_->get(key, mvcc::Moment(mvcc::RevisionPair{revision.main, revision.sub + 1}));
+    if (!*record) fail();
   }
   template <typename T>
   void get_fields(T& value) {
@@ -60,7 +80,7 @@ class BlockReader : public Decoder {
     read_value(reader, *static_cast<T*>(field));
   }
 
-  /// A field that the anchor does not have keeps its first value.
+  /// A field that the anchor does not have keeps its first value. Those that only 7a16fd9 had are skipped.
   void read_fields(std::string_view names, std::span<const Target> targets) {
     std::string_view saved = is_anchor_ ? saved_names() : names;
     if (saved == names) {
@@ -69,12 +89,15 @@ class BlockReader : public Decoder {
     }
     while (!saved.empty() && ok()) {
       const std::string_view name = take_field_name(saved);
-      std::size_t place = 0;
-      for (std::string_view rest = names; !rest.empty() && take_field_name(rest) != name;) ++place;
+      std::size_t place = place_of(name, names);
+      if (place == targets.size()) place = place_of(newer_name(name), names);
       if (place < targets.size()) {
         targets[place].read(*this, targets[place].field);
-      } else if (is_retired_limit(name)) {
+      } else if (is_retired_limit(name) || name == "txn_keys_read_") {
         u64();
+      } else if (name == "held_back_until_") {
+        Instant unused;
+        get(&unused);
       } else {
         fail_with("this build has no field " + std::string(name));
       }
@@ -110,6 +133,7 @@ class BlockReader : public Decoder {
   const bool is_anchor_;
   const LogEntries& log_;
   Redaction* const redaction_;
+  const mvcc::Store* const store_;  ///< Has the records of an anchor.
   Instant now_;
   LogIndex index_;
   std::vector<std::string_view> names_;
@@ -158,7 +182,7 @@ Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load(const Block& an
       (store.hash() != head_.store_hash && !has_other_values)) {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
-  BlockReader in(anchor, log, redaction_);
+  BlockReader in(anchor, log, redaction_, &store);
   Config config;
   read_value(in, config);
   if (!in.ok()) return in.failure();

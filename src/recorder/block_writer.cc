@@ -32,6 +32,11 @@ void BlockWriter::put(const auth::Caller* caller) {
   if (is_known) put_without(*caller, nullptr);
 }
 
+void BlockWriter::put(const mvcc::Record* record) {
+  bytes(record->key());
+  write_value(*this, record->revision());
+}
+
 void BlockWriter::put(const raft::Entry* entry) {
   payloads_.add(*entry, raft_);
   put_without(*entry, &entry->data);
@@ -106,9 +111,10 @@ Head head_of(const Replica& replica) {
           .incarnation = config.incarnation,
           .first_entry = replica.raft().compacted_index().next(),
           .revision = store.current_revision(),
-          .compacted = store.compact_revision(),
-          .store_hash = store.hash(),
-          .store_bytes = store.encoded_bytes()};
+          // The records of an anchor include those that readers pin.
+          .compacted = store.freed_revision(),
+          .store_hash = store.hash_if_compacted_at(store.freed_revision()),
+          .store_bytes = store.encoded_bytes() + store.unfreed_bytes()};
 }
 
 std::uint32_t state_digest(const Replica& replica) {

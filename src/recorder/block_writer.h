@@ -29,6 +29,8 @@ class BlockWriter : public Buffer {
   void put(const Instant* instant);
   void put(const Bytes* value);
   void put(const auth::Caller* caller);
+  /// By its key and revision, because an anchor has no records.
+  void put(const mvcc::Record* record);
   void put(const raft::Entry* entry);
   void put(const ClientRequest* request);
   void put(const ProposalForward* forward);

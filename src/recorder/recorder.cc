@@ -74,7 +74,7 @@ void Recorder::keep_records(Effects& effects) {
   if (effects.checkpoint.has_value()) {
     const mvcc::Store& store = replica_.store();
     // The ring shrinks as the erases grow, and that lets old erases go. Its last two files need a quarter of the size.
-    const Revision unneeded = erases_.weight() >= bytes_max_ / 4 * 3  ? store.compact_revision()
+    const Revision unneeded = erases_.weight() >= bytes_max_ / 4 * 3  ? store.freed_revision()
                               : erases_.weight() > bytes_max_ / 8 * 5 ? newest_compaction_
                                                                       : oldest_compaction_;
     erases_.exchange(*effects.checkpoint, store, unneeded);
@@ -90,7 +90,7 @@ void Recorder::keep_records(Effects& effects) {
 bool Recorder::wants_anchor(Instant now) const {
   if (!is_recording_) return writes_.empty() && now >= resumes_at_;
   const bool holds_too_much =
-      erases_.weight() > bytes_max_ / 8 * 5 && newest_compaction_ < replica_.store().compact_revision();
+      erases_.weight() > bytes_max_ / 8 * 5 && newest_compaction_ < replica_.store().freed_revision();
   return file_bytes_ >= bytes_max_ / ring_files + anchor_bytes_ || holds_too_much || ring_needs_anchor_ ||
          newest_compaction_ < erases_.released();
 }

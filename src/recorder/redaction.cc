@@ -75,12 +75,26 @@ void Redaction::apply(kv::Request& request) {
   Fields::visit(request, [this](std::string_view, kv::Method method, Bytes& message) { in_request(method, message); });
 }
 
-void Redaction::apply(SnapshotPart& part) {
-  RowWriter rows;
-  RowReader reader(are_rows(part.rows.view()) ? part.rows.view() : BytesView());
+RowWriter Redaction::in_rows(BytesView rows) {
+  RowWriter writer;
+  RowReader reader(are_rows(rows) ? rows : BytesView());
   while (const std::optional<Row> row = reader.next()) {
-    rows.put(row->table, row->key, row->table == Table::records ? in_record(*row->value).view() : *row->value);
+    writer.put(row->table, row->key, row->table == Table::records ? in_record(*row->value).view() : *row->value);
   }
+  return writer;
+}
+
+void Redaction::apply(RowWriter& writer) {
+  RowWriter rows = in_rows(RowWriter(writer).take().view());
+  if (is_decided_) writer = std::move(rows);
+}
+
+void Redaction::apply(ImageReader& reader) const {
+  if (is_decided_) reader.forget_state_hash();
+}
+
+void Redaction::apply(SnapshotPart& part) {
+  RowWriter rows = in_rows(part.rows.view());
   if (!is_decided_) return;
   part.rows = rows.take();
   part.checksum = part.state_hash = 0;

@@ -29,6 +29,9 @@ class Redaction {
   void apply(ClientRequest& request) { in_request(request.method, request.message); }
   void apply(kv::Request& request);
   void apply(SnapshotPart& part);
+  void apply(RowWriter& writer);
+  void apply(ImageReader& reader) const;
+  void apply(SnapshotSender::Transfer& transfer) const { transfer.checksum = is_decided_ ? 0 : transfer.checksum; }
   void apply(BackupRead& slice) const;
   void apply(StateHash& state) { in_hash(state.hash); }
   void apply(StateHashes::Point& point);
@@ -41,6 +44,7 @@ class Redaction {
 
   void in_command(raft::EntryType type, Bytes& data);
   void in_request(kv::Method method, Bytes& message);
+  RowWriter in_rows(BytesView rows);
   void in_hash(std::uint64_t& hash);
   Bytes replaced(Message kind, BytesView bytes, std::size_t skipped = 0);
   void replace(Message kind, char* bytes, std::size_t size, int depth);

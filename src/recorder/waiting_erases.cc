@@ -8,7 +8,7 @@ void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, R
   const Bytes others = checkpoint.rows.slice(0, checkpoint.rows.size() - checkpoint.erases_bytes);
   if (checkpoint.erases_bytes > 0) {
     const std::uint64_t freed = store.freed_bytes() - std::exchange(freed_bytes_, store.freed_bytes());
-    batches_.push_back({store.compact_revision(), std::string(checkpoint.rows.view().substr(others.size())),
+    batches_.push_back({store.freed_revision(), std::string(checkpoint.rows.view().substr(others.size())),
                         std::max(freed, 16 * checkpoint.erases_bytes)});
     weight_ += batches_.back().weight;
   }

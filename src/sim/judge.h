@@ -30,6 +30,7 @@
 #include "sim/history/locks.h"
 #include "sim/history/serializability.h"
 #include "sim/history/watches.h"
+#include "sim/judging/promptness.h"
 #include "sim/plan.h"
 #include "sim/world/counts.h"
 
@@ -67,6 +68,12 @@ inline ServiceTerms service_terms(const Plan& plan) {
           .disk_max = slow_write(plan)};
 }
 
+/// The limits as they hold for the requests that a member prefers.
+inline Limits widest(Limits limits, const Tuning& tuning) {
+  if (tuning.prefers_revocations) limits.proposals_pending_max *= 2;
+  return limits;
+}
+
 class Judge {
  public:
   Judge(const Plan& plan, Duration reply_patience)
@@ -75,12 +82,15 @@ class Judge {
         commits_(durable_logs_, plan.members),
         lease_terms_(lease_terms(plan)),
         service_(service_terms(plan)),
+        promptness_(service_terms(plan)),
         access_(plan.token_ttl) {}
 
   void fail(Violation violation) {
     // These need to know every call of a member, and a forked one has calls from its recording.
     const std::string_view oracle = violation.oracle;
-    if (plan_.origin != nullptr && (oracle == "law 5" || oracle == "O10" || oracle == "leaderless")) return;
+    const bool needs_all_calls =
+        oracle == "law 5" || oracle == "O10" || oracle == "leaderless" || oracle == "whole answers";
+    if (plan_.origin != nullptr && needs_all_calls) return;
     if (!violation_) violation_ = std::move(violation);
   }
   const std::optional<Violation>& violation() const { return violation_; }
@@ -90,7 +100,7 @@ class Judge {
 
   /// Checks the requests and replies of one replica. Times are by the member's clock.
   ReplyChecker& replies_of(MemberId member) {
-    return replies_.try_emplace(member, plan_.limits, reply_patience_).first->second;
+    return replies_.try_emplace(member, widest(plan_.limits, plan_.tuning), reply_patience_).first->second;
   }
   void on_applied(Instant now, std::uint64_t life, LogIndex applied, std::uint64_t hash) {
     take(replay_.on_applied(now, life, applied, hash));
@@ -104,6 +114,7 @@ class Judge {
   std::map<LogIndex, Fingerprint>& backed_up() { return backed_up_; }
   LeaseLog& lease_log() { return lease_log_; }
   ServiceChecker& service() { return service_; }
+  PromptnessChecker& promptness() { return promptness_; }
   AccessChecker& access() { return access_; }
   void on_crash(MemberId member) {
     replies_of(member).on_crash();
@@ -157,6 +168,7 @@ class Judge {
   WatchCounts watches_;
   const LeaseTerms lease_terms_;
   ServiceChecker service_;
+  PromptnessChecker promptness_;
   AccessChecker access_;
   LeaseCounts leases_;
   HashCounts hashes_;

@@ -323,6 +323,8 @@ void Machine::count(Counts& counts) const {
 
   if (around_.plan.machines() == 1) return;
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  const std::uint64_t older_boots = around_.plan.tuning.older_boots;
+  counts.add("fault: members upgraded", older_boots > 0 && boots_ > older_boots && !is_newcomer_);
   counts.add("fault: messages between members lost", messages().lost);
   counts.add("fault: messages between members repeated", messages().repeated);
   counts.add("fault: messages between members late", messages().late);
@@ -352,6 +354,13 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
   options.config.compaction_pause = tuning.compaction_pause;
   options.config.checkpoint_records = tuning.checkpoint_records;
   options.config.corruption_checks = {tuning.checks_at_start, tuning.check_interval, tuning.compaction_check_interval};
+  options.config.is_unhealthy_in_defragment = tuning.is_unhealthy_in_defragment;
+  options.config.prefers_revocations = tuning.prefers_revocations;
+  options.config.has_fast_keep_alives = tuning.has_fast_keep_alives;
+  if (boots_ <= tuning.older_boots && !is_newcomer_) {
+    options.config.version =
+        published_version(around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release);
+  }
   options.config.erases_wait = tuning.trace_bytes > 0;
   options.config.is_redacted = around_.plan.origin != nullptr && around_.plan.origin->is_redacted;
   options.config.token_ttl = around_.plan.token_ttl;

@@ -73,6 +73,10 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("check_interval", plan.tuning.check_interval);
   field("compaction_check_interval", plan.tuning.compaction_check_interval);
   field("trace_bytes", plan.tuning.trace_bytes);
+  field("is_unhealthy_in_defragment", plan.tuning.is_unhealthy_in_defragment);
+  field("prefers_revocations", plan.tuning.prefers_revocations);
+  field("has_fast_keep_alives", plan.tuning.has_fast_keep_alives);
+  field("older_boots", plan.tuning.older_boots);
   field("quota_bytes", plan.quota_bytes);
   field("makes_room", plan.makes_room);
   field("traffic_percent", plan.traffic_percent);

@@ -76,6 +76,9 @@ void Simulation::judge_service() {
   }
   if (std::exchange(message_faults_, message_faults) != message_faults) service.on_message_fault(world_.now());
   if (std::exchange(cuts_, network_.changes()) != network_.changes()) service.on_fault(world_.now());
+  if (PromptnessChecker& promptness = judge_.promptness(); promptness.is_due(world_.now(), service.disturbed_at())) {
+    judge_.take(promptness.judge(world_.now(), service.disturbed_at(), running_members()));
+  }
   if (world_.now() < service.due()) return;
   if (auto violation = service.judge(world_.now(), running_members()))
     judge_.fail(final_phase_.with_recoverability(*violation));

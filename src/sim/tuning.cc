@@ -15,6 +15,10 @@ Tuning draw_tuning(std::uint64_t seed) {
   if (prng.chance(1, 8)) tuning.check_interval = interval();
   if (prng.chance(1, 8)) tuning.compaction_check_interval = interval();
   if (prng.chance(1, 4)) tuning.trace_bytes = std::uint64_t{16'384} << prng.below(8);
+  tuning.is_unhealthy_in_defragment = prng.chance(1, 4);
+  tuning.prefers_revocations = prng.chance(1, 4);
+  tuning.has_fast_keep_alives = prng.chance(1, 4);
+  if (prng.chance(1, 4)) tuning.older_boots = 1 + prng.below(2);
   return tuning;
 }
 

@@ -17,6 +17,11 @@ struct Tuning {
   Duration check_interval;
   Duration compaction_check_interval;
   std::uint64_t trace_bytes = 0;  ///< --trace-size.
+  bool is_unhealthy_in_defragment = false;
+  bool prefers_revocations = false;
+  bool has_fast_keep_alives = false;
+  std::uint64_t older_boots =
+      0;  ///< So many first starts of each founding member are of a release with fewer commands.
 };
 
 Tuning draw_tuning(std::uint64_t seed);

@@ -53,6 +53,8 @@ else
   test('beside etcd and with gRPC', skip, args: 'they need the package libgrpc++-dev and build/etcd',
     suite: 'integration')
 endif
+test('large answers', grpc_python, suite: 'integration', timeout: 180,
+  args: [python_test.full_path(), files('large_answers_test.py'), metastore, descriptors])
 test('hostile', python_test, args: [integration[4], metastore, load_client], suite: 'integration', timeout: 180)
 test('backpressure', python_test, args: [files('backpressure_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)

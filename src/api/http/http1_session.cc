@@ -148,8 +148,8 @@ void Http1Session::begin_response(const HttpResponse& head) {
 void Http1Session::send(std::string_view part) {
   if (part.empty()) return;
   if (is_web_socket()) {
-    if (part.ends_with('\n')) part.remove_suffix(1);
-    web_socket_.send(part, out_);
+    const bool ends_message = part.ends_with('\n');
+    web_socket_.send(part.substr(0, part.size() - ends_message), ends_message, out_);
   } else if (framing_ == Framing::chunks) {
     std::array<char, 16> size{};
     out_.append(size.data(), std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr);

@@ -11,6 +11,9 @@
 
 namespace metastore::api {
 
+/// A larger message of a stream is converted and sent in pieces.
+constexpr std::size_t whole_message_bytes_max = 4 << 20;
+
 HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out,
                    port::Task& on_ready, Format format)
     : options_(options),
@@ -161,7 +164,7 @@ bool HttpCall::convert_part(std::uint64_t bytes_max) {
   BytesView fields = part.bytes.view();
   if (rpc_.streams_responses) {
     fields = message_.append(fields);
-    if (!part.ends_message) return true;
+    if (!part.ends_message && message_.size() < whole_message_bytes_max) return true;
   }
   const auto is_finished =
       visit([&](auto& format) { return format.write(fields, part.ends_message, response_, bytes_max); }, format_);

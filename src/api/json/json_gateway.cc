@@ -122,8 +122,11 @@ Result<bool, GrpcStatus> JsonCall::write(BytesView fields, bool ends_message, Ht
                                          std::size_t bytes_max) {
   response.content_type = json_text;
   if (rpc_.streams_responses) {
-    response.body += R"({"result":)";
-    append_json(response.body, rpc_.response, fields);
+    if (!std::exchange(is_within_message_, !ends_message)) response.body += R"({"result":)";
+    writer_.add(fields);
+    writer_.write(response.body, std::string::npos);
+    if (!ends_message) return true;
+    std::exchange(writer_, JsonWriter(rpc_.response)).end(response.body);
     response.body += "}\n";
     return true;
   }

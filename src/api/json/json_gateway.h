@@ -57,7 +57,8 @@ class JsonCall {
   const RpcType& rpc_;
   std::string requests_;
   std::size_t requests_at_ = 0;
-  JsonWriter writer_;  ///< Of a unary response.
+  JsonWriter writer_;
+  bool is_within_message_ = false;  ///< Of a stream.
 };
 
 }  // namespace metastore::api

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/base64.h"
+#include "core/base/encoder.h"
 #include "core/base/utf8.h"
 #include "core/kv/message.h"
 
@@ -69,34 +70,45 @@ void append_scalar(std::string& out, const FieldType& field, const kv::WireReade
 
 void JsonWriter::add(BytesView fields) {
   ASSERT(!has_input_);
-  Level& top = levels_.front();
-  const bool has_header = !top.type->fields.empty() && top.type->fields.front().name == "header";
-  if (has_header) merged_ = merge_headers(fields);
-  top.fields = kv::WireReader(merged_.empty() ? fields : merged_.view());
+  const MessageType& type = *levels_.front().type;
+  const bool has_header = position_ == 0 && !type.fields.empty() && type.fields.front().name == "header";
+  merged_ = has_header ? merge_headers(fields) : Bytes();
+  input_ = merged_.empty() ? fields : merged_.view();
   has_input_ = true;
 }
 
 void JsonWriter::write(std::string& out, std::size_t bytes_max) {
   while (has_input_ && out.size() < bytes_max) {
-    if (levels_.back().fields.next()) {
+    if (levels_.size() > 1 && levels_.back().end == position_) {
+      close_level(out);
+    } else if (input_.empty()) {
+      has_input_ = false;
+    } else {
       write_field(out);
-      continue;
     }
-    ASSERT(levels_.back().fields.ok());
-    has_input_ = levels_.size() > 1;
-    if (has_input_) close_level(out);
   }
 }
 
 void JsonWriter::write_field(std::string& out) {
   Level& level = levels_.back();
-  const kv::WireReader& value = level.fields;
+  Decoder head(input_);
+  const std::uint64_t tag = head.u64();
+  const std::uint64_t value_or_length = head.u64();
   const auto found = std::find_if(level.type->fields.begin(), level.type->fields.end(),
-                                  [&](const FieldType& one) { return one.number == value.tag() >> 3; });
+                                  [&](const FieldType& one) { return one.number == tag >> 3; });
+  // The contents of a message are the next fields, and may come with later input.
+  std::size_t size = varint_size(tag) + varint_size(value_or_length);
+  kv::WireReader value(input_);
+  if (found == level.type->fields.end() || found->kind != FieldKind::message) {
+    ASSERT(value.next());
+    if (tag % 8 != 0) size = static_cast<std::size_t>(value.bytes().end() - input_.begin());
+  }
+  input_.remove_prefix(size);
+  position_ += size;
   // A leader of a later version may have added a field.
   if (found == level.type->fields.end()) return;
   const FieldType& field = *found;
-  if (!field.keeps_zero() && (field.has_length() ? value.bytes().empty() : value.u64() == 0)) return;
+  if (!field.keeps_zero() && value_or_length == 0) return;
   if (level.last == &field && field.is_repeated) {
     out += ',';
   } else {
@@ -106,7 +118,7 @@ void JsonWriter::write_field(std::string& out) {
   }
   level.last = &field;
   if (field.kind != FieldKind::message) return append_scalar(out, field, value);
-  levels_.push_back({.type = field.message, .fields = kv::WireReader(value.bytes())});
+  levels_.push_back({.type = field.message, .end = position_ + value_or_length});
 }
 
 void JsonWriter::close_level(std::string& out) {

@@ -22,7 +22,8 @@ class JsonWriter {
  public:
   explicit JsonWriter(const MessageType& type) { levels_.push_back({.type = &type}); }
 
-  /// Takes the next whole fields of the message. They must stay valid until they are written. Requires: !has_input().
+  /// Takes the next bytes of the message. They must stay valid until they are written.
+  /// Requires: !has_input(). The bytes end between two fields, which may be those of an embedded message.
   void add(BytesView fields);
   bool has_input() const { return has_input_; }
   /// Appends to `out` until the input is used up, or `out` has reached `bytes_max`.
@@ -33,7 +34,7 @@ class JsonWriter {
  private:
   struct Level {
     const MessageType* type = nullptr;
-    kv::WireReader fields{{}};
+    std::uint64_t end = 0;            ///< The position at which an embedded message ends.
     const FieldType* last = nullptr;  ///< The field that was written last.
   };
 
@@ -42,6 +43,8 @@ class JsonWriter {
 
   absl::InlinedVector<Level, 4> levels_;  ///< The message, and the open ones within it.
   Bytes merged_;                          ///< The input, if its headers had to be merged.
+  BytesView input_;
+  std::uint64_t position_ = 0;  ///< Of the input, in the message.
   bool has_input_ = false;
 };
 

@@ -51,8 +51,8 @@ constexpr std::pair<ErrorCode, int> exact_statuses[] = {
 KeyCall::KeyCall(KeyRequest request, BytesView value)
     : request_(std::move(request)), store_request_(store_request_for(request_, value)) {}
 
-Result<bool, GrpcStatus> KeyCall::write(BytesView fields, bool, HttpResponse& response, std::size_t) {
-  if (request_.kind == KeyKind::watch) return write_events(fields, response);
+Result<bool, GrpcStatus> KeyCall::write(BytesView fields, bool ends_message, HttpResponse& response, std::size_t) {
+  if (request_.kind == KeyKind::watch) return write_events(fields, ends_message, response);
   if (request_.kind == KeyKind::list) {
     write_lines(fields, response);
   } else {
@@ -97,7 +97,7 @@ void KeyCall::write_lines(BytesView fields, HttpResponse& response) const {
   }
 }
 
-Result<bool, GrpcStatus> KeyCall::write_events(BytesView message, HttpResponse& response) const {
+Result<bool, GrpcStatus> KeyCall::write_events(BytesView message, bool ends_message, HttpResponse& response) {
   const WatchView watch = view_watch(message);
   if (watch.error) return status_of(*watch.error);
   response.content_type = "text/event-stream";
@@ -116,18 +116,16 @@ Result<bool, GrpcStatus> KeyCall::write_events(BytesView message, HttpResponse& 
     end_with_id(header_of(message).revision, 0);
   }
   // A message has all events of its revisions.
-  std::int64_t count = 0;
   for (std::size_t i = 0; i < watch.events.size(); ++i) {
     const EventView& event = watch.events[i];
     const std::int64_t revision = event.kv.mod_revision;
-    const bool is_seen = revision == start.revision && count < start.events_seen;
-    const bool is_last = i + 1 == watch.events.size() || watch.events[i + 1].kv.mod_revision != revision;
-    count = is_last ? 0 : count + 1;
-    if (is_seen) continue;
+    seen_ = {revision, revision == seen_.revision ? seen_.events_seen + 1 : 1};
+    if (revision == start.revision && seen_.events_seen <= start.events_seen) continue;
+    const bool is_last = i + 1 == watch.events.size() ? ends_message : watch.events[i + 1].kv.mod_revision != revision;
     out += event.is_delete ? "event: delete\ndata: " : "event: put\ndata: ";
     append_json(out, mvccpb_KeyValue, event.kv.encoded);
     out += '\n';
-    end_with_id(revision, count);
+    end_with_id(revision, is_last ? 0 : seen_.events_seen);
   }
   return true;
 }

@@ -36,10 +36,11 @@ class KeyCall {
   HttpResponse value_response(BytesView message) const;
   HttpResponse change_response(BytesView message) const;
   void write_lines(BytesView fields, HttpResponse& response) const;
-  Result<bool, GrpcStatus> write_events(BytesView message, HttpResponse& response) const;
+  Result<bool, GrpcStatus> write_events(BytesView message, bool ends_message, HttpResponse& response);
 
   KeyRequest request_;
   StoreRequest store_request_;
+  EventPosition seen_ = {};  ///< The last event of a watch, counted within its revision.
 };
 
 }  // namespace metastore::api

@@ -108,15 +108,17 @@ void LockService::on_chunk(Call& call, const Chunk& chunk) {
   if (chunk.message_bytes > 0) call.message_bytes = chunk.message_bytes;
   const std::uint64_t before = call.arriving.size();
   for (const Bytes& part : chunk.parts) call.arriving += part.view();
-  if (!call.is_watching) return store_.post(StreamDrained{chunk.id, call.arriving.size() - before});
-  if (call.arriving.size() < call.message_bytes) return;
-  call.answers.emplace_back(Bytes::copy_of(std::exchange(call.arriving, {})));
+  const std::uint64_t bytes = call.arriving.size() - before;
+  // A watch gets the credit for the end of a message once the recipe has taken it. For the rest, it cannot wait.
+  if (!call.is_watching || call.arriving.size() < call.message_bytes)
+    return store_.post(StreamDrained{chunk.id, bytes});
+  call.answers.emplace_back(Bytes::copy_of(std::exchange(call.arriving, {})), bytes);
   advance(call);
 }
 
 void LockService::on_step_end(Call& call, StoreAnswer answer) {
   forget_step(call);
-  call.answers.push_back(std::move(answer));
+  call.answers.emplace_back(std::move(answer), 0);
   advance(call);
 }
 
@@ -129,9 +131,10 @@ void LockService::forget_step(Call& call) {
 void LockService::advance(Call& call) {
   if (!call.has_ended) send_responses(call);
   while (!call.has_ended && call.responses.empty() && !call.answers.empty()) {
-    const StoreAnswer answer = std::move(call.answers.front());
+    const StoreAnswer answer = std::move(call.answers.front().first);
+    const std::uint64_t undrained_bytes = call.answers.front().second;
     call.answers.pop_front();
-    if (call.is_watching) store_.post(StreamDrained{*call.step, answer.value().size()});
+    if (call.is_watching) store_.post(StreamDrained{*call.step, undrained_bytes});
     follow(call, visit([&](auto& recipe) { return recipe.on_answer(answer); }, *call.recipe));
   }
   if (call.has_ended) clean_up(call);
@@ -189,9 +192,9 @@ void LockService::clean_up(Call& call) {
   if (acquisition != nullptr) {
     // The answer to the step that was under way tells what there is to clean up.
     const bool is_first = call.clean_ups++ == 0;
-    if (is_first && !call.answers.empty()) acquisition->on_answer(call.answers.front());
-    const bool is_due = is_first || (call.clean_ups <= clean_up_attempts_max && !call.answers.front() &&
-                                     is_transient(call.answers.front().error()));
+    if (is_first && !call.answers.empty()) acquisition->on_answer(call.answers.front().first);
+    const bool is_due = is_first || (call.clean_ups <= clean_up_attempts_max && !call.answers.front().first &&
+                                     is_transient(call.answers.front().first.error()));
     if (const auto request = acquisition->clean_up(); request && is_due) return begin_step(call, {*request});
   }
   held_bytes_ -= call.held_bytes;

@@ -62,8 +62,9 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
     bool is_watching = false;            ///< The step is a stream.
     std::string arriving = {};           ///< The chunks of one message of the step.
     std::uint64_t message_bytes = 0;
-    std::deque<StoreAnswer> answers = {};  ///< They wait while `responses` do.
-    std::deque<Bytes> responses = {};      ///< They wait for credit.
+    /// They wait while `responses` do. Each has the bytes for which its watch has had no credit yet.
+    std::deque<std::pair<StoreAnswer, std::uint64_t>> answers = {};
+    std::deque<Bytes> responses = {};  ///< They wait for credit.
     std::uint64_t undrained_bytes = 0;
     bool has_ended = false;  ///< For the caller.
     bool has_succeeded = false;

@@ -44,10 +44,9 @@ struct LockRig final : port::ClientExecutor {
     return last_id;
   }
   Bytes execute(const StoreRequest& request) {
-    return store
-        .apply(kv::encode_command(std::uint64_t{1} << 63, request.method, request.message.view()).view(), {},
-               loop.now())
-        .reply.value();
+    const Bytes command = kv::encode_command(std::uint64_t{1} << 63, request.method, request.message.view());
+    kv::Applied applied = store.apply(command.view(), {}, loop.now());
+    return applied.answer.has_value() ? applied.answer->whole(store.store()) : applied.reply.value();
   }
   ClientRequest take_step() {
     REQUIRE(inbox.requests.size() == 1);
@@ -76,7 +75,7 @@ TEST_CASE("Observe reports a former leader with a revision at which it led") {
   LockRig rig;
   const auto read = [&](const RecipeStep& step) {
     const StoreRequest& range = step.requests.front();
-    return rig.store.read(kv::decode(range.method, range.message, {}).value(), {}, {});
+    return rig.store.list(kv::decode(range.method, range.message, {}).value(), {}).value().whole(rig.store.store());
   };
   Observation observation("n");
   CHECK(observation.on_answer(read(observation.begin())).responses.empty());

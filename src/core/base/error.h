@@ -46,6 +46,8 @@ enum class Outcome : std::uint8_t {
   X(value_provided, invalid_argument, "etcdserver: value is provided", refused)                                     \
   X(lease_provided, invalid_argument, "etcdserver: lease is provided", refused)                                     \
   X(too_many_ops, invalid_argument, "etcdserver: too many operations in txn request", refused)                      \
+  X(reply_lost, resource_exhausted, "metastore: the request was executed, but its reply is too large or too slow",  \
+    unknown)                                                                                                        \
   X(txn_too_large, invalid_argument, "metastore: a txn reads at most 100000 keys and 32 MiB", refused)              \
   X(duplicate_key, invalid_argument, "etcdserver: duplicate key given in txn request", refused)                     \
   X(invalid_sort_option, invalid_argument, "etcdserver: invalid sort option", refused)                              \

@@ -19,11 +19,7 @@ namespace metastore {
     "committed but not yet applied; beyond it: too many requests, as in etcd")                                         \
   X(proposals_pending_max, 500'000, "requests", "proposals that wait for their commit; beyond it: too many requests")  \
   X(reads_pending_max, 500'000, "requests", "linearizable reads that wait; beyond it: too many requests")              \
-  X(txn_keys_at_once, 1'000, "keys", "a transaction that looks at more keys waits for its turn")                       \
-  X(large_txn_rest_ns, 1'400, "nanoseconds",                                                                           \
-    "pause after a large transaction, per key that it looked at, while others propose")                                \
-  X(large_txns_pending_max, 64, "transactions",                                                                        \
-    "large transactions that wait for their turn; beyond it: too many requests")                                       \
+  X(txn_keys_at_once, 10'000, "keys", "a transaction that compares more keys waits for its turn")                      \
   X(apply_bytes_a_step, 1'048'576, "bytes", "entries applied in one step, which keeps a step near 1 ms")               \
   X(compact_records_a_step, 2'000, "records",                                                                          \
     "records that compaction looks at in one step, which keeps a step near 1 ms")                                      \
@@ -38,8 +34,6 @@ namespace metastore {
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
   X(log_bytes_max, 67'108'864, "bytes", "applied entries kept in memory for slow followers")                           \
-  X(log_held_bytes_max, 268'435'456, "bytes",                                                                          \
-    "the same while a peer receives a snapshot, so that it does not need another one")                                 \
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
   X(snapshot_window_bytes, 1'048'576, "bytes", "of a snapshot, sent to a peer and not yet durable there")              \
   X(snapshot_bytes_a_step, 262'144, "bytes",                                                                           \
@@ -47,14 +41,9 @@ namespace metastore {
   X(snapshot_keys_a_step, 5'000, "keys", "looked at for snapshots in one step, which keeps a step near 1 ms")          \
   X(snapshot_silence_ms, 10'000, "milliseconds",                                                                       \
     "without a message from the peer that receives a snapshot; then it is given up")                                   \
-  X(snapshot_hold_ms, 600'000, "milliseconds",                                                                         \
-    "a compaction waits this long for snapshots that still read what it frees")                                        \
-  X(snapshot_held_bytes_max, 268'435'456, "bytes",                                                                     \
-    "compacted, but still read by snapshots; beyond it the snapshots are given up")                                    \
   X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
   X(backup_slice_bytes, 262'144, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")     \
   X(backup_rest_us, 4'000, "microseconds", "pause between two such slices while entries are applied")                  \
-  X(backup_erases_max, 2'000'000, "rows", "compacted, but kept for Snapshot calls; beyond it the calls are ended")     \
   X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
   X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \
@@ -85,7 +74,8 @@ namespace metastore {
     "of large lists, sent but not yet taken; the more there are, the less each list may send")                         \
   X(ranges_held_bytes, 67'108'864, "bytes", "requests and sorted keys of lists; beyond it: too many requests")         \
   X(reply_bytes_max, 2'147'483'647, "bytes", "one reply; gRPC clients accept no more, and etcd sends no more")         \
-  X(compaction_wait_ms, 3'000, "ms", "a compaction waits this long for lists that still read what it frees")           \
+  X(pinned_bytes_max, 2'147'483'648, "bytes",                                                                          \
+    "of compacted history or log kept for readers, by default the quota; beyond it the oldest ends")                   \
   X(stream_credit_bytes, 1'048'576, "bytes", "sent on one stream and not yet taken by the client's connection")        \
   X(header_bytes_max, 65'536, "bytes", "request headers of one stream or HTTP/1.1 request")                            \
   X(connection_reply_bytes_max, 16'777'216, "bytes",                                                                   \
@@ -109,7 +99,8 @@ namespace metastore {
   X(watchers_bytes_max, 1'073'741'824, "bytes",                                                                        \
     "keys and positions of all watchers; beyond it new watchers are canceled")                                         \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
-  X(watch_response_bytes, 262'144, "bytes", "history read for lagging watchers in one step; revisions are not split")  \
+  X(watch_response_bytes, 262'144, "bytes",                                                                            \
+    "history read for watchers in one step; a larger revision is sent in parts")                                       \
   X(tokens_max, 500'000, "tokens", "known to one member; beyond it the least recently used one is forgotten")          \
   X(passwords_pending_max, 20'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")     \
   X(password_cache_ms, 60'000, "milliseconds", "a successful password check is remembered this long; 0: never")        \
@@ -139,7 +130,8 @@ namespace metastore {
 /// Limits of released versions that no longer exist. --limits, traces and scenarios may still name them, without
 /// effect.
 inline constexpr std::string_view retired_limits[] = {
-    "others_read_bytes",
+    "backup_erases_max",  "compaction_wait_ms", "large_txn_rest_ns",       "large_txns_pending_max",
+    "log_held_bytes_max", "others_read_bytes",  "snapshot_held_bytes_max", "snapshot_hold_ms",
 };
 
 struct Limits {

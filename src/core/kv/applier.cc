@@ -7,16 +7,18 @@
 #include "core/kv/auth_service.h"
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
-#include "core/kv/range.h"
-#include "core/kv/txn.h"
+#include "core/kv/selection.h"
 
 namespace metastore::kv {
 namespace {
 
-template <typename Response>
-Result<Bytes> reply(const Header& header, const Result<Response>& response) {
-  if (!response) return response.error();
-  return encode(header, response.value());
+/// A budget that no command uses up, and to which the work so far can be added.
+constexpr std::uint64_t any_work_bytes = UINT64_MAX / 2;
+
+Result<Revision> revision_to_read(const mvcc::Store& store, const RangeRequest& request) {
+  if (request.revision <= 0) return store.current_revision();
+  if (const Status<> readable = store.check_readable(Revision(request.revision)); !readable) return readable.error();
+  return Revision(request.revision);
 }
 
 }  // namespace
@@ -26,9 +28,14 @@ Applier::~Applier() = default;
 
 Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now) {
   if (const auto* asked = get_if<RangeRequest>(&request.body())) {
-    const Result<RangeResponse> response = range(View(store_), *asked);
-    if (response) counts_.add(*asked);
-    return reply(header, response);
+    ASSERT(asked->range.is_single());
+    const Result<Revision> revision = revision_to_read(store_, *asked);
+    if (!revision) return revision.error();
+    counts_.add(*asked);
+    const mvcc::Record record = store_.get(asked->range.key, revision.value());
+    const bool is_shown = record && !asked->count_only && passes(*asked, record);
+    return encode(header, GetResponse{store_.current_revision(), is_shown ? record : mvcc::Record(), shown(*asked),
+                                      static_cast<bool>(record)});
   }
   if (const auto* asked = get_if<LeaseTimeToLiveRequest>(&request.body())) {
     if (!lessor_.is_primary()) return ErrorCode::leader_changed;
@@ -45,17 +52,7 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
   if (holds_alternative<LeaseLeasesRequest>(request.body())) {
     return encode(header, LeaseLeasesResponse{store_.current_revision(), lessor_.list()});
   }
-  if (const auto* asked = get_if<AuthRequest>(&request.body())) {
-    return auth_response(accounts_, *asked, header, store_.current_revision());
-  }
-  const auto* txn = get_if<TxnRequest>(&request.body());
-  ASSERT(txn != nullptr);
-  ASSERT(is_read_only(*txn));
-  TxnWork work;
-  const Result<TxnResponse> response = read_txn(store_, *txn, work);
-  txn_keys_read_ += work.keys;
-  if (response) counts_.add(*txn, response.value());
-  return reply(header, response);
+  return auth_response(accounts_, get_as<AuthRequest>(request.body()), header, store_.current_revision());
 }
 
 void Applier::on_loaded() {
@@ -65,10 +62,22 @@ void Applier::on_loaded() {
   });
 }
 
-Result<Listing> Applier::list(Request request, const Header& header) {
-  Result<Listing> listing = Listing::begin(store_, std::move(request), header);
-  if (listing) counts_.add(RangeRequest());
-  return listing;
+Result<Answer> Applier::list(const Request& request, const Header& header) {
+  if (const auto* txn = get_if<TxnRequest>(&request.body())) {
+    ASSERT(is_read_only(*txn));
+    Execution execution(state(), {*txn}, TxnRule::unbounded);
+    ASSERT(execution.go_on(any_work_bytes));
+    return execution.take_answer(header);
+  }
+  const auto& range = get_as<RangeRequest>(request.body());
+  const Result<Revision> revision = revision_to_read(store_, range);
+  if (!revision) return revision.error();
+  counts_.add(range);
+  std::vector<AnswerItem> items;
+  items.push_back({.of = AnswerItem::Of::range,
+                   .revision = store_.current_revision(),
+                   .listing = Listing(range, revision.value())});
+  return Answer(header, std::move(items), request.method() == Method::range_stream);
 }
 
 std::optional<ErrorCode> Applier::refusal_of(const Command& command, std::uint64_t cost) const {
@@ -110,8 +119,30 @@ AlarmResponse Applier::apply_alarm(const AlarmRequest& request, Applied& applied
   return response;
 }
 
-Applied Applier::apply(BytesView data, const Header& header, Instant now) {
-  const State state{store_, lessor_};
+Applied Applier::apply(BytesView command, const Header& header, Instant now) {
+  return *apply_some(command, header, now, any_work_bytes);
+}
+
+std::optional<Applied> Applier::apply_some(BytesView command, const Header& header, Instant now, std::uint64_t bytes) {
+  std::optional<Applied> applied = is_half_applied() ? std::exchange(half_applied_, {}) : begin(command, header, now);
+  if ((execution_ && !execution_->go_on(bytes)) || (revocation_ && !revocation_->go_on(bytes))) {
+    half_applied_ = std::exchange(applied, {});
+  } else if (execution_) {
+    Result<Answer> answer = execution_->take_answer(header);
+    if (answer) {
+      applied->answer = std::move(answer).value();
+    } else {
+      applied->reply = answer.error();
+    }
+    execution_.reset();
+  } else if (revocation_) {
+    applied->reply = encode(header, LeaseRevokeResponse{store_.current_revision()});
+    revocation_.reset();
+  }
+  return applied;
+}
+
+Applied Applier::begin(BytesView data, const Header& header, Instant now) {
   std::optional<Command> command = decode_command(data);
   ASSERT(command.has_value());
   Applied applied{.proposal_id = command->id, .reply = Bytes()};
@@ -122,21 +153,11 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
   }
   const Overloaded execute{
       [&](const PutRequest& request) {
-        const Result<PutResponse> response = put(state, request);
-        if (response) counts_.add(request);
-        applied.reply = reply(header, response);
+        const Result<PutResponse> response = put(state(), request);
+        applied.reply = response ? Result<Bytes>(encode(header, response.value())) : response.error();
       },
-      [&](const DeleteRangeRequest& request) {
-        counts_.add(request);
-        applied.reply = encode(header, delete_range(state, request));
-      },
-      [&](const TxnRequest& request) {
-        TxnWork work;
-        const Result<TxnResponse> response = write_txn(state, request, work);
-        txn_keys_read_ += work.keys;
-        if (response) counts_.add(request, response.value());
-        applied.reply = reply(header, response);
-      },
+      [&](const DeleteRangeRequest& request) { execution_.emplace(state(), Operation{request}, TxnRule::unbounded); },
+      [&](TxnRequest& request) { execution_.emplace(state(), Operation{std::move(request)}, command->rule); },
       [&](const CompactionRequest& request) {
         const Status<> compacted = store_.compact(Revision(request.revision));
         if (compacted) {
@@ -156,9 +177,11 @@ Applied Applier::apply(BytesView data, const Header& header, Instant now) {
         }
       },
       [&](const LeaseRevokeRequest& request) {
-        const Result<LeaseRevokeResponse> response = revoke(state, LeaseId(request.id));
-        if (response) counts_.deletes += response.value().deleted;
-        applied.reply = reply(header, response);
+        if (lessor_.exists(LeaseId(request.id))) {
+          revocation_.emplace(state(), LeaseId(request.id));
+        } else {
+          applied.reply = ErrorCode::lease_not_found;
+        }
       },
       [&](const AlarmRequest& request) { applied.reply = encode(header, apply_alarm(request, applied)); },
       [&](const AuthRequest& request) {

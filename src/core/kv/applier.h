@@ -16,11 +16,12 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/alarms.h"
+#include "core/kv/answer.h"
 #include "core/kv/command.h"
 #include "core/kv/counts.h"
-#include "core/kv/listing.h"
 #include "core/kv/request.h"
 #include "core/kv/response.h"
+#include "core/kv/txn.h"
 #include "core/lease/lessor.h"
 #include "core/mvcc/store.h"
 
@@ -29,7 +30,8 @@ namespace metastore::kv {
 /// What one log entry did, besides changing the store.
 struct Applied {
   std::uint64_t proposal_id = 0;
-  Result<Bytes> reply;  ///< The response's protobuf message; empty if there is none.
+  Result<Bytes> reply;           ///< The response's protobuf message; empty if there is none.
+  std::optional<Answer> answer;  ///< In place of the message, for a txn or a delete.
   std::optional<MemberAttributes> member_attributes;
   std::optional<std::string> cluster_version;
   bool is_state_hash_point = false;
@@ -58,22 +60,25 @@ class Applier {
   const Counts& counts() const { return counts_; }
 
   /// Answers from the current state. request.consistency() has decided whether that state may be stale.
-  /// Requires: the request is a range, a read-only txn, or a read of leases, users or roles. It is authorized.
-  /// Errors: those of range() and read_txn(); leader_changed for a time to live if this member is not the leader.
+  /// Requires: the request is a range of one key, or a read of leases, users or roles. It is authorized.
+  /// Errors: future_revision, compacted; leader_changed for a time to live if this member is not the leader.
   Result<Bytes> read(const Request& request, const Header& header, Instant now);
-
-  /// Begins a listing that gives the same answer as read() in several steps.   Requires and Errors: as for
-  /// Listing::begin().
-  Result<Listing> list(Request request, const Header& header);
+  /// The same for any range and for a read-only txn.   Errors: future_revision, compacted.
+  Result<Answer> list(const Request& request, const Header& header);
 
   /// Executes the command of a committed entry, and refuses what a raised alarm or its caller's permissions forbid.
   /// Only tokens and a leader's leases use `now`.
   /// Requires: `command` was encoded by core/kv/command.h. A damaged command is a bug, or damage that the log's
   /// checksums missed.
   Applied apply(BytesView command, const Header& header, Instant now);
+  /// The same, but a command that compares or deletes many keys stops after `bytes` of work, and there is no result
+  /// yet. The next call must then pass the same bytes, at the same address.
+  std::optional<Applied> apply_some(BytesView command, const Header& header, Instant now, std::uint64_t bytes);
+  /// Whether a command has stopped in the middle. Leases may have lost some of their keys; nothing else shows it.
+  bool is_half_applied() const { return execution_.has_value() || revocation_.has_value(); }
 
-  /// The number of keys that transactions have looked at since the start. The caller uses it to end a step in time.
-  std::uint64_t txn_keys_read() const { return txn_keys_read_; }
+  /// See State. The caller uses it to end a step in time.
+  std::uint64_t work_bytes() const { return work_bytes_; }
 
   /// Covers the store, the leases, the alarms, users and roles.
   std::uint64_t hash() const { return store_.hash() + lessor_.hash() + alarms_.hash() + accounts_.hash(); }
@@ -81,16 +86,19 @@ class Applier {
   /// Continues the counters of the applier that this one replaces, so that metrics do not start again at 0.
   void continue_figures(const Applier& former) {
     counts_ = former.counts_;
-    txn_keys_read_ = former.txn_keys_read_;
     lessor_.continue_figures(former.lessor_);
     store_.continue_figures(former.store_);
   }
 
-  /// Frees what compactions released, looking at no more than `budget` records. Returns true once nothing is left to
-  /// free.
-  bool compact_some(std::size_t budget) { return store_.compact_some(budget); }
+  /// See Store::compact_some().
+  bool compact_some(std::size_t budget, Revision pinned = mvcc::unpinned) {
+    return store_.compact_some(budget, pinned);
+  }
 
  private:
+  State state() { return {store_, lessor_, counts_, work_bytes_}; }
+  /// Executes the command, or prepares its execution if that can take several steps.
+  Applied begin(BytesView data, const Header& header, Instant now);
   std::optional<ErrorCode> refusal_of(const Command& command, std::uint64_t cost) const;
   AlarmResponse apply_alarm(const AlarmRequest& request, Applied& applied);
   /// Attaches the keys to their leases.
@@ -102,8 +110,13 @@ class Applier {
   auth::Accounts accounts_;
   auth::Tokens tokens_;
   Counts counts_;
-  std::uint64_t txn_keys_read_ = 0;
-  METASTORE_FIELDS(store_, lessor_, alarms_, accounts_, tokens_, counts_, txn_keys_read_);
+  std::uint64_t work_bytes_ = 0;
+  std::optional<Execution> execution_;
+  std::optional<Revocation> revocation_;
+  std::optional<Applied> half_applied_;  ///< What is known of their result.
+  // Only differences within a step matter: work_bytes_. Empty whenever a replica can be saved: execution_, revocation_,
+  // half_applied_.
+  METASTORE_FIELDS(store_, lessor_, alarms_, accounts_, tokens_, counts_);
 };
 
 }  // namespace metastore::kv

@@ -10,6 +10,7 @@ namespace {
 
 /// The fields of InternalRaftRequest.
 enum Field : std::uint32_t {
+  plain_id = 1,
   put = 4,
   delete_range = 5,
   txn = 6,
@@ -141,8 +142,14 @@ std::size_t command_size(Method method, std::size_t message_size) {
   return size_around(field_of(method), message_size);
 }
 
-Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller) {
-  return encode(id, field_of(method), caller, [&](auto& out) { out.raw(message); });
+Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller, TxnRule rule) {
+  if (rule == TxnRule::bounded) return encode(id, field_of(method), caller, [&](auto& out) { out.raw(message); });
+  ASSERT(method == Method::txn);
+  return build_message([&](auto& out) {
+    out.part(Field::txn, message);
+    write_request_header(out, 0, caller);
+    out.varint(Field::plain_id, id);
+  });
 }
 
 Bytes encode_lease_revoke(std::uint64_t id, LeaseId lease) {
@@ -229,6 +236,10 @@ std::optional<Command> decode_command(BytesView data) {
   bool ok = true;
   while (ok && reader.next()) {
     switch (reader.tag()) {
+      case varint_tag(Field::plain_id):
+        command.id = reader.u64();
+        command.rule = TxnRule::unbounded;
+        break;
       case bytes_tag(Field::header):
         ok = read_header(reader.bytes(), command);
         break;

@@ -46,12 +46,21 @@ struct LeaseCheckpoint {
   bool operator==(const LeaseCheckpoint&) const = default;
 };
 
+/// How a txn is judged when it is applied. Its entry says so, and keeps its verdict in every version.
+enum class TxnRule : std::uint8_t {
+  bounded,  ///< By txn_bounds.h.
+  /// As in etcd. The entry has its id in the field ID, and none in its header. etcd reads it there, too. Our releases
+  /// before command level 3 find no id, so they stop rather than come to another verdict.
+  unbounded,
+};
+
 struct Command {
   std::uint64_t id = 0;
   Variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
           AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest>
       body;
   auth::Caller caller = {};
+  TxnRule rule = TxnRule::bounded;
 };
 
 /// The size of the command around a request of `message_size` bytes. It does not depend on the id.
@@ -59,7 +68,8 @@ std::size_t command_size(Method method, std::size_t message_size);
 
 /// Requires: bit 63 of `id` is set, so that every id is a varint of ten bytes and sizes do not depend on it. The method
 /// is proposed.   Ensures: for an anonymous caller, the result has command_size() bytes.
-Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller = {});
+Bytes encode_command(std::uint64_t id, Method method, BytesView message, const auth::Caller& caller = {},
+                     TxnRule rule = TxnRule::bounded);
 Bytes encode_member_attributes(std::uint64_t id, const MemberAttributes& attributes);
 /// For a lease that has expired, without a client's request.
 Bytes encode_lease_revoke(std::uint64_t id, LeaseId lease);
@@ -71,7 +81,7 @@ Bytes encode_alarm(std::uint64_t id, const Alarm& alarm);
 /// applied: an id if the client left the choice to the server, and a longer time to live. 0 keeps the requested value.
 Bytes with_lease(BytesView message, LeaseId lease, std::int64_t ttl_seconds);
 Bytes encode_cluster_version(std::uint64_t id, std::string_view version);
-/// Commands that etcd does not know begin with a zero byte, because etcd's reader skips such entries.
+/// etcd takes these two for commands without an effect.
 Bytes encode_state_hash_point(std::uint64_t id);
 Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaining>& leases);
 

@@ -177,5 +177,18 @@ TEST_CASE("damaged commands and unknown kinds are refused") {
   CHECK(!decode_command(std::string("\0state hash", 11)).has_value());
 }
 
+TEST_CASE("an unbounded txn has its id where etcd finds it, and a released version does not") {
+  constexpr std::uint64_t unbounded_id = (std::uint64_t{1} << 63) + 7;
+  const Bytes bytes = encode_command(unbounded_id, Method::txn, "", {}, TxnRule::unbounded);
+  CHECK(bytes.size() == command_size(Method::txn, 0));
+  etcdserverpb::InternalRaftRequest theirs;
+  REQUIRE(theirs.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
+  CHECK(theirs.has_txn());
+  CHECK(theirs.id() == unbounded_id);
+  CHECK(theirs.header().id() == 0);
+  CHECK(decode_command(bytes.view())->rule == TxnRule::unbounded);
+  CHECK(decode_command(encode_command(unbounded_id, Method::txn, "").view())->rule == TxnRule::bounded);
+}
+
 }  // namespace
 }  // namespace metastore::kv::command_test

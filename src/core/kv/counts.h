@@ -7,7 +7,6 @@
 
 #include "core/base/fields.h"
 #include "core/kv/request.h"
-#include "core/kv/response.h"
 
 namespace metastore::kv {
 
@@ -19,13 +18,11 @@ struct Counts {
   std::uint64_t txns = 0;  ///< Requests of clients; a nested txn is not counted separately.
 
   void add(const RangeRequest&) { ++ranges; }
-  void add(const PutRequest& put);
+  void add(const PutRequest& put) {
+    ++puts;
+    put_bytes += put.key.size() + put.value.size();
+  }
   void add(const DeleteRangeRequest&) { ++deletes; }
-  /// Counts the operations of the executed branches.
-  void add(const TxnRequest& txn, const TxnResponse& response);
-
- private:
-  void add_operations(const TxnRequest& txn, const TxnResponse& response);
   METASTORE_FIELDS(puts, put_bytes, deletes, ranges, txns);
 };
 

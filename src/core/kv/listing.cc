@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/kv/message.h"
 #include "core/kv/selection.h"
 
 namespace metastore::kv {
@@ -17,32 +16,14 @@ constexpr std::uint64_t looks_per_sorted_key = 16;
 
 }  // namespace
 
-Result<Listing> Listing::begin(const mvcc::Store& store, Request request, const Header& header) {
-  const auto* range = get_if<RangeRequest>(&request.body());
-  ASSERT(range != nullptr);
-  const RangeRequest range_request = *range;
-  Revision revision = store.current_revision();
-  if (range_request.revision > 0) {
-    revision = Revision(range_request.revision);
-    if (const Status<> readable = store.check_readable(revision); !readable) return readable.error();
-  }
-  return Listing(std::move(request), range_request, header, revision, store.current_revision());
+Listing::Listing(const RangeRequest& request, mvcc::Moment moment)
+    : request_(request), key_(request.range.key), end_(request.range.end), moment_(moment), shown_(kv::shown(request)) {
+  request_.range = {};
+  if (request_.count_only) end_selection(true);
 }
 
-Listing::Listing(Request request, const RangeRequest& range_request, const Header& header, Revision revision,
-                 Revision latest)
-    : request_(std::move(request)),
-      range_request_(range_request),
-      header_(header),
-      revision_(revision),
-      latest_(latest),
-      shown_(shown(range_request)),
-      next_key_(range_request.range.key) {
-  if (range_request_.count_only) end_selection(true);
-}
-
-bool Listing::has_reached_limit() const {
-  return range_request_.limit > 0 && selected_ == static_cast<std::uint64_t>(range_request_.limit);
+std::uint64_t Listing::limited(std::uint64_t records) const {
+  return request_.limit > 0 ? std::min(records, static_cast<std::uint64_t>(request_.limit)) : records;
 }
 
 void Listing::add(Record record) {
@@ -64,17 +45,18 @@ bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys) {
 }
 
 void Listing::select(const mvcc::Store& store, std::uint64_t& keys) {
-  const bool in_key_order = is_in_key_order(range_request_);
+  const bool in_key_order = is_in_key_order(request_);
   const bool is_first = fetched_ == 0;
-  const std::uint64_t limit = fetch_limit(range_request_);
-  const std::uint64_t cost = in_key_order ? 1 : looks_per_sorted_key;
+  const std::uint64_t limit = fetch_limit(request_);
+  // Locks and elections ask for the first key of an order, which needs no sort.
+  const std::uint64_t cost = in_key_order || request_.limit == 1 ? 1 : looks_per_sorted_key;
   const std::uint64_t given = (keys + cost - 1) / cost;
   std::uint64_t left = given;
   std::vector<Record> found;
-  const std::optional<BytesView> rest_key = store.range_some(rest(), revision_, left, [&](Record record) {
+  const std::optional<BytesView> rest_key = store.range_some(rest(), moment_, left, [&](Record record) {
     if (fetched_ == limit) return false;
     ++fetched_;
-    if (!passes(range_request_, record)) return true;
+    if (!passes(request_, record)) return true;
     ++passed_;
     if (!in_key_order || (is_first && !has_reached_limit())) found.push_back(record);
     if (in_key_order && !has_reached_limit()) add(record);
@@ -85,8 +67,13 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys) {
   next_key_ = rest_key.value_or(BytesView());
 
   if (!in_key_order) {
+    const auto last = found.begin() + static_cast<std::ptrdiff_t>(limited(found.size()));
+    const auto order = [&](Record a, Record b) { return precedes(request_, a, b); };
     // Keys are unique, so this is a total order.
-    std::sort(found.begin(), found.end(), [&](Record a, Record b) { return precedes(range_request_, a, b); });
+    last == found.end() ? std::sort(found.begin(), last, order)
+                        : std::partial_sort(found.begin(), last, found.end(), order);
+    found = std::vector(found.begin(), last);
+    sorted_ += found.size();
     if (!found.empty()) runs_.push_back({std::move(found), 0});
   } else if (is_first && is_over) {
     // Records found in a single slice are kept, so that they need not be found again.
@@ -99,19 +86,18 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys) {
 void Listing::end_selection(bool counts_on) {
   count_ = fetched_;
   counts_on_ = counts_on;
-  if (is_in_key_order(range_request_) || range_request_.count_only) {
+  if (is_in_key_order(request_) || request_.count_only) {
     phase_ = Phase::counting;
     return;
   }
   phase_ = Phase::sorting;
   is_kept_ = true;
-  kept_.reserve(range_request_.limit > 0 ? std::min(passed_, static_cast<std::uint64_t>(range_request_.limit))
-                                         : passed_);
+  kept_.reserve(limited(passed_));
 }
 
 void Listing::sort(std::uint64_t& keys) {
   // The heap's first element is the run with the next record.
-  const auto goes_later = [&](const Run& a, const Run& b) { return precedes(range_request_, b.front(), a.front()); };
+  const auto goes_later = [&](const Run& a, const Run& b) { return precedes(request_, b.front(), a.front()); };
   if (selected_ == 0) std::make_heap(runs_.begin(), runs_.end(), goes_later);
   while (!runs_.empty() && !has_reached_limit()) {
     if (keys == 0) return;
@@ -126,95 +112,51 @@ void Listing::sort(std::uint64_t& keys) {
       std::push_heap(runs_.begin(), runs_.end(), goes_later);
     }
   }
-  runs_ = {};
+  runs_ = std::vector<Run>();
   phase_ = Phase::counting;
 }
 
 void Listing::count(const mvcc::Store& store, std::uint64_t& keys) {
   if (counts_on_) {
-    const mvcc::KeyIndex::Count counted = store.count_some(rest(), revision_, keys);
+    const mvcc::KeyIndex::Count counted = store.count_some(rest(), moment_, keys);
     count_ += counted.keys;
     next_key_ = counted.rest.value_or(BytesView());
     if (counted.rest) return;
   }
-  next_key_ = range_request_.range.key;
+  next_key_.clear();
   phase_ = Phase::reading;
 }
 
-template <typename Out>
-void Listing::write_end(Out& out) const {
-  out.varint(3, passed_ > selected_);
-  out.varint(4, count_);
-}
-
-std::uint64_t Listing::message_bytes() const {
-  MessageSizer out;
-  write_header(out, header_, latest_);
-  write_end(out);
-  return out.size() + selected_bytes_;
-}
-
-Listing::Part Listing::read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max) {
+bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice) {
   ASSERT(phase_ == Phase::reading);
-  std::vector<Record> records;
-  std::uint64_t bytes = 0;
   const auto take = [&](Record record) {
     const std::size_t size = record_field_size(2, record, shown_);
-    if (read_ == selected_ || (!records.empty() && bytes + size > bytes_max)) return false;
-    bytes += size;
-    records.push_back(record);
+    if (read_ == selected_ || (!slice.records.empty() && slice.bytes + size > slice.bytes_max)) return false;
+    slice.bytes += size;
+    slice.records.push_back(record);
     ++read_;
     return true;
   };
   if (is_kept_) {
     while (keys > 0 && read_ < selected_ && take(kept_[read_])) --keys;
-  } else {
+  } else if (read_ < selected_) {
     const std::optional<BytesView> rest_key = store.range_some(
-        rest(), revision_, keys, [&](Record record) { return !passes(range_request_, record) || take(record); });
+        rest(), moment_, keys, [&](Record record) { return !passes(request_, record) || take(record); });
     ASSERT((rest_key || read_ == selected_));
     next_key_ = rest_key.value_or(BytesView());
   }
-  if (records.empty() && read_ < selected_) return {};
-  return part_of(records, bytes);
+  return read_ == selected_;
 }
 
 void Listing::pause() {
-  if (!is_kept_ || !is_in_key_order(range_request_)) return;
+  if (!is_kept_ || !is_in_key_order(request_)) return;
   if (phase_ == Phase::reading && read_ < selected_) next_key_ = kept_[read_].key();
   is_kept_ = false;
-  kept_ = {};
+  kept_ = std::vector<Record>();
 }
 
 std::uint64_t Listing::held_bytes() const {
-  return request_.message_bytes() + next_key_.size() + (is_in_key_order(range_request_) ? 0 : passed_ * sizeof(Record));
-}
-
-Listing::Part Listing::part_of(const std::vector<Record>& records, std::uint64_t bytes) {
-  const bool is_last = read_ == selected_;
-  // In a stream, only the last message has a header.
-  const bool has_header = is_stream() ? is_last : !std::exchange(has_begun_, true);
-  Part part;
-  part.bytes = build_message([&](auto& out) {
-    const auto write_fields = [&] {
-      if (has_header) write_header(out, header_, latest_);
-      out.sized(bytes, [&] {
-        for (const Record record : records) write_record(out, 2, record, shown_);
-      });
-      if (is_last) write_end(out);
-    };
-    if (is_stream()) {
-      out.message(1, write_fields);
-    } else {
-      write_fields();
-    }
-  });
-  if (is_stream()) {
-    part.message_bytes = part.bytes.size();
-  } else if (has_header) {
-    part.message_bytes = message_bytes();
-  }
-  if (is_last) phase_ = Phase::finished;
-  return part;
+  return key_.size() + end_.size() + next_key_.size() + sorted_ * sizeof(Record);
 }
 
 }  // namespace metastore::kv

@@ -1,6 +1,5 @@
-// Compares a listing in slices with a range of one step. Both must give the same bytes, whatever is written in between.
-#include "core/kv/listing.h"
-
+// Compares a listing in slices with one in a single step. Both must give the same bytes, whatever is written in
+// between.
 #include <doctest/doctest.h>
 
 #include <limits>
@@ -8,7 +7,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/kv/range.h"
+#include "core/kv/applier.h"
 #include "core/proto/rpc.pb.h"
 
 namespace metastore::kv::listing_test {
@@ -21,12 +20,6 @@ const Header header{.cluster = ClusterId(9), .member = MemberId(7), .term = Term
 
 Request request_of(Method method, const pb::RangeRequest& range) {
   return decode(method, Bytes::copy_of(range.SerializeAsString()), Limits()).value();
-}
-
-std::string in_one_step(const mvcc::Store& store, const pb::RangeRequest& range) {
-  const Request request = request_of(Method::range, range);
-  const auto response = kv::range(View(store), *get_if<RangeRequest>(&request.body()));
-  return std::string(encode(header, response.value()).view());
 }
 
 class ChangingStore {
@@ -51,7 +44,7 @@ class ChangingStore {
   void change_between_slices(Revision pinned) {
     while (prng_.chance(1, 3)) change();
     if (prng_.chance(1, 5)) store_.compact(Revision(prng_.between(1, store_.current_revision().value()))).ok();
-    if (store_.compact_revision() <= pinned) store_.compact_some(prng_.below(20));
+    store_.compact_some(prng_.below(20), pinned);
   }
 
   pb::RangeRequest draw(bool for_stream) {
@@ -75,19 +68,19 @@ class ChangingStore {
   }
 
   /// All parts, each with the announced message size.
-  std::vector<Listing::Part> parts(Listing listing) {
+  std::vector<Answer::Part> parts(Answer listing) {
     const auto allowance = [&] { return prng_.chance(1, 4) ? prng_.below(500) : prng_.below(5); };
     for (std::uint64_t keys = allowance(); !listing.measure(store_, keys); keys = allowance()) {
-      change_between_slices(listing.revision());
+      change_between_slices(listing.pinned());
       listing.pause();
     }
     if (prng_.chance(1, 2)) listing.pause();
-    std::vector<Listing::Part> parts;
+    std::vector<Answer::Part> parts;
     while (!listing.is_finished()) {
       std::uint64_t keys = allowance();
-      Listing::Part part = listing.read(store_, keys, prng_.below(300));
+      Answer::Part part = listing.read(store_, keys, prng_.below(300));
       if (!part.bytes.empty()) parts.push_back(std::move(part));
-      change_between_slices(listing.revision());
+      change_between_slices(listing.pinned());
       if (prng_.chance(1, 2)) listing.pause();
     }
     return parts;
@@ -95,10 +88,17 @@ class ChangingStore {
 
   std::string draw_key() { return "k" + std::to_string(prng_.below(60)); }
   const mvcc::Store& store() const { return store_; }
+  Result<Answer> begin(Method method, const pb::RangeRequest& range) {
+    return applier_.list(request_of(method, range), header);
+  }
+  std::string in_one_step(const pb::RangeRequest& range) {
+    return std::string(begin(Method::range, range).value().whole(store_).view());
+  }
 
  private:
   Prng prng_;
-  mvcc::Store store_;
+  Applier applier_;
+  mvcc::Store& store_ = applier_.store();
 };
 
 TEST_CASE("the slices of a listing have the same bytes as the range, for every slice size and during writes") {
@@ -108,9 +108,8 @@ TEST_CASE("the slices of a listing have the same bytes as the range, for every s
     ChangingStore changing(seed);
     const pb::RangeRequest range = changing.draw(false);
     CAPTURE(range.ShortDebugString());
-    const std::string expected = in_one_step(changing.store(), range);
-    const auto parts =
-        changing.parts(Listing::begin(changing.store(), request_of(Method::range, range), header).value());
+    const std::string expected = changing.in_one_step(range);
+    const auto parts = changing.parts(changing.begin(Method::range, range).value());
     std::string bytes;
     for (std::size_t i = 0; i < parts.size(); ++i) {
       CHECK(parts[i].message_bytes == (i == 0 ? expected.size() : 0));
@@ -127,9 +126,8 @@ TEST_CASE("a stream's messages together are the unary answer, and only the last 
     CAPTURE(seed);
     ChangingStore changing(seed);
     pb::RangeRequest range = changing.draw(true);
-    const std::string expected = in_one_step(changing.store(), range);
-    const auto parts =
-        changing.parts(Listing::begin(changing.store(), request_of(Method::range_stream, range), header).value());
+    const std::string expected = changing.in_one_step(range);
+    const auto parts = changing.parts(changing.begin(Method::range_stream, range).value());
     REQUIRE(!parts.empty());
     if (range.count_only()) CHECK(parts.size() == 1);
     pb::RangeStreamResponse sum;
@@ -149,7 +147,8 @@ TEST_CASE("a stream's messages together are the unary answer, and only the last 
 }
 
 TEST_CASE("a listing of one slice looks at its records only once") {
-  mvcc::Store store;
+  Applier applier;
+  mvcc::Store& store = applier.store();
   mvcc::Transaction transaction(store);
   for (int i = 0; i < 100; ++i) transaction.put("key" + std::to_string(i), "value", LeaseId());
   transaction.commit();
@@ -157,7 +156,7 @@ TEST_CASE("a listing of one slice looks at its records only once") {
   range.set_key("k");
   range.set_range_end("l");
   range.set_limit(10);
-  Listing listing = Listing::begin(store, request_of(Method::range, range), header).value();
+  Answer listing = applier.list(request_of(Method::range, range), header).value();
   std::uint64_t keys = 1'000;
   REQUIRE(listing.measure(store, keys));
   // It looks at eleven records, the last of which only shows that there is more, and counts the others.
@@ -172,7 +171,7 @@ TEST_CASE("a listing begins only at a revision that can be read") {
   pb::RangeRequest range;
   range.set_key("k");
   range.set_revision(100'000);
-  const auto begun = Listing::begin(changing.store(), request_of(Method::range, range), header);
+  const auto begun = changing.begin(Method::range, range);
   REQUIRE(!begun.ok());
   CHECK(begun.error() == ErrorCode::future_revision);
 }

@@ -52,6 +52,8 @@ class MessageSizer {
     size_ += message_field_size(field, head.size() + tail.size());
   }
   void raw(BytesView bytes) { size_ += bytes.size(); }
+  /// The tag and the length of an embedded message, whose `size` bytes follow later.
+  void open(std::uint32_t field, std::size_t size) { size_ += message_field_size(field, size) - size; }
   /// An embedded message. `fields` writes its fields.
   template <typename Fields>
   void message(std::uint32_t field, const Fields& fields) {
@@ -93,6 +95,7 @@ class MessageWriter {
     out_.raw(tail);
   }
   void raw(BytesView bytes) { out_.raw(bytes); }
+  void open(std::uint32_t field, std::size_t size) { out_.message_field(field, size); }
   template <typename Fields>
   void message(std::uint32_t field, const Fields& fields) {
     out_.message_field(field, *inner_++);

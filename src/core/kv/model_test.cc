@@ -337,11 +337,38 @@ class Member {
  private:
   Result<Bytes> answer(const Request& request, const std::string& message) {
     const Header header{ClusterId(1), MemberId(2), Term(3)};
-    if (request.consistency() != Consistency::proposed) return applier_.read(request, header, Instant());
-    const Bytes command = encode_command(std::uint64_t{1} << 63, request.method(), message);
-    return applier_.apply(command.view(), header, Instant()).reply;
+    const auto* range = get_if<RangeRequest>(&request.body());
+    if (range != nullptr && range->range.is_single()) return applier_.read(request, header, Instant());
+    if (request.consistency() != Consistency::proposed) {
+      Result<Answer> listed = applier_.list(request, header);
+      return listed ? Result<Bytes>(in_slices(listed.value())) : listed.error();
+    }
+    const TxnRule rule = request.method() == Method::txn && prng_.chance(1, 2) ? TxnRule::unbounded : TxnRule::bounded;
+    const Bytes command = encode_command(std::uint64_t{1} << 63, request.method(), message, {}, rule);
+    const std::uint64_t hash = applier_.hash();
+    for (;;) {
+      std::optional<Applied> applied = applier_.apply_some(command.view(), header, Instant(), 1 + prng_.below(600));
+      if (applied.has_value()) return applied->answer.has_value() ? in_slices(*applied->answer) : applied->reply;
+      CHECK(applier_.hash() == hash);
+      store().check_invariants();
+    }
   }
 
+  Bytes in_slices(Answer& answer) {
+    for (std::uint64_t keys = 1; !answer.measure(store(), keys); keys = prng_.below(4)) answer.pause();
+    std::string bytes;
+    while (!answer.is_finished()) {
+      if (prng_.chance(1, 2)) answer.pause();
+      std::uint64_t keys = prng_.below(4);
+      const Answer::Part part = answer.read(store(), keys, prng_.below(50));
+      CHECK(part.message_bytes == (bytes.empty() && !part.bytes.empty() ? answer.message_bytes() : 0));
+      bytes += part.bytes.view();
+    }
+    CHECK(bytes.size() == answer.message_bytes());
+    return Bytes::copy_of(bytes);
+  }
+
+  Prng prng_{1, "slices"};
   Limits limits_;
   Applier applier_;
 };

@@ -1,11 +1,9 @@
 // Ranges, puts and comparisons of records with a lease.
-#include "core/kv/range.h"
-
 #include <doctest/doctest.h>
 
 #include <string>
 
-#include "core/kv/txn.h"
+#include "core/kv/applier.h"
 #include "core/proto/rpc.pb.h"
 
 namespace metastore::kv::range_test {
@@ -17,27 +15,29 @@ void put_with_lease(mvcc::Store& store, BytesView key, BytesView value, std::int
   transaction.commit();
 }
 
-etcdserverpb::RangeResponse answered(const mvcc::Store& store, const RangeRequest& request) {
-  const Bytes reply = encode(Header{}, range(View(store), request).value());
-  etcdserverpb::RangeResponse response;
+template <typename Response = etcdserverpb::RangeResponse>
+Response answered(Applier& applier, Request::Body request) {
+  const Bytes reply = applier.list({Method::range, {}, std::move(request)}, {}).value().whole(applier.store());
+  Response response;
   REQUIRE(response.ParseFromArray(reply.data(), static_cast<int>(reply.size())));
   CHECK(response.SerializeAsString() == reply.view());
   return response;
 }
 
 TEST_CASE("keys_only omits leases, unless the answer is sorted by value") {
-  mvcc::Store store;
+  Applier applier;
+  mvcc::Store& store = applier.store();
   put_with_lease(store, "a", "value", -7);
   put_with_lease(store, "b", "", 300);
   put_with_lease(store, "c", std::string(1'000, 'x'), 0);
   RangeRequest request{.range = {"a", "z"}};
 
-  auto all = answered(store, request);
+  auto all = answered(applier, request);
   CHECK(all.kvs(0).lease() == -7);
   CHECK(all.kvs(2).value().size() == 1'000);
 
   request.keys_only = true;
-  auto keys = answered(store, request);
+  auto keys = answered(applier, request);
   REQUIRE(keys.kvs_size() == 3);
   for (const auto& kv : keys.kvs()) {
     CHECK(kv.lease() == 0);
@@ -48,7 +48,7 @@ TEST_CASE("keys_only omits leases, unless the answer is sorted by value") {
   CHECK(keys.kvs(1).mod_revision() == 3);
 
   request.sort_target = SortTarget::value;
-  auto sorted = answered(store, request);
+  auto sorted = answered(applier, request);
   REQUIRE(sorted.kvs_size() == 3);
   CHECK(sorted.kvs(0).key() == "b");
   CHECK(sorted.kvs(0).lease() == 300);
@@ -62,7 +62,9 @@ TEST_CASE("a put with ignore_lease keeps the previous lease, and any other put d
   mvcc::Store store;
   lease::Lessor lessor;
   REQUIRE(lessor.grant(LeaseId(7), 10, Instant()).ok());
-  const State state{store, lessor};
+  Counts counts;
+  std::uint64_t work_bytes = 0;
+  const State state{store, lessor, counts, work_bytes};
   REQUIRE(put(state, {.key = "a", .value = "1", .lease = 7}).ok());
   REQUIRE(put(state, {.key = "a", .value = "2", .ignore_lease = true}).ok());
   CHECK(store.get("a", store.current_revision()).lease() == LeaseId(7));
@@ -74,15 +76,15 @@ TEST_CASE("a put with ignore_lease keeps the previous lease, and any other put d
 }
 
 TEST_CASE("a txn compares leases") {
-  mvcc::Store store;
+  Applier applier;
+  mvcc::Store& store = applier.store();
   put_with_lease(store, "a", "1", 7);
   Compare compare{.target = CompareTarget::lease, .range = {"a", ""}};
   compare.operand = std::int64_t{7};
   compare.operand_target = CompareTarget::lease;
-  TxnWork work;
-  CHECK(read_txn(store, {.compare = {compare}}, work).value().succeeded);
+  CHECK(answered<etcdserverpb::TxnResponse>(applier, TxnRequest{.compare = {compare}}).succeeded());
   compare.operand = std::int64_t{8};
-  CHECK(!read_txn(store, {.compare = {compare}}, work).value().succeeded);
+  CHECK(!answered<etcdserverpb::TxnResponse>(applier, TxnRequest{.compare = {compare}}).succeeded());
 }
 
 }  // namespace

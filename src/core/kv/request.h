@@ -38,6 +38,9 @@ struct RangeRequest {
   std::int64_t max_mod_revision = 0;
   std::int64_t min_create_revision = 0;
   std::int64_t max_create_revision = 0;
+  // The owner of the keys saves the range.
+  METASTORE_FIELDS(limit, revision, sort_order, sort_target, serializable, keys_only, count_only, min_mod_revision,
+                   max_mod_revision, min_create_revision, max_create_revision);
 };
 
 struct PutRequest {

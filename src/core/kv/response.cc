@@ -1,48 +1,9 @@
 #include "core/kv/response.h"
 
-#include "core/base/overloaded.h"
 #include "core/kv/message.h"
 
 namespace metastore::kv {
 namespace {
-
-template <typename Out>
-void write(Out& out, const Header& header, const RangeResponse& response) {
-  write_header(out, header, response.revision);
-  for (const mvcc::Record record : response.records) write_record(out, 2, record, response.shown);
-  out.varint(3, response.more);
-  out.varint(4, response.count);
-}
-
-template <typename Out>
-void write(Out& out, const Header& header, const PutResponse& response) {
-  write_header(out, header, response.revision);
-  if (response.previous) out.part(2, response.previous.encoded());
-}
-
-template <typename Out>
-void write(Out& out, const Header& header, const DeleteRangeResponse& response) {
-  write_header(out, header, response.revision);
-  out.varint(2, response.deleted);
-  for (const mvcc::Record record : response.previous) out.part(3, record.encoded());
-}
-
-template <typename Out>
-void write(Out& out, const Header& header, const TxnResponse& response) {
-  write_header(out, header, response.revision);
-  out.varint(2, response.succeeded);
-  for (const OperationResponse& operation : response.responses) {
-    const Overloaded write_inner{
-        [](Nothing) {},
-        [&](const auto& inner) {
-          // The fields of ResponseOp are numbered like the alternatives.
-          const auto field = static_cast<std::uint32_t>(operation.response.index());
-          out.message(field, [&] { write(out, Header{}, inner); });
-        },
-    };
-    out.message(3, [&] { visit(write_inner, operation.response); });
-  }
-}
 
 template <typename Out>
 void write_id_and_ttl(Out& out, LeaseId id, std::int64_t ttl_seconds) {
@@ -72,19 +33,17 @@ Excerpt excerpt(mvcc::Record record, Shown shown) {
   return {head, message.substr(message.size() - lease)};
 }
 
-Bytes encode(const Header& header, const RangeResponse& response) {
-  return build_message([&](auto& out) { write(out, header, response); });
+Bytes encode(const Header& header, const GetResponse& response) {
+  return encode_with_header(header, response.revision, [&](auto& out) {
+    if (response.record) write_record(out, 2, response.record, response.shown);
+    out.varint(4, response.exists);
+  });
 }
 Bytes encode(const Header& header, const PutResponse& response) {
-  return build_message([&](auto& out) { write(out, header, response); });
+  return encode_with_header(header, response.revision, [&](auto& out) {
+    if (response.previous) out.part(2, response.previous.encoded());
+  });
 }
-Bytes encode(const Header& header, const DeleteRangeResponse& response) {
-  return build_message([&](auto& out) { write(out, header, response); });
-}
-Bytes encode(const Header& header, const TxnResponse& response) {
-  return build_message([&](auto& out) { write(out, header, response); });
-}
-
 Bytes encode(const Header& header, const CompactionResponse& response) {
   return encode_with_header(header, response.revision, [](auto&) {});
 }

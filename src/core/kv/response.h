@@ -1,5 +1,6 @@
 // Responses before they are encoded: references to records of the store, revisions and counts. Records are stored as
-// the messages that replies contain, so encoding copies them once.
+// the messages that replies contain, so encoding copies them once. Responses that can hold many records are in
+// answer.h.
 #ifndef METASTORE_CORE_KV_RESPONSE_H_
 #define METASTORE_CORE_KV_RESPONSE_H_
 
@@ -8,8 +9,8 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/fields.h"
 #include "core/base/tagged.h"
-#include "core/base/variant.h"
 #include "core/kv/alarms.h"
 #include "core/kv/wire.h"
 #include "core/mvcc/record.h"
@@ -22,6 +23,7 @@ struct Header {
   MemberId member;
   Term term;
   bool operator==(const Header&) const = default;
+  METASTORE_FIELDS(cluster, member, term);
 };
 
 /// Writes the header, which is field 1 of each response. `out`: see message.h.
@@ -56,35 +58,17 @@ void write_record(Out& out, std::uint32_t field, mvcc::Record record, Shown show
   out.part(field, part.head, part.tail);
 }
 
-struct RangeResponse {
+/// The response to a range of one key.
+struct GetResponse {
   Revision revision;
-  std::vector<mvcc::Record> records;
+  mvcc::Record record;  ///< None if the key does not exist, or if the request leaves it out.
   Shown shown = Shown::all;
-  bool more = false;
-  std::uint64_t count = 0;
+  bool exists = false;
 };
 
 struct PutResponse {
   Revision revision;
   mvcc::Record previous;  ///< None unless it was requested and existed.
-};
-
-struct DeleteRangeResponse {
-  Revision revision;
-  std::uint64_t deleted = 0;
-  std::vector<mvcc::Record> previous;  ///< Empty unless requested.
-};
-
-struct OperationResponse;
-
-struct TxnResponse {
-  Revision revision;  ///< 0 in a nested response.
-  bool succeeded = false;
-  std::vector<OperationResponse> responses;
-};
-
-struct OperationResponse {
-  Variant<Nothing, RangeResponse, PutResponse, DeleteRangeResponse, TxnResponse> response;
 };
 
 struct CompactionResponse {
@@ -99,7 +83,6 @@ struct LeaseGrantResponse {
 
 struct LeaseRevokeResponse {
   Revision revision;
-  std::uint64_t deleted = 0;  ///< The number of keys that were deleted with the lease. It is not sent to the client.
 };
 
 struct LeaseKeepAliveResponse {
@@ -127,10 +110,8 @@ struct AlarmResponse {
 };
 
 /// The response's protobuf message.   Requires: its records are still in the store.
-Bytes encode(const Header& header, const RangeResponse& response);
+Bytes encode(const Header& header, const GetResponse& response);
 Bytes encode(const Header& header, const PutResponse& response);
-Bytes encode(const Header& header, const DeleteRangeResponse& response);
-Bytes encode(const Header& header, const TxnResponse& response);
 Bytes encode(const Header& header, const CompactionResponse& response);
 Bytes encode(const Header& header, const LeaseGrantResponse& response);
 Bytes encode(const Header& header, const LeaseRevokeResponse& response);

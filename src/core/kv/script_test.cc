@@ -273,11 +273,19 @@ class Machine {
   }
 
   Result<Bytes> answer(const Request& request, const std::string& message) {
-    if (request.consistency() != Consistency::proposed) return applier_.read(request, header_, Instant());
+    if (request.consistency() != Consistency::proposed) {
+      const auto* range = get_if<RangeRequest>(&request.body());
+      if (request.method() != Method::txn && (range == nullptr || range->range.is_single())) {
+        return applier_.read(request, header_, Instant());
+      }
+      Result<Answer> listed = applier_.list(request, header_);
+      return listed ? Result<Bytes>(listed.value().whole(applier_.store())) : listed.error();
+    }
     const Bytes command = encode_command(++last_id_, request.method(), message);
     Applied applied = applier_.apply(command.view(), header_, Instant());
     CHECK(applied.proposal_id == last_id_);
     while (!applier_.compact_some(1)) continue;
+    if (applied.answer.has_value()) return applied.answer->whole(applier_.store());
     return std::move(applied.reply);
   }
 

@@ -13,6 +13,44 @@ bool precedes_by(SortOrder order, Record a, Record b, Property property) {
   return (property(a) < property(b)) == (order != SortOrder::descend);
 }
 
+template <typename Value>
+bool compares(CompareResult wanted, const Value& actual, const Value& expected) {
+  switch (wanted) {
+    case CompareResult::equal:
+      return actual == expected;
+    case CompareResult::not_equal:
+      return actual != expected;
+    case CompareResult::greater:
+      return actual > expected;
+    case CompareResult::less:
+      return actual < expected;
+  }
+  return true;  // etcd treats an unknown operator as true, too.
+}
+
+/// The operand if it belongs to the comparison's target, otherwise 0 or the empty value.
+template <typename Value>
+Value operand(const Compare& compare) {
+  const auto* value = get_if<Value>(&compare.operand);
+  return value != nullptr && compare.operand_target == compare.target ? *value : Value{};
+}
+
+std::int64_t property(CompareTarget target, Record record) {
+  if (!record) return 0;
+  switch (target) {
+    case CompareTarget::version:
+      return record.version();
+    case CompareTarget::create:
+      return record.create_revision().value();
+    case CompareTarget::mod:
+      return record.mod_revision().value();
+    case CompareTarget::lease:
+      return record.lease().value();
+    default:
+      return 0;  // etcd compares an unknown target with 0, too.
+  }
+}
+
 }  // namespace
 
 bool has_filters(const RangeRequest& request) {
@@ -62,6 +100,13 @@ Shown shown(const RangeRequest& request) {
   if (!request.keys_only) return Shown::all;
   // etcd reads keys from its index, which has no leases, unless the sort needs the values.
   return request.sort_target == SortTarget::value ? Shown::all_but_value : Shown::all_but_value_and_lease;
+}
+
+bool holds(const Compare& compare, Record record) {
+  if (compare.target == CompareTarget::value) {
+    return record && compares(compare.result, record.value(), operand<BytesView>(compare));
+  }
+  return compares(compare.result, property(compare.target, record), operand<std::int64_t>(compare));
 }
 
 }  // namespace metastore::kv

@@ -1,6 +1,5 @@
-// Decides which records the answer to a range contains, in which order, and with which fields (etcd: Ranges). It looks
-// only at requests and records, never at the store, so that a range in one step and a listing in slices give the same
-// answer.
+// Decides which records the answer to a range contains, in which order, and with which fields (etcd: Ranges), and which
+// records meet a comparison. It looks only at requests and records, never at the store.
 #ifndef METASTORE_CORE_KV_SELECTION_H_
 #define METASTORE_CORE_KV_SELECTION_H_
 
@@ -27,6 +26,9 @@ bool is_in_key_order(const RangeRequest& request);
 bool precedes(const RangeRequest& request, mvcc::Record a, mvcc::Record b);
 
 Shown shown(const RangeRequest& request);
+
+/// `record` may be none. Then every number is 0, and a comparison of its value fails.
+bool holds(const Compare& compare, mvcc::Record record);
 
 }  // namespace metastore::kv
 

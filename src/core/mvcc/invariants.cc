@@ -8,11 +8,12 @@ namespace metastore::mvcc {
 
 /// Recomputes from the record chains what the store updates incrementally.
 void Store::check_invariants() const {
+  ASSERT(freeing_ <= compacted_);
   ASSERT(compacted_ <= current_);
   index_.check_invariants();
   const RevisionPair oldest_in_history =
       history_.empty() ? RevisionPair{current_.next()} : history_.front().record.revision();
-  const bool swept = swept_ == history_.size() || history_[swept_].record.mod_revision() > compacted_;
+  const bool swept = is_compacted();
   std::vector<Record> recent;
   std::uint64_t retained_bytes = 0;
   std::uint64_t held_bytes = 0;
@@ -20,8 +21,8 @@ void Store::check_invariants() const {
   std::uint64_t live_hash = 0;
   std::uint64_t live_keys = 0;
   index_.visit(KeyRange::all(), [&](Record newest, const KeyIndex::Position&) {
-    if (!newest.tombstone()) {
-      live_hash += hash_of(newest);
+    if (const Record live = at(newest, current_)) {
+      live_hash += hash_of(live);
       ++live_keys;
     }
     Record newer;
@@ -32,8 +33,10 @@ void Store::check_invariants() const {
       ASSERT(!newer || (newer.key() == record.key() && newer.revision() > record.revision()));
       ASSERT(!newer || newer.ordinal() == record.ordinal() + 1);
       ASSERT(record.mod_revision() <= current_ || open_);
-      held_bytes += bytes_of(record);
-      if (retained) retained_bytes += bytes_of(record);
+      if (record.mod_revision() <= current_) {
+        held_bytes += bytes_of(record);
+        if (retained) retained_bytes += bytes_of(record);
+      }
       allocated_bytes += record.allocation_size();
       if (record.revision() >= oldest_in_history) recent.push_back(record);
     }

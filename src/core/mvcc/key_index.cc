@@ -69,14 +69,23 @@ Record KeyIndex::newest(const Position& at, BytesView key) {
   return record.key() == key ? record : Record();
 }
 
-void KeyIndex::to_next_leaf(Position& at) const {
+void KeyIndex::to_next_leaf(Position& at, Revision gone_by) const {
   at.leaf = nullptr;
   at.slot = 0;
-  std::size_t level = 0;
-  while (level < levels_ && at.steps[level].place + 1 == at.steps[level].branch->size) ++level;
-  if (level == levels_) return;
-  ++at.steps[level].place;
-  for (; level > 0; --level) at.steps[level - 1] = {static_cast<Branch*>(at.steps[level].child().node.get()), 0};
+  ++at.steps[0].place;
+  for (std::size_t level = 0;;) {
+    Position::Step& step = at.steps[level];
+    if (step.place == step.branch->size) {
+      if (++level == levels_) return;
+      ++at.steps[level].place;
+    } else if (is_gone(step.child().summary, gone_by)) {
+      ++step.place;
+    } else if (level > 0) {
+      at.steps[--level] = {static_cast<Branch*>(step.child().node.get()), 0};
+    } else {
+      break;
+    }
+  }
   at.leaf = static_cast<Leaf*>(at.steps[0].child().node.get());
 }
 

@@ -113,11 +113,13 @@ class KeyIndex {
   void erase(const Position& at);
 
   /// Visits the newest record of each key of `range`, in order, until `visit(Record, const Position&)` returns false.
-  /// `visit` may replace the record that it visits.
+  /// `visit` may replace the record that it visits. Keys whose newest record is a tombstone up to `gone_by` are left
+  /// out, and cost next to nothing.
   template <typename Visit>
-  void visit(const KeyRange& range, Visit&& visit) const {
-    for (Position at = lower_bound(range.key); at.leaf != nullptr; to_next_leaf(at)) {
+  void visit(const KeyRange& range, Visit&& visit, Revision gone_by = never_compacted) const {
+    for (Position at = lower_bound(range.key); at.leaf != nullptr; to_next_leaf(at, gone_by)) {
       for (; at.slot < at.leaf->size; ++at.slot) {
+        if (is_gone(summary_of(at.leaf->items[at.slot]), gone_by)) continue;
         if (at.slot + fetched_ahead < at.leaf->size) at.leaf->items[at.slot + fetched_ahead].fetch();
         const Record newest = at.leaf->items[at.slot].newest;
         if (!range.contains(newest.key()) || !visit(newest, at)) return;
@@ -187,7 +189,10 @@ class KeyIndex {
   template <typename Item>
   static Summary summary_of(const NodeOf<Item>& node);
 
-  void to_next_leaf(Position& at) const;
+  static bool is_gone(const Summary& keys, Revision by) {
+    return keys.existing == 0 && !is_after(keys.newest_change, by);
+  }
+  void to_next_leaf(Position& at, Revision gone_by) const;
   /// Splits the full leaf at `at`, and the full branches above it, so that `key` can be inserted.
   void make_room(Position& at, BytesView key);
   /// Splits the node that `step` leads to: `kept` items stay, the others go into a new node with this bound.

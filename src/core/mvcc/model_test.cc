@@ -237,12 +237,15 @@ class RandomRun {
             }
           }
           auto next = doomed.begin();
-          const std::uint64_t deleted = txn.delete_range({key, end}, [&](Record record) {
+          const auto accept = [&](Record record) {
+            if (prng_.chance(1, 4)) return false;
             REQUIRE(next != doomed.end());
             CHECK(record.encoded() == model_.get(*next, model_.current + 1)->encoded(*next));
             ++next;
-          });
-          CHECK(deleted == doomed.size());
+            return true;
+          };
+          while (!txn.delete_some({key, end}, accept)) continue;
+          CHECK(next == doomed.end());
           for (const std::string& candidate : doomed) model_.erase(candidate, sub++);
           if (!abandon) other.delete_range({key, end});
         } else {

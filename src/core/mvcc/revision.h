@@ -18,6 +18,26 @@ struct RevisionPair {
   METASTORE_FIELDS(main, sub);
 };
 
+/// A point of the history at which the store is read: after a whole revision, or between two changes of one.
+class Moment {
+ public:
+  Moment() = default;
+  Moment(Revision revision) : end_{revision.next(), 0} {}  // NOLINT(google-explicit-constructor)
+  explicit Moment(RevisionPair end) : end_(end) {}
+
+  /// The first change that it does not show.
+  RevisionPair end() const { return end_; }
+  /// The newest revision that it shows whole.
+  Revision revision() const { return end_.main.previous(); }
+
+ private:
+  RevisionPair end_;
+  METASTORE_FIELDS(end_);
+};
+
+/// What a reader pins if it reads nothing. It is above every revision.
+inline constexpr Revision unpinned{INT64_MAX};
+
 /// The compact revision of a store that was never compacted. It is below every revision that a client can name.
 inline constexpr Revision never_compacted{-1};
 

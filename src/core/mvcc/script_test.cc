@@ -155,8 +155,12 @@ class Machine {
     const std::string key = command.word(0);
     const std::string end = command.value("end");
     std::string previous;
-    const auto deleted =
-        txn.delete_range({key, end}, [&](Record record) { previous += "previous " + describe(record); });
+    int deleted = 0;
+    txn.delete_some({key, end}, [&](Record record) {
+      previous += "previous " + describe(record);
+      ++deleted;
+      return true;
+    });
     return (command.has("prev") ? previous : "") + "deleted " + std::to_string(deleted) + "\n";
   }
 

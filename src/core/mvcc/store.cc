@@ -15,27 +15,31 @@ Status<> Store::check_readable(Revision revision) const {
   return Done{};
 }
 
-Record Store::newest_at(Record newest, Revision revision) const {
+Record Store::newest_at(Record newest, Moment moment) const {
+  const RevisionPair end = moment.end();
+  const auto is_shown = [&](Record record) {
+    return record.mod_revision() < end.main || (end.sub > 0 && record.revision() < end);
+  };
   Record record = newest;
-  while (record && record.mod_revision() > revision) {
-    // A far link is followed only if its target is newer than the wanted revision. Such a target cannot have been
-    // compacted.
+  while (record && !is_shown(record)) {
+    // A far link is followed only if the moment does not show its target. Such a target cannot have been freed.
     const Record::Far far = record.far();
-    record = far.target != nullptr && far.main > revision ? Record(far.target) : record.previous();
+    record = far.target != nullptr && RevisionPair{far.main} >= end ? Record(far.target) : record.previous();
   }
   return record;
 }
 
-Record Store::get(BytesView key, Revision revision) const { return at(index_.newest(key), revision); }
+Record Store::get(BytesView key, Moment moment) const { return at(index_.newest(key), moment); }
 
-std::uint64_t Store::count(const KeyRange& range, Revision revision) const {
+std::uint64_t Store::count(const KeyRange& range, Moment moment) const {
   std::uint64_t budget = std::numeric_limits<std::uint64_t>::max();
-  return count_some(range, revision, budget).keys;
+  return count_some(range, moment, budget).keys;
 }
 
-KeyIndex::Count Store::count_some(const KeyRange& range, Revision revision, std::uint64_t& budget) const {
-  if (range.is_single()) return {.keys = get(range.key, revision) ? 1u : 0u, .rest = {}};
-  return index_.count(range, revision, budget, [&](Record newest) { return static_cast<bool>(at(newest, revision)); });
+KeyIndex::Count Store::count_some(const KeyRange& range, Moment moment, std::uint64_t& budget) const {
+  if (range.is_single()) return {.keys = get(range.key, moment) ? 1u : 0u, .rest = {}};
+  return index_.count(range, moment.revision(), budget,
+                      [&](Record newest) { return static_cast<bool>(at(newest, moment)); });
 }
 
 std::size_t Store::first_event(Revision from) const {
@@ -54,24 +58,35 @@ Status<> Store::compact(Revision revision) {
   ASSERT(!open_);
   if (revision <= compacted_) return ErrorCode::compacted;
   if (revision > current_) return ErrorCode::future_revision;
-  const std::size_t behind = first_event(revision.next());
-  if (behind > 0) released_bytes_ = history_[behind - 1].released_bytes;
   compacted_ = revision;
-  swept_ = 0;
+  count_released();
   return Done{};
 }
 
-bool Store::compact_some(std::size_t budget) {
+void Store::count_released() {
+  const std::size_t behind = first_event(compacted_.next());
+  if (behind > 0) released_bytes_ = history_[behind - 1].released_bytes;
+}
+
+Revision Store::oldest_within(std::uint64_t bytes) const {
+  if (unfreed_bytes() <= bytes) return never_compacted;
+  const auto keeps_more = [&](const Event& event) { return event.released_bytes < released_bytes_ - bytes; };
+  return std::partition_point(history_.begin(), history_.end(), keeps_more)->record.mod_revision();
+}
+
+bool Store::compact_some(std::size_t budget, Revision pinned) {
+  ASSERT(pinned >= freeing_);
+  if (const Revision target = std::min(compacted_, pinned); std::exchange(freeing_, target) != target) swept_ = 0;
   for (; swept_ < history_.size(); --budget) {
     Record record = history_[swept_].record;
-    if (record.mod_revision() > compacted_) return true;
+    if (record.mod_revision() > freeing_) return true;
     if (budget == 0) return false;
     const Record previous = record.previous();
-    if (previous && previous.mod_revision() < compacted_) {
+    if (previous && previous.mod_revision() < freeing_) {
       record.forget_previous();
       free_record(previous);
     }
-    if (record.mod_revision() == compacted_) {
+    if (record.mod_revision() == freeing_) {
       ++swept_;
     } else {
       history_.pop_front();
@@ -107,11 +122,10 @@ void Store::free_record(Record record) {
     freed_.push_back(revision);
   } else {
     // The record is freed without ever having been saved.
-    auto place = std::partition_point(unsaved_.begin(), unsaved_.end(),
-                                      [&](const Unsaved& unsaved) { return unsaved.main < revision.main; });
-    while (place->record != record) ++place;
-    ASSERT(place->main == revision.main);
-    place->record = Record();
+    const auto first = std::partition_point(unsaved_.begin(), unsaved_.end(),
+                                            [&](const Unsaved& unsaved) { return unsaved.main < revision.main; });
+    ASSERT(first[revision.sub].record == record);
+    first[revision.sub].record = Record();
   }
   free(record);
 }
@@ -120,11 +134,11 @@ void Store::free(Record record) { arena_.free(record.data(), record.allocation_s
 
 std::uint64_t Store::encoded_bytes() const { return base_bytes + written_bytes_ - released_bytes_; }
 
-std::uint64_t Store::hash() const {
+std::uint64_t Store::hash_if_compacted_at(Revision compacted) const {
   std::string state;
   Encoder encoder(state);
   encoder.tagged(current_);
-  encoder.tagged(compacted_);
+  encoder.tagged(compacted);
   encoder.u64(live_hash_);
   return hash_of(state);
 }

@@ -45,7 +45,9 @@ class Transaction;
 /// 3. A record is retained iff its revision is >= compact_revision(), or it is not a tombstone and is the newest record
 ///    of its key up to compact_revision(). Deviates: if one revision changed a key several times, etcd keeps only the
 ///    last change. We keep all of them, so that the history from compact_revision() on is complete.
-/// 4. A record that is not retained becomes invisible at once and is freed by compact_some().
+/// 4. A record that is not retained becomes invisible at once and is freed by compact_some(). A reader that has begun
+///    before may go on, as long as compact_some() is told of its revision. That revision is then pinned.
+/// 5. An open transaction changes no figure of the store.
 class Store {
  public:
   Store() = default;
@@ -59,18 +61,18 @@ class Store {
   /// Whether a read at `revision` can be answered. Returns compacted, future_revision or success.
   Status<> check_readable(Revision revision) const;
 
-  /// The record of `key` at `revision`, or none if the key does not exist then.
-  /// Requires: check_readable(revision), or the open transaction's revision.   Bounds: O(log keys + log versions).
-  Record get(BytesView key, Revision revision) const;
+  /// The record of `key` at `moment`, or none if the key does not exist then.
+  /// Requires: the moment is readable, pinned, or of the open transaction.   Bounds: O(log keys + log versions).
+  Record get(BytesView key, Moment moment) const;
+  /// The record of the same key one revision earlier, or none.   Requires: as for get().
+  Record former(Record record) const { return at(record, record.mod_revision().previous()); }
 
-  /// Visits the records of `range` at `revision` in key order until `visit(Record)` returns false.
+  /// Visits the records of `range` at `moment` in key order until `visit(Record)` returns false.
   /// To continue later, call it again from the last key plus a zero byte.   Requires: as for get().
   template <typename Visit>
-  void range(const KeyRange& range, Revision revision, Visit&& visit) const {
-    index_.visit(range, [&](Record newest, const KeyIndex::Position&) {
-      Record record = at(newest, revision);
-      return !record || visit(record);
-    });
+  void range(const KeyRange& range, Moment moment, Visit&& visit) const {
+    std::uint64_t budget = UINT64_MAX;
+    range_some(range, moment, budget, visit);
   }
 
   /// Visits every key of `range` in the index, existing or not, with its newest record and its record at `revision`,
@@ -81,30 +83,31 @@ class Store {
     index_.visit(range, [&](Record newest, const KeyIndex::Position&) { return visit(newest, at(newest, revision)); });
   }
 
-  /// Like range(), but stops after looking at `budget` keys, existing or not, and subtracts them from `budget`. A
-  /// record for which `visit` returns false counts as not visited. Returns the key at which to continue, if there is
-  /// more in the range.
+  /// Like range(), but stops after looking at `budget` keys, and subtracts them from `budget`. A key that does not
+  /// exist counts only if it has changed since. A record for which `visit` returns false counts as not visited. Returns
+  /// the key at which to continue, if there is more in the range.
   template <typename Visit>
-  std::optional<BytesView> range_some(const KeyRange& range, Revision revision, std::uint64_t& budget,
+  std::optional<BytesView> range_some(const KeyRange& range, Moment moment, std::uint64_t& budget,
                                       Visit&& visit) const {
     std::optional<BytesView> rest;
-    index_.visit(range, [&](Record newest, const KeyIndex::Position&) {
-      const Record record = budget == 0 ? Record() : at(newest, revision);
+    const auto look = [&](Record newest, const KeyIndex::Position&) {
+      const Record record = budget == 0 ? Record() : at(newest, moment);
       if (budget > 0 && (!record || visit(record))) {
         --budget;
         return true;
       }
       rest = newest.key();
       return false;
-    });
+    };
+    index_.visit(range, look, moment.revision());
     return rest;
   }
 
-  /// The number of keys of `range` at `revision`.
-  /// Bounds: O(log keys), and O(log versions) for each key of the range that changed after `revision`.
-  std::uint64_t count(const KeyRange& range, Revision revision) const;
-  /// Like count(), but stops when `budget` is used up: each key that changed after `revision` costs one.
-  KeyIndex::Count count_some(const KeyRange& range, Revision revision, std::uint64_t& budget) const;
+  /// The number of keys of `range` at `moment`.
+  /// Bounds: O(log keys), and O(log versions) for each key of the range that has changed since.
+  std::uint64_t count(const KeyRange& range, Moment moment) const;
+  /// Like count(), but stops when `budget` is used up: each key that has changed since costs one.
+  KeyIndex::Count count_some(const KeyRange& range, Moment moment, std::uint64_t& budget) const;
 
   /// Visits every record, tombstones included, of the revisions [from, current_revision()], in the order of the
   /// changes, until `visit(Record)` returns false. It can begin within a revision, at its change `sub`.
@@ -128,14 +131,22 @@ class Store {
 
   /// Makes `revision` the oldest readable revision at once. Returns compacted, future_revision or success.
   Status<> compact(Revision revision);
-  /// Frees what compact() released, looking at no more than `budget` records. Returns true once nothing is left to
-  /// free.
-  bool compact_some(std::size_t budget);
+  /// Frees what compact() released and no read from `pinned` on needs. It looks at no more than `budget` records.
+  /// Returns true once nothing of that is left.   Requires: pinned >= freed_revision().
+  bool compact_some(std::size_t budget, Revision pinned = unpinned);
+  /// The revision up to which compact_some() last freed, or began to.
+  Revision freed_revision() const { return freeing_; }
+  /// Whether all is freed that a compaction at `revision` releases.   Requires: revision >= freed_revision().
+  bool is_freed_to(Revision revision) const {
+    return swept_ == history_.size() || history_[swept_].record.mod_revision() > revision;
+  }
   /// Whether nothing is left to free.
-  bool is_compacted() const { return swept_ == history_.size() || history_[swept_].record.mod_revision() > compacted_; }
+  bool is_compacted() const { return is_freed_to(compacted_); }
 
   /// Bytes that compact() has released and compact_some() has not freed yet.
   std::uint64_t unfreed_bytes() const { return released_bytes_ - freed_bytes_; }
+  /// The oldest revision whose readers keep no more than `bytes` from being freed.
+  Revision oldest_within(std::uint64_t bytes) const;
 
   /// The changes since the last call, for a checkpoint. Calls `put(Record)` for each record that was written and still
   /// exists, in revision order, then `erase(RevisionPair)` for each record that an earlier call put and that was freed
@@ -172,7 +183,8 @@ class Store {
 
   /// A hash of the revision, the compact revision and all current keys.
   /// Bounds: O(1), because each change updates it. check_invariants() recomputes it.
-  std::uint64_t hash() const;
+  std::uint64_t hash() const { return hash_if_compacted_at(compacted_); }
+  std::uint64_t hash_if_compacted_at(Revision compacted) const;
 
   std::size_t key_count() const { return index_.size(); }
   MemoryUse memory() const;
@@ -194,11 +206,11 @@ class Store {
   static constexpr std::uint64_t place_bytes = 16;
   static std::uint64_t bytes_of(Record record) { return place_bytes + record.encoded().size(); }
 
-  /// The newest record of the chain up to `revision`, if any.
-  Record newest_at(Record newest, Revision revision) const;
+  /// The newest record of the chain that `moment` shows, if any.
+  Record newest_at(Record newest, Moment moment) const;
   /// The same, or none if it is a tombstone.
-  Record at(Record newest, Revision revision) const {
-    const Record record = newest_at(newest, revision);
+  Record at(Record newest, Moment moment) const {
+    const Record record = newest_at(newest, moment);
     return record && record.tombstone() ? Record() : record;
   }
   std::size_t first_event(Revision from) const;
@@ -207,14 +219,17 @@ class Store {
   /// Frees a record and notes it for the next checkpoint.
   void free_record(Record record);
   void erase_tombstone(Record tombstone);
+  void count_released();
+  void on_loaded() { count_released(); }
 
   Revision current_{1};
   Revision compacted_ = never_compacted;
+  Revision freeing_ = never_compacted;
   Arena arena_;
   KeyIndex index_;
   std::deque<Event> history_;
   /// The number of events at the front that compact_some() has already checked. They stay, because they are at
-  /// compact_revision().
+  /// freed_revision().
   std::size_t swept_ = 0;
   std::uint64_t written_bytes_ = 0;
   std::uint64_t released_bytes_ = 0;  ///< Released by compactions up to compact_revision().
@@ -234,7 +249,7 @@ class Store {
   std::vector<RevisionPair> freed_;  ///< Revisions up to `saved_` that were freed.
   std::uint64_t unsaved_bytes_ = 0;
   Revision saved_{1};
-  // A Restoration rebuilds arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
+  // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
   // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
   // unsaved_bytes_.
   METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_);
@@ -253,6 +268,8 @@ class Transaction {
   /// The revision of this transaction's changes. Its own reads use this revision to see them.
   Revision revision() const { return store_.current_.next(); }
   bool changed() const { return next_sub_ > 0; }
+  /// Shows the changes so far, and no later ones.
+  Moment moment() const { return Moment(RevisionPair{revision(), next_sub_}); }
   /// current_revision() until something changes, then revision(). etcd puts it into the headers of inner replies.
   Revision header_revision() const { return changed() ? revision() : store_.current_; }
 
@@ -261,21 +278,24 @@ class Transaction {
     Record previous;  ///< None if the key did not exist.
   };
   Change put(BytesView key, BytesView value, LeaseId lease);
-  /// Deletes all keys of `range` and calls `visit(Record previous)` for each in key order. Returns their number.
-  template <typename Visit>
-  std::uint64_t delete_range(const KeyRange& range, Visit&& visit) {
-    std::uint64_t deleted = 0;
-    store_.index_.visit(range, [&](Record newest, const KeyIndex::Position& position) {
-      if (newest.tombstone()) return true;
-      visit(newest);
-      append_tombstone(newest, position);
-      ++deleted;
-      return true;
-    });
-    return deleted;
+  /// Deletes the keys of `range` in their order, as long as `accept(Record previous)` returns true. Returns whether
+  /// none is left. To continue later, call it again with the same range.
+  template <typename Accept>
+  bool delete_some(const KeyRange& range, Accept&& accept) {
+    bool is_accepted = true;
+    const auto erase = [&](Record newest, const KeyIndex::Position& position) {
+      is_accepted = accept(newest);
+      if (is_accepted) append_tombstone(newest, position);
+      return is_accepted;
+    };
+    store_.index_.visit(range, erase, revision());
+    return is_accepted;
   }
+  /// Deletes all keys of `range`, and returns their number.
   std::uint64_t delete_range(const KeyRange& range) {
-    return delete_range(range, [](Record) {});
+    const std::size_t before = appended_;
+    delete_some(range, [](Record) { return true; });
+    return appended_ - before;
   }
 
   Record get(BytesView key) const { return store_.get(key, revision()); }
@@ -295,9 +315,10 @@ class Transaction {
   Store& store_;
   std::uint64_t released_bytes_;            ///< What a compaction at revision() would release.
   std::uint64_t released_later_bytes_ = 0;  ///< What only a later compaction would release.
-  std::uint64_t former_written_bytes_;
-  std::uint64_t former_live_hash_;
-  std::uint64_t former_live_keys_;
+  // What commit() adds to the store's figures, modulo 2^64.
+  std::uint64_t written_bytes_ = 0;
+  std::uint64_t live_hash_ = 0;
+  std::uint64_t live_keys_ = 0;
   std::int64_t next_sub_ = 0;
   std::size_t appended_ = 0;  ///< The number of records of this revision.
   bool open_ = true;

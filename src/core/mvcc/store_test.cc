@@ -134,5 +134,49 @@ TEST_CASE("HashKV equals etcd's hash") {
   CHECK(hash_kv(store, Revision(5)) == 4'196'123'440);
 }
 
+TEST_CASE("keys that were deleted cost a range nothing, unless it reads a revision that has them") {
+  Store store;
+  const auto key = [](int number) { return "k" + std::to_string(100'000 + number); };
+  Transaction puts(store);
+  for (int i = 0; i < 20'000; ++i) puts.put(key(i), "v", LeaseId());
+  puts.commit();
+  Transaction deletes(store);
+  deletes.delete_range({key(1), key(9'000)});
+  deletes.delete_range({key(9'001), key(19'999)});
+  deletes.commit();
+  std::vector<std::string> found;
+  const auto note = [&](Record record) {
+    found.emplace_back(record.key());
+    return true;
+  };
+  std::uint64_t budget = 3;
+  CHECK_FALSE(store.range_some({"k", "l"}, Revision(3), budget, note).has_value());
+  CHECK(found == std::vector{key(0), key(9'000), key(19'999)});
+  store.range({"k", "l"}, Revision(2), note);
+  CHECK(found.size() == 3 + 20'000);
+  CHECK(store.count({"k", "l"}, Moment(RevisionPair{Revision(3), 10})) == 20'000 - 10);
+}
+
+TEST_CASE("a compaction frees what no reader pins, and the rest later") {
+  Store store;
+  for (int i = 0; i < 10; ++i) {
+    Transaction transaction(store);
+    transaction.put("k", std::string(100, static_cast<char>('0' + i)), LeaseId());
+    transaction.commit();
+  }
+  REQUIRE(store.compact(Revision(11)).ok());
+  const std::uint64_t record_bytes = store.unfreed_bytes() / 9;
+  CHECK(store.oldest_within(9 * record_bytes) == never_compacted);
+  CHECK(store.oldest_within(3 * record_bytes) == Revision(8));
+  CHECK(store.oldest_within(0) == Revision(11));
+  for (const std::int64_t pinned : {5, 5, 8, 11}) {
+    CHECK(store.compact_some(100, Revision(pinned)));
+    store.check_invariants();
+    CHECK(store.unfreed_bytes() == static_cast<std::uint64_t>(11 - pinned) * record_bytes);
+    CHECK(store.get("k", Revision(pinned)).value().front() == '0' + pinned - 2);
+    CHECK(store.is_compacted() == (pinned == 11));
+  }
+}
+
 }  // namespace
 }  // namespace metastore::mvcc

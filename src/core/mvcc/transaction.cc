@@ -3,12 +3,7 @@
 
 namespace metastore::mvcc {
 
-Transaction::Transaction(Store& store)
-    : store_(store),
-      released_bytes_(store.next_released_bytes_),
-      former_written_bytes_(store.written_bytes_),
-      former_live_hash_(store.live_hash_),
-      former_live_keys_(store.live_keys_) {
+Transaction::Transaction(Store& store) : store_(store), released_bytes_(store.next_released_bytes_) {
   ASSERT(!store_.open_);
   store_.open_ = true;
 }
@@ -52,18 +47,18 @@ Record Transaction::append(RecordFields fields, Record previous) {
   fields.mod = {revision(), next_sub_++};
   const std::size_t size = Record::allocation_size(fields, previous);
   const Record record = Record::write(store_.arena_.allocate(size), fields, previous, store_.compacted_);
-  store_.written_bytes_ += Store::bytes_of(record);
+  written_bytes_ += Store::bytes_of(record);
   if (previous && !previous.tombstone()) {
-    store_.live_hash_ -= hash_of(previous);
-    --store_.live_keys_;
+    live_hash_ -= hash_of(previous);
+    --live_keys_;
     // A compaction retains everything written at its own revision. Only a later compaction releases it.
     (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += Store::bytes_of(previous);
   }
   if (record.tombstone()) {
     released_later_bytes_ += Store::bytes_of(record);
   } else {
-    store_.live_hash_ += hash_of(record);
-    ++store_.live_keys_;
+    live_hash_ += hash_of(record);
+    ++live_keys_;
   }
   store_.history_.push_back({record, released_bytes_});
   ++appended_;
@@ -75,6 +70,9 @@ void Transaction::commit() {
   if (changed()) {
     const Revision main = revision();
     store_.current_ = main;
+    store_.written_bytes_ += written_bytes_;
+    store_.live_hash_ += live_hash_;
+    store_.live_keys_ += live_keys_;
     store_.next_released_bytes_ = released_bytes_ + released_later_bytes_;
     const auto first = store_.history_.end() - static_cast<std::ptrdiff_t>(appended_);
     for (auto event = first; event != store_.history_.end(); ++event) {
@@ -98,9 +96,6 @@ void Transaction::roll_back() {
     store_.history_.pop_back();
     store_.free(record);
   }
-  store_.written_bytes_ = former_written_bytes_;
-  store_.live_hash_ = former_live_hash_;
-  store_.live_keys_ = former_live_keys_;
   open_ = store_.open_ = false;
 }
 

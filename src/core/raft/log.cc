@@ -116,7 +116,7 @@ void Log::restart_at(LogIndex index, Term term) {
 
 void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits) {
   while (compacted_index_ < std::min(checkpointed, persisted_)) {
-    if (compacted_index_ >= held && applied_bytes_ <= limits.log_held_bytes_max) return;
+    if (compacted_index_ >= held && applied_bytes_ <= limits.pinned_bytes_max) return;
     const std::uint64_t applied_entries = applied_.value() - compacted_index_.value();
     if (applied_entries <= limits.log_entries_kept && applied_bytes_ <= limits.log_bytes_max) return;
     applied_bytes_ -= size_bytes(entries_.front());

@@ -57,7 +57,7 @@ class Log {
   LogWriteId write_of(LogIndex index, LogWriteId next) const;
 
   /// The store has the entries up to `index`, and a durable checkpoint has those up to `checkpointed`, which may leave
-  /// memory. Entries behind `held` stay, unless all applied entries in memory take more than limits.log_held_bytes_max.
+  /// memory. Entries behind `held` stay, unless all applied entries in memory take more than limits.pinned_bytes_max.
   /// Requires: checkpointed <= index.
   void on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits);
   /// Whether all entries after `index` are in memory, and take at most half of the limits for applied entries there.

@@ -85,7 +85,7 @@ TEST_CASE("applied entries leave memory beyond a number or a size, but only once
 TEST_CASE("entries that follow a snapshot under way stay in memory, up to a limit") {
   Limits limits;
   limits.log_entries_kept = 0;
-  limits.log_held_bytes_max = 3 * size_bytes(entry(1, 1));
+  limits.pinned_bytes_max = 3 * size_bytes(entry(1, 1));
   Log log(LogIndex(), Term(), of_terms({1, 1, 1, 1, 1}));
   log.on_applied(LogIndex(5), LogIndex(5), LogIndex(3), limits);
   CHECK(log.compacted() == LogIndex(3));

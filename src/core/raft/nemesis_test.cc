@@ -23,7 +23,7 @@ Config drawn_config(Prng& prng) {
   config.limits.append_window_bytes_max = static_cast<std::uint64_t>(prng.between(1, 2000));
   // In some seeds few entries stay in memory, so that a member that was down needs a snapshot.
   if (prng.chance(1, 2)) config.limits.log_entries_kept = static_cast<std::uint64_t>(prng.between(0, 20));
-  config.limits.log_held_bytes_max = static_cast<std::uint64_t>(prng.between(100, 5000));
+  config.limits.pinned_bytes_max = static_cast<std::uint64_t>(prng.between(100, 5000));
   config.limits.mark_entries = static_cast<std::uint64_t>(prng.between(1, 100));
   config.limits.promotion_lag_entries_max = static_cast<std::uint64_t>(prng.between(0, 10));
   config.limits.raft_messages_held_max = static_cast<std::uint64_t>(prng.between(2, 50));

@@ -131,7 +131,7 @@ class Raft {
   void on_peer_unreachable(Instant now, MemberId peer, Output& out);
 
   /// A snapshot of the store at `index` is ready for a peer of snapshots_wanted. The entries behind it stay in memory
-  /// for that peer (limits.log_held_bytes_max). Returns whether the peer still needs the snapshot.
+  /// for that peer (limits.pinned_bytes_max). Returns whether the peer still needs the snapshot.
   bool on_snapshot_opened(MemberId peer, LogIndex index);
   /// With `ok` the peer has the whole snapshot. Without it the transfer failed, or there was no snapshot to send; if
   /// the peer still rejects appends, it appears in snapshots_wanted again.

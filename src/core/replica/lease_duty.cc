@@ -121,6 +121,8 @@ bool LeaseDuty::answer_first(Instant now, RequestId stream, Effects& effects) {
     }
     return false;
   }
+  // The permission depends on the keys of the lease.
+  if (state_.accounts().is_enabled() && state_.applier->is_half_applied()) return false;
   if (const auto denial = state_.denial(now, caller, kv::LeaseKeepAliveRequest{asked.lease.value()})) {
     calls_.end_stream(stream, *denial, effects);
     return false;

@@ -7,7 +7,7 @@ replica_lib = static_library('replica', host_sources,
   'members/leader_observer.cc', 'members/leader_transfers.cc', 'members/member_id.cc', 'members/members.cc',
   'members/peer_list.cc', 'members/publication.cc', 'members/reconfiguration.cc', 'requests/admissions.cc',
   'requests/calls.cc', 'requests/keep_alives.cc', 'requests/large_transactions.cc', 'requests/leader_calls.cc',
-  'requests/logins.cc', 'requests/proposal_router.cc', 'requests/proposals.cc', 'requests/ranges.cc',
+  'requests/logins.cc', 'requests/proposal_router.cc', 'requests/proposals.cc', 'requests/large_answers.cc',
   'requests/reads.cc', 'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc', 'snapshots/checkpoint.cc',
   'snapshots/checkpoint_builder.cc', 'snapshots/checkpoint_schedule.cc', 'snapshots/image.cc',
   'snapshots/image_reader.cc', 'snapshots/snapshot_exchange.cc', 'snapshots/snapshot_receiver.cc',
@@ -24,7 +24,7 @@ if part == 'all' or part == 'checked'
     'replica_test.cc', 'replica_transactions_test.cc', 'maintenance/auto_compaction_test.cc',
     'maintenance/state_hashes_test.cc', 'members/cluster_version_test.cc', 'members/conf_change_test.cc',
     'members/forced_cluster_test.cc', 'members/member_id_test.cc', 'members/members_test.cc',
-    'requests/proposals_test.cc', 'requests/ranges_test.cc', 'requests/waiting_test.cc',
+    'requests/proposals_test.cc', 'requests/large_answers_test.cc', 'requests/waiting_test.cc',
     'snapshots/checkpoint_builder_test.cc', 'snapshots/image_reader_test.cc', 'snapshots/snapshot_exchange_test.cc',
     dependencies: [replica_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif

@@ -17,11 +17,11 @@ namespace {
 class ReplyCost {
  public:
   ReplyCost(const Effects& effects, const kv::Applier& applier)
-      : effects_(effects), applier_(applier), replies_(effects.replies.size()), keys_(applier.txn_keys_read()) {}
+      : effects_(effects), applier_(applier), replies_(effects.replies.size()), work_bytes_(applier.work_bytes()) {}
 
   std::uint64_t bytes() const {
     // Each request costs something, even if its reply is empty.
-    std::uint64_t cost = 64 + (applier_.txn_keys_read() - keys_) * bytes_a_key;
+    std::uint64_t cost = 64 + applier_.work_bytes() - work_bytes_;
     for (std::size_t i = replies_; i < effects_.replies.size(); ++i) {
       if (const auto* reply = get_if<Bytes>(&effects_.replies[i].result)) cost += reply->size();
     }
@@ -29,13 +29,10 @@ class ReplyCost {
   }
 
  private:
-  /// Reading a key takes about as long as sending this many bytes.
-  static constexpr std::uint64_t bytes_a_key = 256;
-
   const Effects& effects_;
   const kv::Applier& applier_;
   const std::size_t replies_;
-  const std::uint64_t keys_;
+  const std::uint64_t work_bytes_;
 };
 
 }  // namespace
@@ -46,7 +43,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       leader(state, calls),
       changes(state, calls),
       proposals(state, calls, changes, checkpoints),
-      large_transactions(state.config.limits),
+      large_transactions(calls.waiting),
       leader_calls(state, calls),
       logins(state, calls, proposals),
       leases(state, calls, leader_calls),
@@ -88,13 +85,16 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const StreamRequestsEnded& event) { end_requests(event, effects); },
       [&](const StreamDrained& event) {
         if (calls_.streams.find(event.id) == kv::Method::watch) return calls_.watches.drained(event.id, event.bytes);
-        calls_.ranges.drained(event.id, event.bytes);
+        calls_.large_answers.drained(event.id, event.bytes);
         parts_.backups.on_drained(event);
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
       [&](const CheckpointWritten& event) { parts_.checkpoints.on_written(event.applied_index); },
       [&](const Defragmented& event) { parts_.defragmentation.on_done(now, event, effects); },
-      [&](const PeerConnected& event) { parts_.changes.on_connected(event.peer, now); },
+      [&](const PeerConnected& event) {
+        parts_.changes.on_connected(event.peer, now);
+        parts_.proposals.on_connected(now, event.peer);
+      },
       [&](const PeerLost& event) { parts_.changes.on_disconnected(event.peer); },
       [&](const PeerUnreachable& event) {
         parts_.changes.on_disconnected(event.peer);
@@ -122,10 +122,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.compactions.run(now, effects);
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
-  if (auto taken = parts_.large_transactions.take(now, are_proposing(now, parts_.proposals.proposed_at()))) {
-    visit(Overloaded{[&](Proposal& proposal) { parts_.proposals.append(now, std::move(proposal), effects); },
-                     [&](Read& read) { calls_.reads.serve_later(std::move(read)); }},
-          *taken);
+  parts_.proposals.repeat_forward(now);
+  if (auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at())) {
+    parts_.proposals.append(now, *std::move(taken), effects);
   }
   parts_.compactions.propose_if_due(now, effects);
   parts_.space.raise_if_wanted(now, effects);
@@ -148,7 +147,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.checkpoints.take_if_due(now, effects);
 
   // Answer requests and streams, within this step's budget.
-  take_confirmed_reads(effects);
+  take_confirmed_reads();
   serve_reads(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
   parts_.key_hashes.run(effects);
@@ -161,7 +160,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   std::vector<watch::Response> responses;
   watches_have_more_ = calls_.watches.flush(state_.store(), state_.header(), now, responses);
   Calls::send(std::move(responses), effects);
-  calls_.ranges.run(state_.store(), now, parts_.proposals.proposed_at(), effects);
+  calls_.large_answers.run(state_.store(), now, parts_.proposals.proposed_at(), effects);
   parts_.leader_calls.reply_to_peers(effects);
   if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
   effects.wake_at = wake_at(now);
@@ -170,7 +169,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
 Instant Replica::wake_at(Instant now) const {
   const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
-  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || calls_.ranges.has_more() ||
+  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || calls_.large_answers.has_more() ||
       !admitted_.empty()) {
     return now;
   }
@@ -183,7 +182,7 @@ Instant Replica::wake_at(Instant now) const {
       {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                 space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
-       calls_.ranges.wake_at()});
+       calls_.large_answers.wake_at()});
 }
 
 void Replica::take_raft_output(Effects& effects) {
@@ -205,27 +204,33 @@ void Replica::take_raft_output(Effects& effects) {
 
 void Replica::apply_committed(Instant now, Effects& effects) {
   if (parts_.snapshots.is_installing()) return;
-  std::uint64_t bytes_left = state_.config.limits.apply_bytes_a_step;
-  while (state_.applied_index < state_.raft.commit_index() && bytes_left > 0) {
+  // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
+  std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
+  while (state_.applied_index < state_.raft.commit_index() && bytes_left > 0 && !calls_.watches.is_busy()) {
     const raft::Entry& entry = state_.raft.entry(state_.applied_index.next());
     const std::uint64_t entry_bytes = entry.data.size();
     const ReplyCost cost(effects, *state_.applier);
-    state_.applied_index = entry.index;
     if (entry.term == state_.raft.term()) parts_.leases.begin_to_count_down(now);
-    const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
-    if (entry.type == raft::EntryType::conf_change) {
-      parts_.changes.apply(entry, key, effects);
-    } else if (entry.type == raft::EntryType::normal && !entry.data.empty()) {
-      apply_command(now, entry, key, effects);
+    if (entry.type == raft::EntryType::normal && !entry.data.empty()) {
+      if (!apply_command(now, entry, effects)) break;
+    } else {
+      state_.applied_index = entry.index;
+      const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
+      if (entry.type == raft::EntryType::conf_change) parts_.changes.apply(entry, key, effects);
     }
     bytes_left -= std::min(bytes_left, entry_bytes + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written());
 }
 
-void Replica::apply_command(Instant now, const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects) {
+bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effects) {
   const std::uint64_t in_use_bytes = kv::size_in_use(*state_.applier);
-  kv::Applied applied = state_.applier->apply(entry.data.view(), state_.header(), now);
+  std::optional<kv::Applied> result =
+      state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
+  if (!result.has_value()) return false;
+  kv::Applied& applied = *result;
+  state_.applied_index = entry.index;
+  const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
   parts_.space.on_size();
   calls_.watches.on_applied(state_.store());
   if (applied.member_attributes.has_value()) {
@@ -237,19 +242,33 @@ void Replica::apply_command(Instant now, const raft::Entry& entry, std::optional
   if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
   parts_.space.on_alarms(applied, effects);
-  if (parts_.space.exceeds(applied, in_use_bytes, key, effects) || !key.has_value()) return;
-  if (parts_.logins.awaits(*key)) return parts_.logins.on_applied(*key, applied.reply, effects);
-  if (!applied.reply.ok()) return calls_.answer(*key, applied.reply.error(), effects);
-  if (applied.waits_for_compaction && !state_.store().is_compacted()) {
-    return parts_.compactions.answer_when_freed(*key, std::move(applied.reply).value());
+  if (!parts_.space.exceeds(applied, in_use_bytes, key, effects) && key.has_value()) {
+    answer_proposal(*key, applied, effects);
   }
-  calls_.answer(*key, std::move(applied.reply).value(), effects);
+  return true;
+}
+
+void Replica::answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects) {
+  if (parts_.logins.awaits(key)) return parts_.logins.on_applied(key, applied.reply, effects);
+  if (!applied.reply.ok()) return calls_.answer(key, applied.reply.error(), effects);
+  if (applied.waits_for_compaction && !state_.store().is_compacted()) {
+    return parts_.compactions.answer_when_freed(key, std::move(applied.reply).value());
+  }
+  if (!applied.answer.has_value() || !calls_.waiting.contains(key)) {
+    return calls_.answer(key, std::move(applied.reply).value(), effects);
+  }
+  const Instant deadline = calls_.waiting.client_deadline(key);
+  calls_.large_answers.begin(state_.store(), {*calls_.waiting.take(key), deadline, true}, *std::move(applied.answer),
+                             effects);
 }
 
 void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effects) {
   Image image = parts_.snapshots.take_installed(event);
   // Requests that read the former state end with an error that lets clients repeat them.
-  calls_.ranges.end_all(ErrorCode::leader_changed, effects);
+  calls_.large_answers.end_all(ErrorCode::leader_changed, effects);
+  for (const RequestId id : calls_.watches.streams_pinning_before(mvcc::unpinned)) {
+    calls_.end_stream(id, ErrorCode::leader_changed, effects);
+  }
   parts_.key_hashes.end_all(ErrorCode::leader_changed, effects);
   // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
   parts_.proposals.forget_all();
@@ -271,7 +290,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
                                 {"bytes", kv::size_in_use(*state_.applier)}}});
 }
 
-void Replica::take_confirmed_reads(Effects& effects) {
+void Replica::take_confirmed_reads() {
   for (Read& read : calls_.reads.take_ready(state_.applied_index)) {
     if (read.is_barrier) {
       admitted_.push_back(read.key);
@@ -281,7 +300,7 @@ void Replica::take_confirmed_reads(Effects& effects) {
       if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
       continue;
     }
-    serve_later(std::move(read), effects);
+    calls_.reads.serve_later(std::move(read));
   }
   if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
   calls_.reads.take_early([&](const Read& read) {
@@ -292,31 +311,28 @@ void Replica::take_confirmed_reads(Effects& effects) {
   });
 }
 
-void Replica::serve_later(Read read, Effects& effects) {
-  LargeTransactions& large = parts_.large_transactions;
-  const std::uint64_t keys = large.keys_of(read.request, state_.store());
-  if (!large.is_large(keys)) return calls_.reads.serve_later(std::move(read));
-  if (large.is_full()) return calls_.answer(read.key, ErrorCode::too_many_requests, effects);
-  large.add(std::move(read), keys);
-}
-
 void Replica::serve_reads(Instant now, Effects& effects) {
   std::uint64_t bytes_left = state_.config.limits.range_bytes_a_step;
   while (calls_.reads.has_ready() && bytes_left > 0) {
     Read read = calls_.reads.take_next();
     const ReplyCost cost(effects, *state_.applier);
-    if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
+    const kv::Method method = read.request.method();
+    if (state_.applier->is_half_applied() &&
+        (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
+      // The keys of leases would show that entry. Another round waits for it.
+      calls_.reads.gather(std::move(read));
+    } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
       calls_.answer(read.key, *denial, effects);
-    } else if (read.request.method() == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
+    } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (const auto id = calls_.waiting.take(read.key)) {
-      serve(now, std::move(read.request), *id, read.deadline, effects);
+      serve(now, read.request, *id, read.deadline, effects);
     }
     bytes_left -= std::min(bytes_left, cost.bytes());
   }
 }
 
-void Replica::serve(Instant now, kv::Request request, RequestId id, Instant deadline, Effects& effects) {
+void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
   const auto reply = [&](Bytes response) { effects.replies.push_back({id, std::move(response)}); };
   switch (request.method()) {
     case kv::Method::member_list:
@@ -328,11 +344,12 @@ void Replica::serve(Instant now, kv::Request request, RequestId id, Instant dead
         return calls_.refuse(id, ErrorCode::unknown_service, effects);
       }
       return reply(health_response(parts_.defragmentation.health()));
+    case kv::Method::txn:
     case kv::Method::range_stream:
-      return list(std::move(request), id, deadline, effects);
+      return list(request, id, deadline, effects);
     case kv::Method::range:
       if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
-      return list(std::move(request), id, deadline, effects);
+      return list(request, id, deadline, effects);
     case kv::Method::hash:
       return reply(hash_response(state_.header(), state_.store().current_revision(), hash()));
     case kv::Method::downgrade:
@@ -352,13 +369,13 @@ void Replica::serve(Instant now, kv::Request request, RequestId id, Instant dead
   reply(std::move(response).value());
 }
 
-void Replica::list(kv::Request request, RequestId id, Instant deadline, Effects& effects) {
-  if (calls_.ranges.size() >= state_.config.limits.reads_pending_max) {
+void Replica::list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
+  if (calls_.large_answers.size() - calls_.large_answers.of_proposals() >= state_.config.limits.reads_pending_max) {
     return calls_.refuse_at(&Limits::reads_pending_max, id, effects);
   }
-  Result<kv::Listing> listing = state_.applier->list(std::move(request), state_.header());
-  if (!listing) return effects.replies.push_back({id, listing.error()});
-  calls_.ranges.begin(state_.store(), id, std::move(listing).value(), deadline, effects);
+  Result<kv::Answer> answer = state_.applier->list(request, state_.header());
+  if (!answer) return effects.replies.push_back({id, answer.error()});
+  calls_.large_answers.begin(state_.store(), {id, deadline}, std::move(answer).value(), effects);
 }
 
 void Replica::refuse_late(Instant now, Effects& effects) {
@@ -372,7 +389,7 @@ void Replica::refuse_late(Instant now, Effects& effects) {
   parts_.proposals.forget_late();
   parts_.leader_calls.forget_late();
   parts_.logins.forget_late();
-  parts_.large_transactions.forget_late(calls_.waiting);
+  parts_.large_transactions.forget_late();
   calls_.reads.forget_late(calls_.waiting);
 }
 
@@ -407,7 +424,7 @@ ReplicaStatus Replica::status() const {
           .alarms = state_.applier->alarms().list(kv::AlarmType::none),
           .cluster_version = state_.cluster_version,
           .is_published = state_.is_published(),
-          .is_idle = calls_.waiting.empty() && calls_.ranges.size() == 0,
+          .is_idle = calls_.waiting.empty() && calls_.large_answers.size() == 0,
           .is_handing_over = state_.raft.transferee() != MemberId()};
 }
 
@@ -430,8 +447,8 @@ ReplicaMetrics Replica::metrics() const {
 }
 
 bool Replica::can_be_saved() const {
-  return state_.config.has_engine && store().is_saved() && store().is_compacted() && calls_.ranges.size() == 0 &&
-         parts_.key_hashes.is_idle() && parts_.snapshots.is_idle();
+  return state_.config.has_engine && store().is_saved() && store().is_freed_to(store().freed_revision()) &&
+         !state_.applier->is_half_applied() && parts_.key_hashes.is_idle() && !parts_.snapshots.is_receiving();
 }
 
 std::optional<std::vector<Event>> Replica::change_host() {
@@ -449,7 +466,7 @@ void Replica::check_invariants() const {
   state_.store().check_invariants();
   state_.lessor().check_invariants();
   calls_.watches.check_invariants();
-  calls_.ranges.check_invariants();
+  calls_.large_answers.check_invariants();
   ASSERT(state_.applied_index <= state_.raft.commit_index());
   parts_.changes.check_invariants();
 }

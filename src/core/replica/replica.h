@@ -89,7 +89,7 @@ class Replica {
   /// The hash that this member compares with its peers.
   const std::optional<StateHash>& compared_hash() const { return parts_.comparison.own(); }
   /// Whether the configuration, the fields and the records of all checkpoints so far are the whole state. That is so
-  /// between turns, if no record is new and nothing reads or frees records in slices.
+  /// between turns, if no record is new, and no entry, hash, received snapshot or freeing of records is under way.
   bool can_be_saved() const;
   /// Prepares to continue with another host, whose storage has everything that was written. Returns the inputs that
   /// the former host owed. None, and nothing changes, while a snapshot or a backup is under way.
@@ -129,7 +129,10 @@ class Replica {
   bool hold(Instant now, RequestId id, Instant deadline, Effects& effects);
   void admit(Instant now, RequestId id, Effects& effects);
   void dispatch(Instant now, const ClientRequest& client, Effects& effects);
-  void propose(Instant now, const ClientRequest& client, std::uint64_t keys, Effects& effects);
+  /// `txn`: the request, if it is one.
+  void propose(Instant now, const ClientRequest& client, const kv::TxnRequest* txn, Effects& effects);
+  /// Whether the txn compares so many keys that it must wait for its turn.
+  bool is_large(const kv::TxnRequest* txn) const;
   void change_members(Instant now, const ClientRequest& client, const kv::Request& request, Effects& effects);
   void open_stream(Instant now, const StreamOpened& stream, Effects& effects);
   void on_stream_request(Instant now, const StreamRequest& message, Effects& effects);
@@ -141,15 +144,15 @@ class Replica {
   // Work at the end of a turn.
   void end_turn(Instant now, Effects& effects);
   void apply_committed(Instant now, Effects& effects);
-  void apply_command(Instant now, const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects);
+  /// Returns false if the entry continues in the next step.
+  bool apply_command(Instant now, const raft::Entry& entry, Effects& effects);
+  void answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects);
   void on_snapshot_installed(const ImageInstalled& event, Effects& effects);
   void take_raft_output(Effects& effects);
-  void take_confirmed_reads(Effects& effects);
-  /// Queues the read, to be served within the budget of a step.
-  void serve_later(Read read, Effects& effects);
+  void take_confirmed_reads();
   void serve_reads(Instant now, Effects& effects);
-  void serve(Instant now, kv::Request request, RequestId id, Instant deadline, Effects& effects);
-  void list(kv::Request request, RequestId id, Instant deadline, Effects& effects);
+  void serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
+  void list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
   void refuse_late(Instant now, Effects& effects);
   ErrorCode explain_timeout(const Waiting::Expired& expired) const;
   Instant wake_at(Instant now) const;

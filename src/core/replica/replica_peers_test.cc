@@ -137,6 +137,23 @@ TEST_CASE("a forwarded proposal is applied once even if every message arrives tw
   CHECK(response->kvs(0).version() == 5);
 }
 
+TEST_CASE("proposals that are lost on their way to the leader are forwarded again and applied once") {
+  Cluster cluster(3);
+  cluster.begin();
+  const std::uint64_t follower = cluster.follower();
+  cluster.loses = [](const Envelope& sent) { return holds_alternative<ProposalForward>(sent.message); };
+  for (std::uint64_t id = 1; id <= 3; ++id) cluster.ask(follower, id, kv::Method::put, put("k", "v"));
+  cluster.run(Duration::milliseconds(10));
+  cluster.loses = [](const Envelope&) { return false; };
+  SUBCASE("after a while") { cluster.run(Duration::milliseconds(600)); }
+  SUBCASE("as soon as the connection is back") {
+    cluster.post(follower, PeerConnected{MemberId(cluster.leader())});
+    cluster.run(Duration::milliseconds(10));
+  }
+  for (std::uint64_t id = 1; id <= 3; ++id) CHECK(cluster.answer<etcdserverpb::PutResponse>(follower, id).has_value());
+  CHECK(read(cluster, follower, 9, "k")->kvs(0).version() == 3);
+}
+
 TEST_CASE("a proposal that a lost leader never received is forwarded to the next leader and applied once") {
   Cluster cluster(3);
   cluster.begin();
@@ -216,12 +233,8 @@ TEST_CASE("the error of a timed-out proposal names the likely cause") {
   cluster.begin();
   const std::uint64_t leader = cluster.leader();
   const std::uint64_t follower = cluster.follower();
-  const auto lose = [&](std::uint64_t id) {
-    cluster.isolated.insert(follower);
-    cluster.ask(follower, id, kv::Method::put, put("k", "v"));
-    cluster.run(Duration::milliseconds(300));
-    cluster.isolated.clear();
-  };
+  cluster.loses = [](const Envelope& sent) { return holds_alternative<ProposalForward>(sent.message); };
+  const auto lose = [&](std::uint64_t id) { cluster.ask(follower, id, kv::Method::put, put("k", "v")); };
   cluster.post(follower, PeerConnected{MemberId(leader)});
   cluster.run(Duration::milliseconds(10));
   lose(1);

@@ -62,7 +62,9 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
     if (const auto denial = state_.denial(now, client.caller, request.body()))
       return calls_.refuse(client.id, *denial, effects);
   }
-  switch (consistency) {
+  // Only an entry of the log compares keys in several steps, so a large txn becomes one even if it only reads.
+  const auto* txn = get_if<kv::TxnRequest>(&request.body());
+  switch (consistency != kv::Consistency::proposed && is_large(txn) ? kv::Consistency::proposed : consistency) {
     case kv::Consistency::local:
       if (const auto* hash = get_if<kv::HashKvRequest>(&request.body())) {
         return parts_.key_hashes.begin(now, client, *hash, effects);
@@ -81,33 +83,33 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
         return parts_.leader_calls.ask({key, client.method, client.message, client.caller});
       }
       Read read{key, std::move(decoded).value(), client.deadline, client.caller};
-      return is_local ? serve_later(std::move(read), effects) : calls_.reads.gather(std::move(read));
+      return is_local ? calls_.reads.serve_later(std::move(read)) : calls_.reads.gather(std::move(read));
     }
     case kv::Consistency::proposed:
       if (!parts_.space.has_room(visit([](const auto& body) { return kv::cost(body); }, request.body()))) {
         return parts_.space.refuse(now, client, effects);
       }
       if (const auto* grant = get_if<kv::LeaseGrantRequest>(&request.body())) {
-        return propose(now, parts_.leases.complete(client, *grant), 0, effects);
+        return propose(now, parts_.leases.complete(client, *grant), nullptr, effects);
       }
-      return propose(now, client, parts_.large_transactions.keys_of(request, state_.store()), effects);
+      return propose(now, client, txn, effects);
     case kv::Consistency::configured:
       return change_members(now, client, request, effects);
   }
   UNREACHABLE();
 }
 
-void Replica::propose(Instant now, const ClientRequest& client, std::uint64_t keys, Effects& effects) {
-  parts_.proposals.on_client_proposal(now);
-  LargeTransactions& large = parts_.large_transactions;
+bool Replica::is_large(const kv::TxnRequest* txn) const {
+  return txn != nullptr && kv::keys_to_compare(state_.store(), *txn) > state_.config.limits.txn_keys_at_once;
+}
+
+void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnRequest* txn, Effects& effects) {
   const Limits& limits = state_.config.limits;
   const std::uint64_t allowance = parts_.proposals.allowance(client.method == kv::Method::lease_revoke);
-  if (calls_.waiting.size() >= allowance * limits.proposals_pending_max) {
+  if (calls_.waiting.size() + calls_.large_answers.of_proposals() >= allowance * limits.proposals_pending_max) {
     return calls_.refuse_at(&Limits::proposals_pending_max, client.id, effects);
   }
   if (const Limit limit = parts_.proposals.overload(allowance)) return calls_.refuse_at(limit, client.id, effects);
-  if (large.is_large(keys) && large.is_full())
-    return calls_.refuse_at(&Limits::large_txns_pending_max, client.id, effects);
   const auth::Caller caller = state_.identify(now, client.caller);
   if (caller.kind == auth::Caller::Kind::bad_token)
     return calls_.refuse(client.id, ErrorCode::invalid_auth_token, effects);
@@ -116,10 +118,15 @@ void Replica::propose(Instant now, const ClientRequest& client, std::uint64_t ke
   if (kv::command_size(client.method, client.message.size()) > limits.request_bytes_max) {
     return effects.replies.push_back({client.id, ErrorCode::request_too_large});
   }
-  Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller);
+  // All other entries stay as the released versions know them, so that a member can go back to one.
+  const bool is_unbounded = txn != nullptr && kv::TxnBounds::may_refuse(*txn, limits.request_bytes_max) &&
+                            do_all_know(state_.members, CommandLevel::unbounded_txns);
+  Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller,
+                                     is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
   Proposal proposal{.key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline),
                     .command = std::move(command)};
-  if (large.is_large(keys)) return large.add(std::move(proposal), keys);
+  if (is_large(txn)) return parts_.large_transactions.add(std::move(proposal));
+  parts_.proposals.on_client_proposal(now);
   parts_.proposals.append(now, std::move(proposal), effects);
 }
 
@@ -204,6 +211,7 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
     if (calls_.watches.refusals() > refusals) effects.log_lines.push_back(limit_line(&Limits::watchers_bytes_max));
   }
   Calls::send(std::move(responses), effects);
+  if (calls_.watches.is_flooded(message.id)) calls_.refuse_at(&Limits::admission_bytes_max, message.id, effects);
 }
 
 void Replica::watch_health(const StreamRequest& message, Effects& effects) {

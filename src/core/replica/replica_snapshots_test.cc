@@ -317,10 +317,10 @@ TEST_CASE("a proposal whose outcome a snapshot has skipped is not proposed again
   CHECK(response->kvs(0).version() == 1);
 }
 
-TEST_CASE("a compaction waits for a snapshot that reads the removed records, up to a time limit") {
+TEST_CASE("a compaction waits for a snapshot that reads the removed records, up to a limit of bytes") {
   for (const bool is_stuck : {false, true}) {
     Config config = small_config();
-    config.limits.snapshot_hold_ms = 3'000;
+    if (is_stuck) config.limits.pinned_bytes_max = 100;
     Group group(config);
     CAPTURE(is_stuck);
     group.isolated.insert(group.away);
@@ -339,8 +339,6 @@ TEST_CASE("a compaction waits for a snapshot that reads the removed records, up 
     group.ask(leader, ++group.last_id, kv::Method::compact, encoded(request));
     if (is_stuck) {
       group.run(Duration::seconds(1));
-      CHECK(group.at(leader).replica.metrics().records_compacted == freed);
-      group.run(Duration::seconds(5));
       CHECK(group.at(leader).replica.metrics().records_compacted > freed);
       stops = false;
     }

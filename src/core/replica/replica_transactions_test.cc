@@ -1,4 +1,4 @@
-// Transactions that look at many keys. They cannot be split, so they take turns.
+// Transactions that compare many keys. No other entry is applied meanwhile, so they take turns.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -14,10 +14,10 @@ using testing::put;
 
 constexpr int written_keys = 2'000;
 
-/// A transaction that compares all keys twice. If it `writes`, it puts `key`.
-Bytes large(const std::string& key, bool writes) {
+/// A transaction that compares all keys so many `times`. If it `writes`, it puts `key`.
+Bytes large(const std::string& key, bool writes, int times = 2) {
   etcdserverpb::TxnRequest txn;
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < times; ++i) {
     etcdserverpb::Compare& compare = *txn.add_compare();
     compare.set_target(etcdserverpb::Compare::VERSION);
     compare.set_result(etcdserverpb::Compare::GREATER);
@@ -29,8 +29,15 @@ Bytes large(const std::string& key, bool writes) {
   return encoded(txn);
 }
 
+Config few_at_once(CommandLevel level) {
+  Config config = testing::test_config();
+  config.limits.txn_keys_at_once = 1'000;
+  config.version = published_version(level);
+  return config;
+}
+
 struct Crowded : Driver {
-  Crowded() {
+  explicit Crowded(CommandLevel level = CommandLevel::newest) : Driver(few_at_once(level)) {
     checks_invariants = false;  // The check looks at every key, which takes too long in many steps.
     lead();
     std::vector<Event> puts;
@@ -44,6 +51,7 @@ struct Crowded : Driver {
 
   void turn_and_write(std::vector<Event> events) {
     turn(std::move(events));
+    now = now + Duration::milliseconds(1);
     if (written == log.size()) return turn();
     written = log.size();
     turn({LogWritten{log.back().id}});
@@ -84,20 +92,13 @@ TEST_CASE("large transactions run one at a time, and small requests overtake the
   }
 }
 
-TEST_CASE("the number of waiting large transactions is bounded") {
-  for (const bool writes : {true, false}) {
-    Crowded driver;
-    std::vector<Event> events;
-    const std::uint64_t refused = Limits().large_txns_pending_max;
-    for (std::uint64_t i = 0; i <= refused; ++i) {
-      events.push_back(driver.request(i + 1, kv::Method::txn, large("a", writes)));
-    }
-    driver.turn(std::move(events));
+TEST_CASE("a transaction is unbounded once all members know that rule") {
+  for (const CommandLevel level : {CommandLevel::auth, CommandLevel::newest}) {
+    Crowded driver(level);
+    driver.turn({driver.request(1, kv::Method::txn, large("a", true, 51))});
     driver.settle();
-    for (std::uint64_t i = 0; i < refused; ++i) driver.rest_and_settle();
-    // The size of a read is determined when it is ready to be served. The first one has already had its turn then.
-    CHECK(driver.answered(1, refused + 1) == refused);
-    CHECK(driver.error(refused + 1) == ErrorCode::too_many_requests);
+    CHECK(driver.answered(1, 2) == (level == CommandLevel::newest));
+    CHECK((driver.error(1) == ErrorCode::txn_too_large) == (level == CommandLevel::auth));
   }
 }
 
@@ -111,6 +112,7 @@ TEST_CASE("a large transaction that timed out is not applied") {
   driver.turn();
   CHECK(driver.error(4).has_value());
   driver.settle();
+  driver.rest_and_settle();
   CHECK(driver.answered(1, 3) == 2);
   driver.turn({driver.request(3, kv::Method::range, testing::range("late", true))});
   driver.settle();

@@ -37,6 +37,7 @@ void Hub::close(RequestId id) {
   for (Watcher* watcher : std::exchange(stream.blocked, {})) watcher->state = WatcherState::live;
   while (!stream.watchers.empty()) erase(stream, *stream.watchers.begin()->second);
   progress_.erase({stream.progress_at, id});
+  outboxes_.close(id);
   streams_.erase(found);
 }
 
@@ -45,8 +46,18 @@ void Hub::drained(RequestId id, std::uint64_t bytes) {
   if (found == streams_.end()) return;
   Stream& stream = found->second;
   stream.credit += static_cast<std::int64_t>(bytes);
-  if (stream.credit <= 0) return;
-  for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);
+  resume(stream);
+}
+
+void Hub::resume(Stream& stream) {
+  if (stream.is_free()) {
+    for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);
+  }
+  // No other stream shares the parts of a large revision, so only two of them are under way.
+  const std::uint64_t undrained_bytes = limits_.stream_credit_bytes - static_cast<std::uint64_t>(stream.credit);
+  if (stream.has_outbox && stream.credit > 0 && undrained_bytes < 2 * part_bytes()) {
+    outboxes_.make_ready(stream.id);
+  }
 }
 
 void Hub::request(RequestId id, const Request& request, const mvcc::Store& store, const kv::Header& header, Instant now,
@@ -61,7 +72,7 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
         const auto watcher = stream.watchers.find(asked.watch_id);
         if (watcher == stream.watchers.end()) return;
         // Collected events are sent before the cancellation.
-        send_batch(stream, *watcher->second, header, store.current_revision(), out);
+        if (!stream.has_outbox) send_batch(stream, *watcher->second, header, store.current_revision(), out);
         erase(stream, *watcher->second);
         send(stream, header, store.current_revision(), {.watch_id = asked.watch_id, .canceled = true}, {}, out);
       },
@@ -139,18 +150,15 @@ void Hub::erase(Stream& stream, Watcher& watcher) {
   stream.watchers.erase(watcher.id);
 }
 
-std::size_t Hub::on_applied(const mvcc::Store& store) {
-  std::size_t handed = 0;
+void Hub::on_applied(const mvcc::Store& store) {
+  ASSERT(!live_survey_.has_value());
   const Revision current = store.current_revision();
-  if (current > live_revision_) {
-    if (!index_.empty()) {
-      store.history(live_revision_.next(), [&](mvcc::Record record) {
-        handed += offer(store, record, WatcherState::live);
-        return true;
-      });
-    }
-    live_revision_ = current;
+  if (current > live_revision_ && !index_.empty()) {
+    ASSERT(current == live_revision_.next());
+    if (cut_slice(store, current) < current) live_survey_ = survey_of(store, current);
+    for (const mvcc::Record record : slice_) offer(store, record, WatcherState::live);
   }
+  if (!live_survey_.has_value()) live_revision_ = current;
   if (store.compact_revision() > compact_revision_) {
     compact_revision_ = store.compact_revision();
     for (const auto& [position, watcher] : lagging_) {
@@ -161,11 +169,11 @@ std::size_t Hub::on_applied(const mvcc::Store& store) {
       for (Watcher* watcher : stream.blocked) cancel_if_compacted(*watcher);
     }
   }
-  return handed;
 }
 
 void Hub::on_replaced(const mvcc::Store& store) {
   ASSERT(touched_.empty());
+  drop_surveys();
   ASSERT(store.current_revision() >= live_revision_);
   for (auto& [id, stream] : streams_) {
     for (auto& [watch_id, watcher] : stream.watchers) {
@@ -184,19 +192,46 @@ void Hub::cancel_if_compacted(Watcher& watcher) {
   compacted_.push_back(&watcher);
 }
 
-std::size_t Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState state) {
+Revision Hub::cut_slice(const mvcc::Store& store, Revision begin) {
+  slice_.clear();
+  Revision end = store.current_revision();
+  std::uint64_t bytes = 0;
+  // Where the last revision begins in the slice.
+  std::size_t records_before = 0;
+  std::uint64_t bytes_before = 0;
+  const auto is_full = [&](std::size_t records_left_out, std::uint64_t bytes_left_out) {
+    return slice_.size() - records_left_out >= limits_.watch_catch_up_records ||
+           bytes - bytes_left_out >= limits_.watch_response_bytes;
+  };
+  store.history(begin, [&](mvcc::Record record) {
+    const Revision revision = record.mod_revision();
+    // A slice ends between two revisions, because events of one revision are never sent apart.
+    if (!slice_.empty() && revision > slice_.back().mod_revision()) {
+      records_before = slice_.size();
+      bytes_before = bytes;
+      if (is_full(0, 0)) end = revision.previous();
+    } else if (!slice_.empty() && is_full(records_before, bytes_before)) {
+      slice_.resize(records_before);
+      end = revision.previous();
+    }
+    if (revision > end) return false;
+    slice_.push_back(record);
+    bytes += event_size(record, previous_of(store, record, revision > store.compact_revision()));
+    return true;
+  });
+  return end;
+}
+
+void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState state) {
   const Revision revision = record.mod_revision();
-  std::size_t handed = 0;
   Bytes plain;
   Bytes with_previous;
   index_.visit(record.key(), [&](Watcher& watcher) {
-    if (watcher.state != state || watcher.is_compacted || watcher.next > revision) return;
-    if (record.tombstone() ? watcher.no_delete : watcher.no_put) return;
+    if (watcher.state != state || !watcher.wants(record, revision)) return;
     Bytes& event = watcher.prev_kv ? with_previous : plain;
     if (event.empty()) {
-      const bool has_previous = watcher.prev_kv && (record.tombstone() || record.create_revision() != revision) &&
-                                store.check_readable(revision.previous()).ok();
-      event = encode_event(record, has_previous ? store.get(record.key(), revision.previous()) : mvcc::Record());
+      event = encode_event(record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision()));
+      collected_bytes_ += event.size();
     }
     if (watcher.batch.empty()) {
       touched_.push_back(&watcher);
@@ -207,15 +242,14 @@ std::size_t Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherSta
       if (watcher.state == WatcherState::live) watcher.next = revision;
     }
     watcher.batch.push_back(event);
-    ++handed;
   });
-  return handed;
 }
 
 bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
-  ASSERT(live_revision_ == current);
-  send_batches(current, header, current, out);
+  ASSERT(live_revision_ == (live_survey_.has_value() ? current.previous() : current));
+  send_batches(live_revision_, header, current, out);
+  run_surveys(store, header);
   for (Watcher* watcher : std::exchange(compacted_, {})) {
     Stream& stream = streams_.find(watcher->stream)->second;
     const std::int64_t id = watcher->id;
@@ -225,17 +259,19 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
     send(stream, header, Revision(0), {.watch_id = id, .canceled = true, .compact_revision = compact_revision_}, {},
          out);
   }
-  const bool has_more = catch_up(store, header, out);
-  send_progress(store, header, now, out);
+  if (!live_survey_.has_value() && !lagging_survey_.has_value()) catch_up(store, header, out);
+  send_outboxes(store, out);
+  if (!live_survey_.has_value()) send_progress(store, header, now, out);
+  collected_bytes_ = 0;
   joined_events_.clear();
   joined_ = Bytes();
-  return has_more;
+  return live_survey_.has_value() || lagging_survey_.has_value() || !lagging_.empty() || outboxes_.has_ready();
 }
 
 void Hub::send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out) {
   for (Watcher* watcher : std::exchange(touched_, {})) {
     Stream& stream = streams_.find(watcher->stream)->second;
-    if (stream.credit <= 0) {
+    if (!stream.is_free()) {
       watcher->batch.clear();
       become_blocked(stream, *watcher);
       continue;
@@ -252,11 +288,10 @@ void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header,
   std::vector<Bytes> events = std::exchange(watcher.batch, {});
   Head head{.watch_id = watcher.id};
   if (watcher.fragment) {
-    const std::uint64_t fragment_bytes_max = limits_.request_bytes_max + limits_.receive_slack_bytes;
     std::size_t begin = 0;
     std::uint64_t size = 0;
     for (std::size_t i = 0; i < events.size(); ++i) {
-      if (i > begin && size + events[i].size() >= fragment_bytes_max) {
+      if (i > begin && size + events[i].size() >= fragment_bytes_max(watcher)) {
         head.fragment = true;
         send(stream, header, current, head, {events.begin() + begin, events.begin() + i}, out);
         begin = i;
@@ -270,31 +305,24 @@ void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header,
   send(stream, header, current, head, std::move(events), out);
 }
 
-bool Hub::catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out) {
-  if (lagging_.empty()) return false;
+std::uint64_t Hub::fragment_bytes_max(const Watcher& watcher) const {
+  // No client takes a larger message than reply_bytes_max, so that is split for all.
+  constexpr std::uint64_t head_bytes = 128;
+  return watcher.fragment ? limits_.request_bytes_max + limits_.receive_slack_bytes
+                          : limits_.reply_bytes_max - head_bytes;
+}
+
+void Hub::catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out) {
+  if (lagging_.empty()) return;
   const Revision current = store.current_revision();
   const Revision begin = std::max(lagging_.begin()->first.first, store.compact_revision());
-  // A slice ends between two revisions, because events of one revision are never sent apart.
-  Revision end = begin.previous();
-  std::uint64_t records = 0;
-  std::uint64_t bytes = 0;
-  store.history(begin, [&](mvcc::Record record) {
-    const bool is_new_revision = record.mod_revision() > end;
-    if (is_new_revision && (records >= limits_.watch_catch_up_records || bytes >= limits_.watch_response_bytes)) {
-      return false;
-    }
-    end = record.mod_revision();
-    ++records;
-    bytes += record.encoded().size();
-    offer(store, record, WatcherState::lagging);
-    return true;
-  });
-  const bool reached_the_present = records < limits_.watch_catch_up_records && bytes < limits_.watch_response_bytes;
-  if (reached_the_present) end = current;
+  const Revision end = cut_slice(store, begin);
+  if (end < begin && end < current) return begin_lagging_survey(store, begin);
+  for (const mvcc::Record record : slice_) offer(store, record, WatcherState::lagging);
 
   std::vector<Watcher*> advanced;
   for (const auto& [position, watcher] : lagging_) {
-    if (position.first > end) break;
+    if (position.first > end && end < current) break;
     advanced.push_back(watcher);
   }
   send_batches(end, header, current, out);
@@ -308,7 +336,6 @@ bool Hub::catch_up(const mvcc::Store& store, const kv::Header& header, std::vect
       lagging_.emplace(std::pair(watcher->next, watcher->sequence), watcher);
     }
   }
-  return !lagging_.empty();
 }
 
 void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
@@ -318,7 +345,7 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
     if (found == streams_.end() || found->second.watchers.empty()) continue;
     Stream& stream = found->second;
     // A stream that does not drain gets no progress notifications.
-    if (stream.credit <= 0) continue;
+    if (!stream.is_free()) continue;
     const bool all_synced = std::all_of(stream.watchers.begin(), stream.watchers.end(),
                                         [&](const auto& entry) { return is_synced(*entry.second, current); });
     if (all_synced) send(stream, header, current, {.watch_id = no_watch}, {}, out);
@@ -328,7 +355,7 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
     progress_.erase(progress_.begin());
     for (auto& [id, watcher] : stream.watchers) {
       if (!watcher->progress_notify || std::exchange(watcher->sent_in_interval, false)) continue;
-      if (stream.credit > 0 && is_synced(*watcher, current)) send(stream, header, current, {.watch_id = id}, {}, out);
+      if (stream.is_free() && is_synced(*watcher, current)) send(stream, header, current, {.watch_id = id}, {}, out);
     }
     stream.progress_at = now + progress_interval_ + jitter_.between(Duration(), progress_interval_ / 10);
     progress_.emplace(stream.progress_at, stream.id);
@@ -337,10 +364,15 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
 
 void Hub::send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, std::vector<Bytes> events,
                std::vector<Response>& out) {
+  if (stream.has_outbox) {
+    ASSERT(events.empty());
+    return outboxes_.add(stream.id, encode(header, revision, head));
+  }
   events_sent_ += events.size();
-  Response response{stream.id, join(std::move(events))};
+  Response response{stream.id, 0, join(std::move(events))};
   response.parts.insert(response.parts.begin(), encode(header, revision, head));
-  for (const Bytes& part : response.parts) stream.credit -= static_cast<std::int64_t>(part.size());
+  response.message_bytes = response.size_bytes();
+  stream.credit -= static_cast<std::int64_t>(response.message_bytes);
   out.push_back(std::move(response));
 }
 
@@ -394,7 +426,7 @@ void Hub::on_loaded() {
 }
 
 std::size_t Hub::slow_watcher_count() const {
-  std::size_t count = lagging_.size();
+  std::size_t count = lagging_.size() + (lagging_survey_.has_value() ? lagging_survey_->events.size() : 0);
   for (const auto& [id, stream] : streams_) count += stream.blocked.size();
   return count;
 }
@@ -416,7 +448,8 @@ void Hub::check_invariants() const {
       ASSERT(lagging_.contains({watcher->next, watcher->sequence}));
     }
     ASSERT(blocked == stream.blocked.size());
-    ASSERT(blocked == 0 || stream.credit <= 0);
+    ASSERT(blocked == 0 || !stream.is_free());
+    ASSERT(stream.has_outbox == outboxes_.contains(id));
   }
   ASSERT(count == watcher_count_);
   ASSERT(bytes == watchers_bytes_);

@@ -2,22 +2,28 @@
 // the store's history and never changes the store. It must not lose, repeat or reorder an event. A watcher whose client
 // does not read costs only its position in the history.
 //
-// A watcher is in one of three states:
+// A watcher is in one of four states:
 //   live     It has received every event up to the store's current revision. It gets new events as they are applied.
 //   lagging  It reads the store's history from `next` on, in slices that all lagging watchers share.
 //   blocked  Its stream has no credit left. It becomes lagging when the client has read more.
+//   surveyed It lags at a large revision, of which a survey is under way. It becomes lagging after that.
 //
-// An event is encoded once for all watchers, and a second time with the previous value for watchers that want it. The
-// behaviour is etcd's (etcd: Watch).
+// A revision is large if it does not fit into a slice. A survey reads it over several steps and notes which events each
+// watcher gets. They are then sent from the stream's outbox, as fast as the client reads them.
+//
+// Any other event is encoded once for all watchers, and a second time with the previous value for watchers that want
+// it. The behaviour is etcd's (etcd: Watch).
 #ifndef METASTORE_CORE_WATCH_HUB_H_
 #define METASTORE_CORE_WATCH_HUB_H_
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -29,17 +35,12 @@
 #include "core/base/time.h"
 #include "core/kv/response.h"
 #include "core/mvcc/store.h"
+#include "core/watch/outboxes.h"
 #include "core/watch/range_index.h"
 #include "core/watch/request.h"
 #include "core/watch/watcher.h"
 
 namespace metastore::watch {
-
-/// One WatchResponse in consecutive parts: its head, then events that other responses share.
-struct Response {
-  RequestId stream;
-  std::vector<Bytes> parts;
-};
 
 class Hub {
  public:
@@ -56,16 +57,26 @@ class Hub {
             std::vector<Response>& out);
 
   /// Gives the newest revision's events to live watchers, and cancels watchers whose next event was compacted. Must be
-  /// called after each applied command. Returns how many events were given to watchers.
-  std::size_t on_applied(const mvcc::Store& store);
+  /// called after each applied command. Requires: the hub was not busy before that command.
+  void on_applied(const mvcc::Store& store);
+  /// Whether the next command must wait for flush(): many events are collected, or the newest revision is surveyed.
+  bool is_busy() const { return live_survey_.has_value() || collected_bytes_ >= limits_.apply_bytes_a_step; }
 
   /// A newer store has replaced the previous one. Watchers read the events in between from its history, or are canceled
-  /// if they are compacted there. Requires: nothing was collected since the last flush.
+  /// if they are compacted there. Requires: nothing was collected since the last flush, and no stream pins a revision.
   void on_replaced(const mvcc::Store& store);
 
   /// Sends the events collected since the last flush, lets lagging watchers read one slice of history, and answers
   /// progress requests. Returns true if there is more to do at once.
   bool flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out);
+
+  /// The oldest revision that must stay pinned in the store.
+  Revision pinned() const;
+  std::vector<RequestId> streams_pinning_before(Revision revision) const { return outboxes_.pinning_before(revision); }
+  /// Whether too many answers wait in outboxes, and this stream has one. It must then be closed.
+  bool is_flooded(RequestId stream) const {
+    return outboxes_.held_bytes() > limits_.admission_bytes_max && outboxes_.contains(stream);
+  }
 
   /// When the next progress notification is due.
   Instant wake_at() const { return progress_.empty() ? Instant::never() : progress_.begin()->first; }
@@ -87,8 +98,16 @@ class Hub {
     std::int64_t next_watch_id = 0;
     std::vector<Watcher*> blocked;
     Instant progress_at = Instant::never();
+    bool has_outbox = false;
+    bool is_free() const { return credit > 0 && !has_outbox; }
     // Rebuilt: blocked.
-    METASTORE_FIELDS(id, credit, watchers, next_watch_id, progress_at);
+    METASTORE_FIELDS(id, credit, watchers, next_watch_id, progress_at, has_outbox);
+  };
+  struct Survey {
+    mvcc::RevisionPair next;
+    Revision pinned;                  ///< The revision before, unless that was compacted.
+    std::vector<LargeEvents> events;  ///< By Watcher::surveyed_as.
+    METASTORE_FIELDS(next, pinned, events);
   };
 
   void create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
@@ -97,15 +116,35 @@ class Hub {
   /// Marks the watcher for cancellation if the next event that it needs is compacted.
   void cancel_if_compacted(Watcher& watcher);
 
+  /// Fills `slice_` with whole revisions from `begin` on, and returns the last of them. It ends before a large one.
+  Revision cut_slice(const mvcc::Store& store, Revision begin);
   /// Offers one change to the watchers in `state`.
-  std::size_t offer(const mvcc::Store& store, mvcc::Record record, WatcherState state);
+  void offer(const mvcc::Store& store, mvcc::Record record, WatcherState state);
   void send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out);
   void send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
                   std::vector<Response>& out);
-  bool catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out);
+  void catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out);
   void send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out);
   void send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, std::vector<Bytes> events,
             std::vector<Response>& out);
+
+  /// Lets the stream continue, if it has the credit for that.
+  void resume(Stream& stream);
+  std::uint64_t fragment_bytes_max(const Watcher& watcher) const;
+
+  // Large revisions, in hub_surveys.cc.
+  static Survey survey_of(const mvcc::Store& store, Revision revision);
+  void begin_lagging_survey(const mvcc::Store& store, Revision revision);
+  LargeEvents& events_of(Survey& survey, Watcher& watcher);
+  void run_surveys(const mvcc::Store& store, const kv::Header& header);
+  /// Reads one slice for the watchers in `state`. Returns true once the revision is read.
+  bool advance(Survey& survey, const mvcc::Store& store, WatcherState state);
+  /// Takes the watchers out of the survey. Null stands for those that have gone.
+  std::vector<Watcher*> release(const Survey& survey, WatcherState state);
+  void finish(Survey survey, const kv::Header& header, Revision current, WatcherState state);
+  void drop_surveys();
+  void send_outboxes(const mvcc::Store& store, std::vector<Response>& out);
+  std::uint64_t part_bytes() const { return std::min(limits_.range_chunk_bytes, limits_.stream_credit_bytes); }
 
   /// Joins the events into one block if they are small. Watchers that get the same events one after another share it.
   std::vector<Bytes> join(std::vector<Bytes> events);
@@ -136,10 +175,15 @@ class Hub {
   std::uint64_t watchers_bytes_ = 0;  ///< The memory of all watchers.
   std::uint64_t events_sent_ = 0;
   std::uint64_t refusals_ = 0;
-  // Rebuilt: index_, lagging_. Empty between turns: joined_events_, joined_, touched_, compacted_, the batches in
-  // spare_.
+  std::vector<mvcc::Record> slice_;
+  std::uint64_t collected_bytes_ = 0;  ///< Of the events that were encoded since the last flush.
+  std::optional<Survey> live_survey_;
+  std::optional<Survey> lagging_survey_;
+  Outboxes outboxes_;
+  // Rebuilt: index_, lagging_. Of no use between turns: joined_events_, joined_, touched_, compacted_, spare_, slice_,
+  // collected_bytes_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
-                   watcher_count_, watchers_bytes_, events_sent_, refusals_);
+                   watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_);
 };
 
 }  // namespace metastore::watch

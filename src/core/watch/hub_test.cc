@@ -6,81 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "core/proto/rpc.pb.h"
+#include "core/watch/driver_test.h"
 
 namespace metastore::watch {
 namespace {
 
-constexpr RequestId stream(1);
+constexpr RequestId stream = first_stream;
 const std::string any_key(1, '\0');
-
-/// A store, a hub, and clients that keep every response.
-struct Driver {
-  explicit Driver(const Limits& limits = {}) : hub(limits, Duration::seconds(10), 1) {}
-
-  void put(const std::string& key, const std::string& value = "v") {
-    mvcc::Transaction transaction(store);
-    transaction.put(key, value, LeaseId());
-    transaction.commit();
-    hub.on_applied(store);
-  }
-  void erase(const std::string& key) {
-    mvcc::Transaction transaction(store);
-    transaction.delete_range({key, {}}, [](mvcc::Record) {});
-    transaction.commit();
-    hub.on_applied(store);
-  }
-  void compact(std::int64_t revision) {
-    REQUIRE(store.compact(Revision(revision)).ok());
-    while (!store.compact_some(100)) {
-    }
-    hub.on_applied(store);
-  }
-  void ask(const Request& request, RequestId id = stream) { hub.request(id, request, store, header, now, out); }
-  void watch(CreateRequest request, RequestId id = stream) { ask(request, id); }
-
-  /// Flushes until there is nothing more to do, and returns the decoded responses.
-  std::vector<etcdserverpb::WatchResponse> flush() {
-    while (hub.flush(store, header, now, out)) {
-      hub.check_invariants();
-    }
-    hub.check_invariants();
-    std::vector<etcdserverpb::WatchResponse> responses;
-    for (const Response& response : std::exchange(out, {})) {
-      std::string bytes;
-      for (const Bytes& part : response.parts) bytes += part.view();
-      sent_bytes[response.stream] += bytes.size();
-      REQUIRE(responses.emplace_back().ParseFromString(bytes));
-    }
-    return responses;
-  }
-
-  mvcc::Store store;
-  Hub hub;
-  kv::Header header{ClusterId(1), MemberId(2), Term(3)};
-  Instant now = Instant::from_nanoseconds(1);
-  std::vector<Response> out;
-  std::map<RequestId, std::uint64_t> sent_bytes;
-};
-
-/// One line per response, such as "1:put a=v@2, delete a@3".
-std::string described(const std::vector<etcdserverpb::WatchResponse>& responses) {
-  std::string text;
-  for (const auto& response : responses) {
-    text += std::to_string(response.watch_id()) + ":";
-    if (response.created()) text += " created";
-    if (response.canceled()) text += " canceled";
-    if (response.compact_revision() != 0) text += " compacted@" + std::to_string(response.compact_revision());
-    if (!response.cancel_reason().empty()) text += " (" + response.cancel_reason() + ")";
-    for (const auto& event : response.events()) {
-      text += event.type() == mvccpb::Event::DELETE ? " delete " : " put ";
-      text += event.kv().key() + "@" + std::to_string(event.kv().mod_revision());
-      if (event.has_prev_kv()) text += " was " + event.prev_kv().value();
-    }
-    text += " header@" + std::to_string(response.header().revision()) + "\n";
-  }
-  return text;
-}
 
 TEST_CASE("a watch from now on gets new events once, in order") {
   Driver driver;

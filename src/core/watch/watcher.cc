@@ -3,12 +3,6 @@
 #include "core/kv/message.h"
 
 namespace metastore::watch {
-namespace {
-
-constexpr std::uint32_t events_field = 11;
-constexpr std::uint64_t event_type_delete = 1;
-
-}  // namespace
 
 Bytes encode(const kv::Header& header, Revision revision, const Head& head) {
   return kv::build_message([&](auto& out) {
@@ -22,14 +16,24 @@ Bytes encode(const kv::Header& header, Revision revision, const Head& head) {
   });
 }
 
+mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_former_kept) {
+  return is_former_kept && record.create_revision() != record.mod_revision() ? store.former(record) : mvcc::Record();
+}
+
+std::uint64_t event_size(mvcc::Record record, mvcc::Record previous) {
+  kv::MessageSizer out;
+  write_event(out, record, previous);
+  return out.size();
+}
+
 Bytes encode_event(mvcc::Record record, mvcc::Record previous) {
-  return kv::build_message([&](auto& out) {
-    out.message(events_field, [&] {
-      out.varint(1, record.tombstone() ? event_type_delete : 0);
-      out.part(2, record.encoded());
-      if (previous) out.part(3, previous.encoded());
-    });
-  });
+  return kv::build_message([&](auto& out) { write_event(out, record, previous); });
+}
+
+std::uint64_t Response::size_bytes() const {
+  std::uint64_t size = 0;
+  for (const Bytes& part : parts) size += part.size();
+  return size;
 }
 
 }  // namespace metastore::watch

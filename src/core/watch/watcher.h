@@ -12,11 +12,11 @@
 #include "core/base/tagged.h"
 #include "core/kv/response.h"
 #include "core/mvcc/key_range.h"
-#include "core/mvcc/revision.h"
+#include "core/mvcc/store.h"
 
 namespace metastore::watch {
 
-enum class WatcherState : std::uint8_t { live, lagging, blocked };
+enum class WatcherState : std::uint8_t { live, lagging, blocked, surveyed };
 
 struct Watcher {
   RequestId stream;
@@ -36,15 +36,20 @@ struct Watcher {
   /// revision.
   Revision next;
   std::vector<Bytes> batch;
+  std::size_t surveyed_as = 0;    ///< Its place in the survey under way, counted from 1. 0: none.
   bool is_compacted = false;      ///< It can no longer get all its events; its cancellation is due.
   bool sent_in_interval = false;  ///< It needs no progress notification in this interval.
 
   mvcc::KeyRange range() const { return {key, range_end}; }
+  /// Requires: `record` is in its range, and of this revision.
+  bool wants(mvcc::Record record, Revision revision) const {
+    return !is_compacted && next <= revision && !(record.tombstone() ? no_delete : no_put);
+  }
   /// The approximate memory use. The index also stores the range, and stores the end up to twice.
   std::uint64_t held_bytes() const { return 256 + 2 * key.size() + 3 * range_end.size(); }
   // The batch is empty between turns.
   METASTORE_FIELDS(stream, id, sequence, key, range_end, no_put, no_delete, prev_kv, fragment, progress_notify, state,
-                   blocked_as, next, is_compacted, sent_in_interval);
+                   blocked_as, next, surveyed_as, is_compacted, sent_in_interval);
 };
 
 /// The fields of a WatchResponse besides its header and events.
@@ -58,8 +63,32 @@ struct Head {
 };
 
 Bytes encode(const kv::Header& header, Revision revision, const Head& head);
-/// Encodes one event as field 11 of a WatchResponse. `previous` is none unless it must be sent.
+
+/// The record that a watcher with prev_kv gets beside `record`. None if the key is new.
+/// `is_former_kept`: the revision before can be read, or is pinned.
+mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_former_kept);
+
+/// Writes one event as a field of a WatchResponse. `previous` is none unless it must be sent.
+template <typename Out>
+void write_event(Out& out, mvcc::Record record, mvcc::Record previous) {
+  out.message(11, [&] {
+    out.varint(1, record.tombstone());  // DELETE is 1.
+    out.part(2, record.encoded());
+    if (previous) out.part(3, previous.encoded());
+  });
+}
+std::uint64_t event_size(mvcc::Record record, mvcc::Record previous);
 Bytes encode_event(mvcc::Record record, mvcc::Record previous);
+
+/// A WatchResponse, or a part of a large one. It is sent in this order: its head, then events that other responses may
+/// share.
+struct Response {
+  RequestId stream;
+  std::uint64_t message_bytes = 0;  ///< The size of the message that begins here; 0 if this continues the last one.
+  std::vector<Bytes> parts;
+
+  std::uint64_t size_bytes() const;
+};
 
 }  // namespace metastore::watch
 

@@ -58,7 +58,6 @@ Verdict check_limits(const Flags& flags) {
   if (flags.max_request_bytes == 0 || flags.max_request_bytes > request_bytes_max_max) {
     return "--max-request-bytes must be from 1 to " + std::to_string(request_bytes_max_max);
   }
-  if (flags.max_txn_ops == 0) return std::string("--max-txn-ops must be >0");
   if (flags.max_concurrent_streams > streams_max) {
     return "--max-concurrent-streams must be from 1 to " + std::to_string(streams_max);
   }
@@ -257,9 +256,10 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   limits.txn_ops_max = flags.max_txn_ops;
   limits.connection_streams_max = flags.max_concurrent_streams;
   limits.mark_entries = flags.snapshot_count;
-  limits.log_entries_kept = flags.snapshot_catchup_entries;
+  if (flags.snapshot_catchup_entries != 0) limits.log_entries_kept = flags.snapshot_catchup_entries;
   limits.compact_records_a_step = flags.compaction_batch_limit;
   limits.wal_files_kept = flags.max_wals;
+  if (flags.quota_backend_bytes > 0) limits.pinned_bytes_max = static_cast<std::uint64_t>(flags.quota_backend_bytes);
   if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =

@@ -202,6 +202,10 @@ TEST_CASE("flags change the configuration") {
                             .value()
                             .member.config.limits;
   CHECK(limits.wal_segment_bytes == 4096);
+  const Limits zeros =
+      configure(parsed({"--max-txn-ops=0", "--snapshot-catchup-entries=0"})).value().member.config.limits;
+  CHECK(zeros.txn_ops_max == 0);
+  CHECK(zeros.log_entries_kept == 5'000);
   CHECK(limits.txn_ops_max == 9);
   const Configuration tuned =
       configure(parsed({"--snapshot-count=50", "--compaction-batch-limit=10", "--backend-batch-interval=7ms",
@@ -299,7 +303,6 @@ TEST_CASE("a bad configuration gives status 1 and a sentence that says what to c
        "port of its own"},
       {{"--initial-cluster-state=old"}, "--initial-cluster-state must be 'new' or 'existing' (set to 'old')"},
       {{"--max-request-bytes=0"}, "--max-request-bytes must be from 1 to 536870912"},
-      {{"--max-txn-ops=0"}, "--max-txn-ops must be >0"},
       {{"--limits=txn_ops_max=1,nothing=1"}, "--limits: 'nothing=1' is not name=value with a name of --help-limits"},
       {{"--limits=txn_ops_max"}, "--limits: 'txn_ops_max' is not name=value with a name of --help-limits"},
       {{"--limits=txn_ops_max=1x"}, "--limits: '1x' is not a number for txn_ops_max"},

@@ -18,12 +18,13 @@ bool reaches(const RunningMember& one, const RunningMember& other) {
 }  // namespace
 
 void ServiceChecker::on_fault(Instant now) {
-  last_fault_ = now;
+  last_fault_ = disturbed_at_ = now;
   deadline_ = now + terms_.silent();
   is_announced_ = false;
 }
 
 void ServiceChecker::on_delay(Instant now) {
+  disturbed_at_ = now;
   if (deadline_ != Instant::never()) on_fault(now);
 }
 

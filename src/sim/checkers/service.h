@@ -53,6 +53,8 @@ struct RunningMember {
   MemberId hands_over_to = {};        ///< The target of its leader transfer; 0: none.
   std::vector<MemberId> voters = {};  ///< The voters according to its log, sorted.
   std::set<MemberId> speaks_to = {};  ///< Members that its messages reach.
+  LogIndex applied_index = {};
+  LogIndex last_index = {};
 };
 
 class ServiceChecker {
@@ -84,6 +86,11 @@ class ServiceChecker {
   Instant due() const { return std::min(look_at_, deadline_); }
   std::optional<Violation> judge(Instant now, const std::vector<RunningMember>& running);
 
+  /// The time of the last fault or delay.
+  Instant disturbed_at() const { return disturbed_at_; }
+  /// Whether voters that reach each other are a quorum, and one of them serves.
+  static bool is_served(const std::vector<RunningMember>& running) { return look(running).service == Service::there; }
+
   /// Leaders that left and had a successor within a few heartbeats.
   std::uint64_t announced() const { return announced_; }
   /// Other faults after which there was a leader.
@@ -106,6 +113,7 @@ class ServiceChecker {
       Instant::never();                 ///< There must be a leader by then; never(): there is one, or none is required.
   Instant look_at_ = Instant::never();  ///< An earlier check, which reports no violation.
   Instant last_fault_;
+  Instant disturbed_at_;
   std::optional<Instant> last_message_fault_;
   std::optional<MemberId> leaving_;  ///< A leader that has just left.
   bool is_announced_ = false;

@@ -19,6 +19,19 @@ void RecipeSteps::on_request(const ClientRequest& request, Instant now) {
   judge_.on_invoked(operation);
 }
 
+void RecipeSteps::on_turn(const Effects& effects, Instant now) {
+  for (const Reply& reply : effects.replies) on_reply(reply, now);
+  for (const Chunk& chunk : effects.chunks) {
+    if (!open_.contains(chunk.id)) continue;
+    for (const Bytes& part : chunk.parts) arriving_[chunk.id] += part.view();
+  }
+  for (const StreamEnd& end : effects.stream_ends) {
+    const auto message = arriving_.extract(end.id);
+    if (message.empty()) continue;
+    on_reply(end.error ? Reply{end.id, *end.error} : Reply{end.id, Bytes::copy_of(message.mapped())}, now);
+  }
+}
+
 void RecipeSteps::on_reply(const Reply& reply, Instant now) {
   const auto step = open_.extract(reply.id);
   if (step.empty()) return;
@@ -34,6 +47,7 @@ void RecipeSteps::on_reply(const Reply& reply, Instant now) {
 }
 
 void RecipeSteps::on_down(Instant now) {
+  arriving_.clear();
   for (const auto& [id, operation] : std::exchange(open_, {})) history_.end_failed(*operation, "", now);
 }
 

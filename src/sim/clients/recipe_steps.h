@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "core/replica/effects.h"
 #include "core/replica/input.h"
@@ -20,15 +21,18 @@ class RecipeSteps {
 
   /// These two ignore the calls of clients.
   void on_request(const ClientRequest& request, Instant now);
-  void on_reply(const Reply& reply, Instant now);
+  void on_turn(const Effects& effects, Instant now);
   /// The outcome of open steps stays unknown.
   void on_down(Instant now);
 
  private:
+  void on_reply(const Reply& reply, Instant now);
+
   History& history_;
   Judge& judge_;
   const std::uint64_t member_;
   std::map<RequestId, Operation*> open_;
+  std::map<RequestId, std::string> arriving_;  ///< Replies that come in chunks.
 };
 
 }  // namespace metastore::sim

@@ -70,7 +70,6 @@ void StreamCall::on_chunk(const Chunk& chunk) {
 }
 
 void StreamCall::on_end() {
-  if (!bytes_.empty()) fault_ = "the call ended within a message";
   is_over_ = true;
   news_.run();
 }

@@ -205,6 +205,7 @@ bool is_refusal(std::string_view error) {
       // Also returned for a request that was applied and exceeded the quota.
       "etcdserver: mvcc: database space exceeded",
       "context deadline exceeded",
+      "metastore: the request was executed, but its reply is too large or too slow",
   };
   return std::find(std::begin(open), std::end(open), error) == std::end(open);
 }

@@ -36,7 +36,7 @@ Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
 void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots) {
   life_ = boots * subject_.plan.machines() + subject_.machine;
   backlog_counts_ += backlog_.counts();
-  backlog_ = BacklogChecker(settings.limits);
+  backlog_ = BacklogChecker(widest(settings.limits, subject_.plan.tuning));
   changes_judged_ += changes_.judged();
   changes_ =
       ChangeChecker(subject_.id, Duration::milliseconds(static_cast<std::int64_t>(settings.limits.peer_settled_ms)));
@@ -46,6 +46,7 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
   leases_.on_booted(settings);
   twin_.on_boot();
+  answers_.on_booted();
   subject_.replica().check_invariants();
   raft_.on_booted();
   judge_.service().on_started(subject_.world.now(), subject_.id);
@@ -57,6 +58,8 @@ void MemberJudge::on_input(const Input& input, BytesView encoded) {
   raft_.on_input(input);
   leases_.on_input(input);
   service_.on_input(input);
+  answers_.on_input(input);
+  judge_.promptness().on_input(subject_.world.now(), subject_.id, input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
     judge_.take(judge_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
@@ -95,7 +98,11 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   subject_.history.learns(subject_.machine, status.is_learner, now);
   if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
   if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});
-  for (const Reply& reply : effects.replies) recipe_steps_.on_reply(reply, now);
+  answers_.on_turn(effects);
+  recipe_steps_.on_turn(effects, now);
+  judge_.promptness().on_turn(now, subject_.id, status.is_leader, effects);
+  half_applied_ += replica.applier().is_half_applied();
+  judge_level(effects);
   raft_.on_turn(status, effects);
   judge_backlog(status, effects);
   judge_hashes(status, effects);
@@ -126,6 +133,7 @@ void MemberJudge::on_resumed(Duration paused) {
 
 void MemberJudge::on_stopping(bool has_power) {
   service_.on_stopping(has_power);
+  judge_.promptness().on_stopping(subject_.id);
   recipe_steps_.on_down(subject_.world.now());
 }
 
@@ -153,6 +161,18 @@ void MemberJudge::judge_backlog(const ReplicaStatus& status, const Effects& effe
   if (turns_ % turns_between_queues != 0) return;
   for (const net::PeerQueue& queue : subject_.member->peer_link().queues()) {
     judge_.take(backlog_.on_queue(now, queue.lane == net::Lane::bulk, queue.messages, queue.bytes));
+  }
+}
+
+void MemberJudge::judge_level(const Effects& effects) {
+  if (effects.log_writes.empty() || subject_.replica().config().version == published_version()) return;
+  for (const raft::LogWrite& write : effects.log_writes) {
+    for (const raft::Entry& entry : write.append) {
+      const auto command = entry.type == raft::EntryType::normal ? kv::decode_command(entry.data.view()) : std::nullopt;
+      if (!command || command->rule == kv::TxnRule::bounded) continue;
+      judge_.fail({"O2", subject_.world.now(),
+                   "a member of an older release cannot apply entry " + std::to_string(entry.index.value())});
+    }
   }
 }
 
@@ -249,6 +269,8 @@ void MemberJudge::announce_compactions(const Effects& effects) {
 void MemberJudge::count(Counts& counts) const {
   twin_.count(counts);
   leases_.count(counts);
+  answers_.count(counts);
+  counts.add("mark: turns that ended within an entry", half_applied_);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());
   counts.add("judged: leaderless, streams that outlived an election", leaderless_.saved());
   counts.add("judged: leaderless, streams ended", leaderless_.ended());

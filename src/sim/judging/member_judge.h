@@ -13,6 +13,7 @@
 #include "sim/checkers/streams.h"
 #include "sim/clients/recipe_steps.h"
 #include "sim/judge.h"
+#include "sim/judging/answer_judge.h"
 #include "sim/judging/lease_judge.h"
 #include "sim/judging/raft_judge.h"
 #include "sim/judging/service_judge.h"
@@ -41,6 +42,8 @@ class MemberJudge {
   void judge_replies(const Effects& effects);
   void judge_backlog(const ReplicaStatus& status, const Effects& effects);
   void judge_log_files();
+  /// A member of an older command level stops at an entry that it does not know.
+  void judge_level(const Effects& effects);
   void judge_hashes(const ReplicaStatus& status, const Effects& effects);
   void hear_of_change(const ClientRequest& request, Instant now);
   void judge_changes(const Effects& effects);
@@ -55,6 +58,7 @@ class MemberJudge {
   RaftJudge raft_{subject_, judge_};
   LeaseJudge leases_{subject_, judge_};
   ServiceJudge service_{subject_, judge_};
+  AnswerJudge answers_{subject_, judge_};
   Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members};
   RecipeSteps recipe_steps_{subject_.history, judge_, subject_.machine};
   LeaderlessChecker leaderless_;
@@ -65,6 +69,7 @@ class MemberJudge {
   std::uint64_t life_ = 0;            ///< Tells this run of the member from all runs on all machines.
   std::uint64_t turns_ = 0;
   std::uint64_t invariants_due_ = 0;  ///< The turn of the next check of invariants.
+  std::uint64_t half_applied_ = 0;    ///< Turns that ended within an entry.
   // The counts of former runs of the member.
   std::uint64_t changes_judged_ = 0;
   std::uint64_t streams_expired_ = 0;

@@ -91,6 +91,8 @@ RunningMember ServiceJudge::running_member() const {
   member.is_connected_to_leader = subject_.member->peer_link().is_connected(raft.leader());
   member.hands_over_to = raft.transferee();
   member.voters = raft.conf_state().voters;
+  member.applied_index = subject_.replica().status().applied_index;
+  member.last_index = raft.last_index();
   return member;
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 /// Features that the product does not have yet, so that no seed tests them.
 constexpr std::string_view absent[] = {
-    "fault: upgrades and downgrades, members of two releases",
+    "fault: downgrades",
 };
 constexpr std::size_t count_width = 12;
 

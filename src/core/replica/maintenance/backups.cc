@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/limit_line.h"
 #include "core/kv/message.h"
 
 namespace metastore {
@@ -47,7 +48,10 @@ void Backups::on_drained(const StreamDrained& drained) {
 void Backups::run(Instant now, Effects& effects) {
   if (backups_.empty()) return;
   std::optional<ErrorCode> failure;
-  if (checkpoints_.kept_erases() > state_.config.limits.backup_erases_max) failure = ErrorCode::compacted;
+  if (kept_bytes_ > state_.config.limits.pinned_bytes_max) {
+    failure = ErrorCode::compacted;
+    effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
+  }
   // The leader's snapshot is about to replace the rows.
   if (checkpoints_.is_paused()) failure = ErrorCode::leader_changed;
   bool is_any_read = false;
@@ -64,7 +68,10 @@ void Backups::run(Instant now, Effects& effects) {
       next = backups_.erase(next);
     }
   }
-  if (!is_any_read) checkpoints_.keep_erases(false);
+  if (!is_any_read) {
+    checkpoints_.keep_erases(false);
+    kept_bytes_ = 0;
+  }
   begin_waiting(now, effects);
 }
 

@@ -29,6 +29,8 @@ class Backups {
   void run(Instant now, Effects& effects);
   /// Whether a compaction may free records now.
   bool may_free() const;
+  /// A compaction has freed records of this size. The engine keeps them while a backup reads it.
+  void on_freed(std::uint64_t bytes) { kept_bytes_ += is_idle() ? 0 : bytes; }
   bool is_idle() const { return backups_.empty(); }
   Instant wake_at(Instant now) const;
 
@@ -56,7 +58,8 @@ class Backups {
   Calls& calls_;
   CheckpointSchedule& checkpoints_;
   std::map<RequestId, Backup> backups_;  ///< A call that has ended stays while the host owes it a slice.
-  METASTORE_FIELDS(backups_);
+  std::uint64_t kept_bytes_ = 0;
+  METASTORE_FIELDS(backups_, kept_bytes_);
 };
 
 }  // namespace metastore

@@ -3,23 +3,48 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/limit_line.h"
 #include "core/kv/command.h"
 
 namespace metastore {
 
+Revision Compactions::freeable() const {
+  return std::min(
+      {state_.store().compact_revision(), calls_.large_answers.pinned(), calls_.watches.pinned(), snapshots_.pinned()});
+}
+
+void Compactions::end_greedy_readers(Effects& effects) {
+  const Revision oldest = state_.store().oldest_within(state_.config.limits.pinned_bytes_max);
+  const Revision pinned = freeable();
+  if (pinned >= oldest) return;
+  calls_.large_answers.end_before(oldest, effects);
+  for (const RequestId id : calls_.watches.streams_pinning_before(oldest)) {
+    calls_.end_stream(id, ErrorCode::compacted, effects);
+  }
+  snapshots_.give_up_before(oldest);
+  if (freeable() > pinned) effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
+}
+
 void Compactions::run(Instant now, Effects& effects) {
   const mvcc::Store& store = state_.store();
-  const bool has_begun = store.compact_revision() != revision_;
-  if (has_begun) began_ = now;
-  revision_ = store.compact_revision();
-  const bool was_compacted = store.is_compacted();
-  if (!was_compacted && !calls_.ranges.hold_back(revision_, now, effects) && !snapshots_.hold_back(now) &&
-      backups_.may_free() && now >= continues_at_) {
-    state_.applier->compact_some(state_.config.limits.compact_records_a_step);
-    if (!store.is_compacted()) continues_at_ = now + state_.config.compaction_pause;
+  if (revision_ != store.compact_revision()) {
+    revision_ = store.compact_revision();
+    began_ = now;
+    is_under_way_ = true;
   }
-  if (!store.is_compacted()) return;
-  if (has_begun || !was_compacted) {
+  if (!store.is_compacted()) {
+    end_greedy_readers(effects);
+    const Revision target = freeable();
+    if (!store.is_freed_to(target)) {
+      if (!backups_.may_free() || now < continues_at_) return;
+      const std::uint64_t freed_before = store.freed_bytes();
+      const bool is_done = state_.applier->compact_some(state_.config.limits.compact_records_a_step, target);
+      backups_.on_freed(store.freed_bytes() - freed_before);
+      continues_at_ = is_done ? now : now + state_.config.compaction_pause;
+      if (!is_done) return;
+    }
+  }
+  if (std::exchange(is_under_way_, false)) {
     state_.counts.compaction_milliseconds.record(static_cast<std::uint64_t>((now - began_).milliseconds()));
     state_.counts.compacted_at = now;
     effects.log_lines.push_back(
@@ -37,8 +62,7 @@ void Compactions::propose_if_due(Instant now, Effects& effects) {
 
 Instant Compactions::wake_at(Instant now) const {
   const mvcc::Store& store = state_.store();
-  const bool can_free = !store.is_compacted() && !calls_.ranges.are_reading_behind(store.compact_revision()) &&
-                        !snapshots_.is_reading_behind(store.compact_revision()) && backups_.may_free();
+  const bool can_free = !store.is_compacted() && !store.is_freed_to(freeable()) && backups_.may_free();
   return can_free ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
 }
 

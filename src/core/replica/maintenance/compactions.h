@@ -1,5 +1,6 @@
 // Compaction of the history. The leader proposes automatic compactions. After each compaction, every member frees the
-// removed records in slices. It waits for lists and snapshots that still read them, up to a time limit.
+// removed records in slices. Records that a reader has pinned stay until it is done. If they exceed
+// pinned_bytes_max, the oldest readers are ended.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 
@@ -17,7 +18,7 @@ namespace metastore {
 
 class Compactions {
  public:
-  Compactions(ReplicaState& state, Calls& calls, SnapshotExchange& snapshots, const Backups& backups, Instant now)
+  Compactions(ReplicaState& state, Calls& calls, SnapshotExchange& snapshots, Backups& backups, Instant now)
       : state_(state),
         calls_(calls),
         snapshots_(snapshots),
@@ -28,7 +29,7 @@ class Compactions {
   void propose_if_due(Instant now, Effects& effects);
   /// Frees removed records, within the budget of a step.
   void run(Instant now, Effects& effects);
-  /// Sends the reply to a compaction once all removed records are freed.
+  /// Sends the reply to a compaction once all removed records are freed that no reader pins.
   void answer_when_freed(Waiting::Key key, Bytes reply) { waiting_.push_back({key, std::move(reply)}); }
   /// A snapshot has replaced the store.
   void on_replaced() { revision_ = state_.store().compact_revision(); }
@@ -41,16 +42,21 @@ class Compactions {
     METASTORE_FIELDS(key, message);
   };
 
+  /// The revision up to which records can be freed.
+  Revision freeable() const;
+  void end_greedy_readers(Effects& effects);
+
   ReplicaState& state_;
   Calls& calls_;
   SnapshotExchange& snapshots_;
-  const Backups& backups_;
+  Backups& backups_;
   AutoCompaction automatic_;
   std::vector<Reply> waiting_;
-  Revision revision_;  ///< The revision of the last compaction.
-  Instant began_;      ///< When the last compaction began.
+  Revision revision_;          ///< The revision of the last compaction.
+  Instant began_;              ///< When the last compaction began.
+  bool is_under_way_ = false;  ///< Its end is not reported yet.
   Instant continues_at_ = Instant::from_nanoseconds(0);
-  METASTORE_FIELDS(automatic_, waiting_, revision_, began_, continues_at_);
+  METASTORE_FIELDS(automatic_, waiting_, revision_, began_, is_under_way_, continues_at_);
 };
 
 }  // namespace metastore

@@ -21,9 +21,8 @@ CommandLevel level_of(std::string_view version) {
 
 }  // namespace
 
-std::string published_version() {
-  return std::string(etcd_version) + std::string(level_mark) +
-         std::to_string(static_cast<std::uint32_t>(CommandLevel::newest));
+std::string published_version(CommandLevel level) {
+  return std::string(etcd_version) + std::string(level_mark) + std::to_string(static_cast<std::uint32_t>(level));
 }
 
 bool do_all_know(const Members& members, CommandLevel level) {

@@ -15,11 +15,12 @@ namespace metastore {
 enum class CommandLevel : std::uint32_t {
   first_release = 1,
   auth = 2,
-  newest = auth,
+  unbounded_txns = 3,
+  newest = unbounded_txns,
 };
 
-/// What a member of this build publishes, such as "3.7.1+commands.2".
-std::string published_version();
+/// What a member of this build publishes, such as "3.7.1+commands.3".
+std::string published_version(CommandLevel level = CommandLevel::newest);
 
 /// A member that has not published itself knows only the commands of the first release.
 bool do_all_know(const Members& members, CommandLevel level);

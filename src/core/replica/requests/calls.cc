@@ -10,7 +10,7 @@ Calls::Calls(const Config& config)
     : waiting(config.request_timeout()),
       reads(config.incarnation),
       watches(config.limits, config.watch_progress_interval, config.seed),
-      ranges(config.limits) {}
+      large_answers(config.limits) {}
 
 void Calls::answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects) {
   const auto id = waiting.take(key);
@@ -39,7 +39,7 @@ void Calls::end_stream(RequestId id, std::optional<ErrorCode> error, Effects& ef
 
 void Calls::close(RequestId id) {
   watches.close(id);
-  ranges.close(id);
+  large_answers.close(id);
   for (const Waiting::Key key : keep_alives.close(id)) waiting.take(key);
   if (const auto held = admissions.take(id)) waiting.take(held->key);
   streams.close(id);
@@ -47,9 +47,7 @@ void Calls::close(RequestId id) {
 
 void Calls::send(std::vector<watch::Response> responses, Effects& effects) {
   for (watch::Response& response : responses) {
-    std::uint64_t bytes = 0;
-    for (const Bytes& part : response.parts) bytes += part.size();
-    effects.chunks.push_back({response.stream, bytes, std::move(response.parts)});
+    effects.chunks.push_back({response.stream, response.message_bytes, std::move(response.parts)});
   }
 }
 

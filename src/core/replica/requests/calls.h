@@ -12,7 +12,7 @@
 #include "core/replica/effects.h"
 #include "core/replica/requests/admissions.h"
 #include "core/replica/requests/keep_alives.h"
-#include "core/replica/requests/ranges.h"
+#include "core/replica/requests/large_answers.h"
 #include "core/replica/requests/reads.h"
 #include "core/replica/requests/streams.h"
 #include "core/replica/requests/waiting.h"
@@ -43,8 +43,8 @@ struct Calls {
   Streams streams;
   watch::Hub watches;
   KeepAlives keep_alives;
-  Ranges ranges;
-  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, ranges);
+  LargeAnswers large_answers;
+  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, large_answers);
 };
 
 }  // namespace metastore

@@ -1,30 +1,32 @@
 #include "core/replica/requests/large_transactions.h"
 
-#include <utility>
-
-#include "core/kv/txn.h"
+#include <algorithm>
 
 namespace metastore {
 
-std::uint64_t LargeTransactions::keys_of(const kv::Request& request, const mvcc::Store& store) const {
-  const auto* txn = get_if<kv::TxnRequest>(&request.body());
-  if (txn == nullptr) return 0;
-  // A transaction that will be refused need not be counted to its end.
-  return kv::keys_to_look_at(store, *txn, is_full() ? limits_.txn_keys_at_once + 1 : kv::TxnWork::keys_max);
+std::optional<Proposal> LargeTransactions::take(Instant now, Instant proposed_at) {
+  constexpr std::int64_t rest_factor = 3;
+  constexpr Duration rest_max = Duration::seconds(2);  // A transaction may also have waited for a leader.
+  if (running_.has_value()) {
+    if (waiting_.contains(*running_)) return std::nullopt;
+    running_.reset();
+    if (proposed_at >= began_) rested_at_ = now + std::min((now - began_) * rest_factor, rest_max);
+  }
+  if (queue_.empty() || now < rested_at_) return std::nullopt;
+  Proposal next = std::move(queue_.front());
+  queue_.pop_front();
+  running_ = next.key;
+  began_ = now;
+  return next;
 }
 
-std::optional<LargeTransactions::Transaction> LargeTransactions::take(Instant now, bool rests) {
-  if (waiting_.empty() || now < rested_at_) return std::nullopt;
-  const std::uint64_t rest = rests ? waiting_.front().keys * limits_.large_txn_rest_ns : 0;
-  rested_at_ = now + Duration::nanoseconds(static_cast<std::int64_t>(rest));
-  Transaction transaction = std::move(waiting_.front().transaction);
-  waiting_.pop_front();
-  return transaction;
+void LargeTransactions::forget_late() {
+  std::erase_if(queue_, [&](const Proposal& transaction) { return !waiting_.contains(transaction.key); });
 }
 
-void LargeTransactions::forget_late(const Waiting& waiting) {
-  const auto key = [](const auto& one) { return one.key; };
-  std::erase_if(waiting_, [&](const Turn& turn) { return !waiting.contains(visit(key, turn.transaction)); });
+Instant LargeTransactions::wake_at(Instant now) const {
+  if (running_.has_value()) return waiting_.contains(*running_) ? Instant::never() : now;
+  return queue_.empty() ? Instant::never() : rested_at_;
 }
 
 }  // namespace metastore

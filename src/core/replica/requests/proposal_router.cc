@@ -31,7 +31,7 @@ void ProposalRouter::append(Instant now, Proposal proposal, Effects& effects) {
     const LogIndex index = append_as_leader(now, proposal.command);
     proposals_.add(index, state_.raft.term(), std::move(proposal));
   } else if (state_.has_leader() && !state_.is_leader()) {
-    forward(std::move(proposal));
+    forward(now, std::move(proposal));
   } else {
     held_.push_back(std::move(proposal));
   }
@@ -54,7 +54,7 @@ Limit ProposalRouter::overload(std::uint64_t allowance) const {
 
 void ProposalRouter::append_change(Instant now, Proposal proposal, Effects& effects) {
   if (!state_.is_leader()) {
-    return state_.has_leader() ? forward(std::move(proposal)) : held_.push_back(std::move(proposal));
+    return state_.has_leader() ? forward(now, std::move(proposal)) : held_.push_back(std::move(proposal));
   }
   if (!changes_.can_judge()) return held_.push_back(std::move(proposal));
   if (const auto reason = changes_.forbidden(proposal.command.view())) {
@@ -91,14 +91,34 @@ Waiting::Key ProposalRouter::propose_own(Instant now, Bytes command, Effects& ef
   return key;
 }
 
-void ProposalRouter::forward(Proposal proposal) {
-  const kv::Origin origin{state_.config.member, state_.config.incarnation, 0};
-  ProposalForward forward{.term = state_.raft.term(), .incarnation = state_.config.incarnation};
-  forward.type = proposal.type;
-  const Bytes command = proposal.command;
-  forward.sequence = proposals_.hand_on(state_.raft.term(), std::move(proposal));
-  forward.data = kv::with_origin(command.view(), {origin.member, origin.incarnation, forward.sequence});
+void ProposalRouter::forward(Instant now, Proposal proposal) {
+  proposals_.hand_on(state_.raft.term(), std::move(proposal));
+  send_forward(now, proposals_.handed_on().back());
+}
+
+void ProposalRouter::send_forward(Instant now, const Proposals::HandedOn& handed_on) {
+  const kv::Origin origin{state_.config.member, state_.config.incarnation, handed_on.sequence};
+  ProposalForward forward{.term = handed_on.term, .incarnation = origin.incarnation, .sequence = origin.sequence};
+  forward.type = handed_on.proposal.type;
+  forward.data = kv::with_origin(handed_on.proposal.command.view(), origin);
   state_.send(state_.raft.leader(), std::move(forward));
+  repeats_at_ = now + state_.config.election_timeout / 2;
+}
+
+void ProposalRouter::on_connected(Instant now, MemberId peer) {
+  if (peer == state_.raft.leader() && proposals_.has_handed_on()) repeats_at_ = now;
+}
+
+void ProposalRouter::repeat_forward(Instant now) {
+  if (now < repeats_at_) return;
+  repeats_at_ = Instant::never();
+  // A proposal whose client was told of a timeout must not be appended any more.
+  const auto is_awaited = [&](const Proposals::HandedOn& one) { return calls_.waiting.contains(one.proposal.key); };
+  const auto newest = std::find_if(proposals_.handed_on().rbegin(), proposals_.handed_on().rend(), is_awaited);
+  // The first entry of a later term proves that the proposals of earlier ones are lost.
+  if (newest == proposals_.handed_on().rend() || newest->term != state_.raft.term()) return;
+  if (state_.has_leader()) return send_forward(now, *newest);
+  repeats_at_ = now + state_.config.heartbeat_interval;
 }
 
 void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForward& forward) {
@@ -170,6 +190,8 @@ void ProposalRouter::forget_late() {
   std::erase_if(deferred_, is_late);
 }
 
-Instant ProposalRouter::wake_at(Instant) const { return deferred_.empty() ? Instant::never() : deferred_until_; }
+Instant ProposalRouter::wake_at(Instant) const {
+  return std::min(repeats_at_, deferred_.empty() ? Instant::never() : deferred_until_);
+}
 
 }  // namespace metastore

@@ -33,6 +33,11 @@ class ProposalRouter {
   /// Proposes a command of this member's own. It is under way as long as `calls.waiting` contains the returned key.
   Waiting::Key propose_own(Instant now, Bytes command, Effects& effects);
 
+  /// Sends the newest forwarded proposal again, if that is due. The leader ignores it if it has come before. Otherwise
+  /// its entry proves which earlier ones were lost.
+  void repeat_forward(Instant now);
+  void on_connected(Instant now, MemberId peer);
+
   /// As the leader: takes a follower's proposal.
   void on_forward(Instant now, MemberId from, const ProposalForward& forward);
   /// As a follower: the leader has refused a forwarded proposal.
@@ -63,7 +68,8 @@ class ProposalRouter {
   /// Appends a client's command, which came directly or through a follower.
   LogIndex append_as_leader(Instant now, Bytes command);
   void append_change(Instant now, Proposal proposal, Effects& effects);
-  void forward(Proposal proposal);
+  void forward(Instant now, Proposal proposal);
+  void send_forward(Instant now, const Proposals::HandedOn& handed_on);
   void refuse(MemberId to, const ProposalForward& forward, ErrorCode reason);
   /// The sequence number of `entry`, if this member forwarded it since its last start.
   std::optional<std::uint64_t> own_sequence(const raft::Entry& entry) const;
@@ -83,8 +89,9 @@ class ProposalRouter {
   std::map<MemberId, std::pair<std::uint64_t, std::uint64_t>> forwarded_;
   Term forwarded_in_;
   Instant proposed_at_;
-  METASTORE_FIELDS(proposals_, uncommitted_, held_, deferred_, deferred_until_, forwarded_, forwarded_in_,
-                   proposed_at_);
+  Instant repeats_at_ = Instant::never();
+  METASTORE_FIELDS(proposals_, uncommitted_, held_, deferred_, deferred_until_, forwarded_, forwarded_in_, proposed_at_,
+                   repeats_at_);
 };
 
 }  // namespace metastore

@@ -49,6 +49,15 @@ class Proposals {
 
   bool has_handed_on() const { return !handed_on_.empty(); }
 
+  struct HandedOn {
+    std::uint64_t sequence = 0;
+    Term term;
+    Proposal proposal;
+    METASTORE_FIELDS(sequence, term, proposal);
+  };
+  /// Sequences rise, terms never fall.
+  const std::deque<HandedOn>& handed_on() const { return handed_on_; }
+
  private:
   struct Appended {
     LogIndex index;
@@ -56,14 +65,8 @@ class Proposals {
     Proposal proposal;
     METASTORE_FIELDS(index, term, proposal);
   };
-  struct HandedOn {
-    std::uint64_t sequence = 0;
-    Term term;
-    Proposal proposal;
-    METASTORE_FIELDS(sequence, term, proposal);
-  };
   std::deque<Appended> appended_;
-  std::deque<HandedOn> handed_on_;  ///< Sequences rise, terms never fall.
+  std::deque<HandedOn> handed_on_;
   std::uint64_t last_sequence_ = 0;
   METASTORE_FIELDS(appended_, handed_on_, last_sequence_);
 };

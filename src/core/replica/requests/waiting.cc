@@ -6,10 +6,8 @@ namespace metastore {
 
 Waiting::Key Waiting::add(RequestId request, For what, Instant now, Instant client_deadline) {
   const Key key = ++last_key_;
-  const bool is_clients = client_deadline <= now + request_timeout_;
-  requests_.emplace_hint(requests_.end(), key,
-                         Request{request, now, is_clients ? client_deadline : Instant::never(), what});
-  if (is_clients) client_deadlines_.emplace(client_deadline, key);
+  const auto added = requests_.emplace_hint(requests_.end(), key, Request{request, now, client_deadline, what});
+  if (is_impatient(added->second)) client_deadlines_.emplace(client_deadline, key);
   if (what == For::proposal) ++proposals_;
   return key;
 }
@@ -41,16 +39,15 @@ std::optional<Waiting::Expired> Waiting::take_expired(Instant now) {
   if (deadline > now) return std::nullopt;
   const auto found = requests_.find(key);
   const Request& request = found->second;
-  const bool is_clients = request.client_deadline != Instant::never();
-  const Expired expired{request.id, is_clients ? ErrorCode::deadline_exceeded : ErrorCode::timeout, request.what,
-                        request.since};
+  const Expired expired{request.id, is_impatient(request) ? ErrorCode::deadline_exceeded : ErrorCode::timeout,
+                        request.what, request.since};
   erase(found);
   return expired;
 }
 
 void Waiting::erase(absl::btree_map<Key, Request>::iterator place) {
   const Request& request = place->second;
-  if (request.client_deadline != Instant::never()) client_deadlines_.erase({request.client_deadline, place->first});
+  if (is_impatient(request)) client_deadlines_.erase({request.client_deadline, place->first});
   if (request.what == For::proposal) --proposals_;
   requests_.erase(place);
 }

@@ -40,6 +40,8 @@ class Waiting {
   std::optional<RequestId> take(Key key);
   /// The request `key`, which keeps waiting. None if it was answered before.
   std::optional<RequestId> find(Key key) const;
+  /// Requires: contains(key).
+  Instant client_deadline(Key key) const { return requests_.find(key)->second.client_deadline; }
   bool contains(Key key) const { return requests_.contains(key); }
   /// Takes out a request that is past its deadline. The error is deadline_exceeded if the client set that deadline, and
   /// timeout if it is this member's own limit.
@@ -54,13 +56,17 @@ class Waiting {
   struct Request {
     RequestId id;
     Instant since;
-    Instant client_deadline;  ///< never() if this member's own limit comes first.
+    Instant client_deadline;
     For what;
     METASTORE_FIELDS(id, since, client_deadline, what);
   };
 
   /// The next request to expire, and when. Ties go to the older request.
   std::pair<Instant, Key> next() const;
+  /// Whether the client's deadline comes before this member's own limit.
+  bool is_impatient(const Request& request) const {
+    return request.client_deadline <= request.since + request_timeout_;
+  }
   void erase(absl::btree_map<Key, Request>::iterator place);
 
   const Duration request_timeout_;

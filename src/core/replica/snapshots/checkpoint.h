@@ -59,6 +59,7 @@ class RowWriter {
 
  private:
   std::string rows_;
+  METASTORE_FIELDS(rows_);
 };
 
 /// Whether RowReader can read these bytes, and each row has a value. Checks rows that another member sent.

@@ -44,7 +44,6 @@ class CheckpointBuilder {
   /// While this is on, checkpoints erase no records, so that a reader of the engine finds all that it began with. The
   /// first checkpoint after that erases them. Requires, to turn it on: nothing was applied or freed since take().
   void keep_erases(bool is_on) { keeps_erases_ = is_on; }
-  std::size_t kept_erases() const { return kept_erases_.size(); }
   /// Whether a compaction may free records. While erases are kept, a tombstone must be in a checkpoint before it is
   /// freed. Otherwise the engine would keep the records before it without it, and a restart would bring the key back.
   bool may_free(const mvcc::Store& store, bool do_erases_wait = false) const {

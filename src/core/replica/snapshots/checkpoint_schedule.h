@@ -29,7 +29,6 @@ class CheckpointSchedule {
 
   /// For a reader of the engine's rows; see CheckpointBuilder.
   void keep_erases(bool is_on) { checkpoints_.keep_erases(is_on); }
-  std::size_t kept_erases() const { return checkpoints_.kept_erases(); }
   bool may_free() const { return checkpoints_.may_free(state_.store(), state_.config.erases_wait); }
 
   LogIndex written() const { return checkpoints_.written(); }

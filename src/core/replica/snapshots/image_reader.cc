@@ -20,24 +20,24 @@ Bytes small_tables(const kv::Applier& applier, const Members& members, std::stri
   return rows.take();
 }
 
-std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store) {
+std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store,
+                                                                             Revision compacted) {
   std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records;
   const auto add = [&](mvcc::Record record) {
     records.emplace_back(record.revision(), record);
     return true;
   };
-  const Revision compacted = store.compact_revision();
   store.range(mvcc::KeyRange::all(), compacted,
               [&](mvcc::Record record) { return record.mod_revision() == compacted || add(record); });
   // Each change has its own revision pair, so this is a total order.
   std::sort(records.begin(), records.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-  store.history(compacted, add);
+  store.unfreed_history({compacted}, add);
   return records;
 }
 
 Bytes record_rows(const mvcc::Store& store) {
   RowWriter rows;
-  for (const auto& [revision, record] : records_by_revision(store)) put_record(rows, record);
+  for (const auto& [revision, record] : records_by_revision(store, store.freed_revision())) put_record(rows, record);
   return rows.take();
 }
 
@@ -48,7 +48,6 @@ ImageReader::ImageReader(raft::Mark applied, const kv::Applier& applier, const M
       compacted_(applier.store().compact_revision()),
       state_hash_(applier.hash()),
       small_tables_(small_tables(applier, members, cluster_version)),
-      small_rows_(small_tables_.view()),
       next_revision_{compacted_} {}
 
 std::optional<Bytes> ImageReader::read(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys) {
@@ -60,8 +59,11 @@ std::optional<Bytes> ImageReader::read(const mvcc::Store& store, std::size_t byt
 }
 
 void ImageReader::read_small_tables(std::size_t bytes) {
+  // The rows are copied as they are, so both sizes change by the same amount.
+  const std::size_t before = rows_.size();
+  RowReader reader(small_tables_.view());
   while (rows_.size() < bytes) {
-    const std::optional<Row> row = small_rows_.next();
+    const std::optional<Row> row = reader.next();
     if (!row.has_value()) {
       small_tables_ = Bytes();
       stage_ = Stage::settled;
@@ -69,6 +71,8 @@ void ImageReader::read_small_tables(std::size_t bytes) {
     }
     rows_.put(row->table, row->key, *row->value);
   }
+  const std::size_t read = rows_.size() - before;
+  small_tables_ = small_tables_.slice(read, small_tables_.size() - read);
 }
 
 bool ImageReader::read_settled(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys) {

@@ -24,22 +24,26 @@ namespace metastore {
 /// All rows of a state but its records and its applied entry.
 Bytes small_tables(const kv::Applier& applier, const Members& members, std::string_view cluster_version);
 
-/// All records that compactions have left, in the order of their rows. Bounds: O(records log records).
-std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store);
-/// The same as rows.
+/// All records that a compaction at `compacted` leaves, in the order of their rows. Bounds: O(records log records).
+/// Requires: none of them was freed.
+std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store,
+                                                                             Revision compacted);
+/// The same as rows, with the records that are compacted and not yet freed.
 Bytes record_rows(const mvcc::Store& store);
 
 class ImageReader {
  public:
+  ImageReader() = default;
   /// Requires: `applied` is the last applied entry. Bounds: O(leases + members).
   ImageReader(raft::Mark applied, const kv::Applier& applier, const Members& members, std::string_view cluster_version);
 
   const raft::Mark& applied() const { return applied_; }
   /// The kv::Applier::hash() of the state that is read.
   std::uint64_t state_hash() const { return state_hash_; }
+  /// For a redacted recording, since the hash depends on the values.
+  void forget_state_hash() { state_hash_ = 0; }
   bool is_finished() const { return stage_ == Stage::finished; }
-  /// Whether it still reads records that a compaction at `compacted` removes.
-  bool is_reading_behind(Revision compacted) const { return !is_finished() && compacted_ < compacted; }
+  Revision pinned() const { return is_finished() ? mvcc::unpinned : compacted_; }
 
   /// The next rows, of about `bytes` bytes in total; only the last rows are fewer. Each key that is looked at reduces
   /// `keys` by one. None if `keys` reached 0 first; the next call continues. Requires: !is_finished(), and no record
@@ -54,16 +58,17 @@ class ImageReader {
   bool read_settled(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys);
   void read_history(const mvcc::Store& store, std::size_t bytes);
 
-  const raft::Mark applied_;
-  const Revision current_;
-  const Revision compacted_;
-  const std::uint64_t state_hash_;
+  raft::Mark applied_;
+  Revision current_;
+  Revision compacted_;
+  std::uint64_t state_hash_ = 0;
   Stage stage_ = Stage::small_tables;
   RowWriter rows_;
-  Bytes small_tables_;
-  RowReader small_rows_;
+  Bytes small_tables_;  ///< Their rows that were not read yet.
   std::string next_key_;
   mvcc::RevisionPair next_revision_;
+  METASTORE_FIELDS(applied_, current_, compacted_, state_hash_, stage_, rows_, small_tables_, next_key_,
+                   next_revision_);
 };
 
 }  // namespace metastore

@@ -38,7 +38,10 @@ class State {
     for (std::uint64_t changes = 1 + prng_.below(prng_.chance(1, 9) ? 20 : 2); changes > 0; --changes) {
       const std::string key = "k" + std::to_string(prng_.below(30));
       if (prng_.chance(1, 4)) {
-        transaction.delete_range({key, ""}, [&](mvcc::Record former) { detach(former); });
+        transaction.delete_some({key, ""}, [&](mvcc::Record former) {
+          detach(former);
+          return true;
+        });
         continue;
       }
       const LeaseId lease(prng_.chance(1, 3) ? static_cast<std::int64_t>(prng_.below(last_lease_ + 1)) : 0);
@@ -121,7 +124,7 @@ TEST_CASE("an image that is read in slices is the state at its start, whatever c
         while (const auto row = again.next()) sorted[{row->table, std::string(row->key)}] = *row->value;
       }
       if (prng.chance(1, 2)) state.change();
-      if (!reader.is_reading_behind(state.applier.store().compact_revision())) state.applier.compact_some(5);
+      state.applier.compact_some(5, reader.pinned());
     }
     bool is_finished = false;
     while (!is_finished) {

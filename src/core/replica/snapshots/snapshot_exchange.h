@@ -27,16 +27,16 @@ class SnapshotExchange {
   /// Sends and receives parts, and begins to install a complete snapshot.
   void run(Instant now, Effects& effects);
 
-  bool is_idle() const { return sender_.empty() && receiver_.image() == 0; }
+  bool is_idle() const { return sender_.empty() && !is_receiving(); }
+  bool is_receiving() const { return receiver_.image() != 0; }
   /// From the mark in the log until take_installed(): nothing is applied, and no checkpoint is taken.
   bool is_installing() const { return installs_at_.has_value(); }
   /// Takes out the snapshot's state, once the engine has installed it.
   Image take_installed(const ImageInstalled& event);
 
-  /// Whether a snapshot that is being sent still reads records that a compaction at `compacted` removes.
-  bool is_reading_behind(Revision compacted) const { return sender_.is_reading_behind(compacted); }
-  /// The same for the last compaction, but first gives up snapshots for which it has waited long enough.
-  bool hold_back(Instant now) { return sender_.hold_back(now, state_.store()); }
+  /// See SnapshotSender.
+  Revision pinned() const { return sender_.pinned(); }
+  void give_up_before(Revision revision) { sender_.give_up_before(revision); }
 
   Instant wake_at(Instant now) const;
 

@@ -28,7 +28,6 @@ void SnapshotSender::open(Instant now, Term term, MemberId peer, ImageReader rea
                                     .image = ++last_image_,
                                     .reader = std::move(reader),
                                     .size_bytes = size_bytes,
-                                    .opened_at = now,
                                     .heard_at = now,
                                     .offer_at = now,
                                     .parts = {}});
@@ -123,20 +122,16 @@ std::vector<MemberId> SnapshotSender::take_lost(Instant now) {
   return lost;
 }
 
-bool SnapshotSender::is_reading_behind(Revision compacted) const {
-  return std::any_of(transfers_.begin(), transfers_.end(), [compacted](const auto& entry) {
-    return !entry.second.is_lost && entry.second.reader.is_reading_behind(compacted);
-  });
+Revision SnapshotSender::pinned() const {
+  Revision oldest = mvcc::unpinned;
+  for (const auto& [peer, transfer] : transfers_) {
+    if (!transfer.is_lost) oldest = std::min(oldest, transfer.reader.pinned());
+  }
+  return oldest;
 }
 
-bool SnapshotSender::hold_back(Instant now, const mvcc::Store& store) {
-  const bool holds_too_much = store.unfreed_bytes() > limits_.snapshot_held_bytes_max;
-  for (auto& [peer, transfer] : transfers_) {
-    if (!transfer.reader.is_reading_behind(store.compact_revision())) continue;
-    const bool is_late = now >= transfer.opened_at + milliseconds(limits_.snapshot_hold_ms);
-    transfer.is_lost = transfer.is_lost || is_late || holds_too_much;
-  }
-  return is_reading_behind(store.compact_revision());
+void SnapshotSender::give_up_before(Revision revision) {
+  for (auto& [peer, transfer] : transfers_) transfer.is_lost = transfer.is_lost || transfer.reader.pinned() < revision;
 }
 
 std::vector<MemberId> SnapshotSender::peers() const {

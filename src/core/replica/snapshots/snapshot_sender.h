@@ -39,14 +39,13 @@ class SnapshotSender {
   /// Reads within the budget of a step, sends the parts that fit into the windows, and repeats offers.
   void run(Instant now, const mvcc::Store& store, std::vector<Envelope>& out);
   /// Closes failed transfers and returns their peers. A transfer fails if its peer was silent for too long, if the peer
-  /// restarted and lost its parts, or if hold_back() gave it up.
+  /// restarted and lost its parts, or if it was given up.
   std::vector<MemberId> take_lost(Instant now);
 
-  /// Whether a transfer still reads records that a compaction at `compacted` removes.
-  bool is_reading_behind(Revision compacted) const;
-  /// The same for the last compaction, but first gives up transfers for which it has waited too long or kept too many
-  /// bytes. take_lost() returns these.
-  bool hold_back(Instant now, const mvcc::Store& store);
+  /// The oldest revision that must stay pinned in the store.
+  Revision pinned() const;
+  /// Gives up the transfers that pin an older revision. take_lost() returns these.
+  void give_up_before(Revision revision);
 
   std::vector<MemberId> peers() const;
   bool empty() const { return transfers_.empty(); }
@@ -56,13 +55,11 @@ class SnapshotSender {
   /// The size of all parts that were read and not acknowledged yet, sent or not.
   std::uint64_t unacknowledged_bytes() const;
 
- private:
   struct Transfer {
     Term term;
     std::uint64_t image = 0;
     ImageReader reader;
     std::uint64_t size_bytes = 0;
-    Instant opened_at;
     Instant heard_at;  ///< The last reply that still had all acknowledged parts.
     Instant offer_at;  ///< When the next offer is due.
     bool is_wanted = false;
@@ -74,8 +71,11 @@ class SnapshotSender {
     std::uint64_t checksum = 0;      ///< Of all parts that were read.
     std::deque<SnapshotPart> parts;  ///< Parts that were read and not acknowledged.
     std::uint64_t bytes = 0;         ///< Their size.
+    METASTORE_FIELDS(term, image, reader, size_bytes, heard_at, offer_at, is_wanted, is_lost, may_go_back, incarnation,
+                     acknowledged, sent, checksum, parts, bytes);
   };
 
+ private:
   void send(MemberId peer, Transfer& transfer, const mvcc::Store& store, std::vector<Envelope>& out);
   bool read(Transfer& transfer, const mvcc::Store& store);
   Duration silence_max() const;
@@ -93,8 +93,7 @@ class SnapshotSender {
   std::uint64_t bytes_left_ = 0;  ///< In this step.
   std::uint64_t keys_left_ = 0;   ///< In this step.
   bool has_more_ = false;
-  // Empty whenever a replica can be saved: transfers_.
-  METASTORE_FIELDS(last_image_, bytes_left_, keys_left_, has_more_);
+  METASTORE_FIELDS(last_image_, transfers_, bytes_left_, keys_left_, has_more_);
 };
 
 }  // namespace metastore

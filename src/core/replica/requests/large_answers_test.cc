@@ -1,5 +1,5 @@
-// Large ranges in a whole replica: their slices, their stream credit, and compactions that run meanwhile.
-#include "core/replica/requests/ranges.h"
+// Large answers in a whole replica: their slices, their stream credit, and compactions that run meanwhile.
+#include "core/replica/requests/large_answers.h"
 
 #include <doctest/doctest.h>
 
@@ -9,8 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "core/kv/applier.h"
-#include "core/kv/command.h"
 #include "core/replica/driver_test.h"
 
 namespace metastore {
@@ -245,8 +243,10 @@ TEST_CASE("a list ends at its deadline: with a reply before its first chunk, wit
   CHECK(driver.replica.status().is_idle);
 }
 
-TEST_CASE("a compaction waits for lists that read removed records, up to a time limit") {
-  Listed driver;
+TEST_CASE("a list outlives a compaction for any time, unless it pins too many bytes") {
+  Config config = small_steps();
+  config.limits.pinned_bytes_max = 20'000;
+  Listed driver(config);
   driver.turn({driver.request(1'000, kv::Method::range, all())});
   driver.settle();
   REQUIRE(driver.sent(1'000) > 0);
@@ -256,8 +256,11 @@ TEST_CASE("a compaction waits for lists that read removed records, up to a time 
   driver.turn({driver.request(1'001, kv::Method::range, all())});
   driver.settle();
   driver.compact(3'000, 2 * listed_keys + 1);
-  CHECK_FALSE(driver.answer<etcdserverpb::CompactionResponse>(3'000).has_value());
-  CHECK(driver.wake_at > driver.now);
+  CHECK(driver.answer<etcdserverpb::CompactionResponse>(3'000).has_value());
+  driver.now = driver.now + Duration::seconds(3'600);
+  driver.settle();
+  CHECK_FALSE(driver.replica.store().is_compacted());
+  CHECK(driver.replica.can_be_saved());
   SUBCASE("it continues when the lists are finished") {
     driver.take(1'000);
     const auto messages = driver.received<etcdserverpb::RangeResponse>(RequestId(1'000));
@@ -266,14 +269,18 @@ TEST_CASE("a compaction waits for lists that read removed records, up to a time 
     CHECK(std::all_of(messages[0].kvs().begin(), messages[0].kvs().end(),
                       [](const auto& kv) { return kv.value() == std::string(50, 'v'); }));
   }
-  SUBCASE("lists that take too long end with an error") {
-    driver.now = driver.now + Duration::seconds(3);
+  SUBCASE("the oldest list ends with an error") {
+    for (int i = 0; i < 100; ++i)
+      driver.turn({driver.request(4'000 + i, kv::Method::put, put(key(i), std::string(99, 'n')))});
     driver.settle();
+    for (int i = 0; i < 20; ++i) driver.turn({driver.request(5'000 + i, kv::Method::put, put(key(i), "newest"))});
+    driver.settle();
+    driver.compact(3'001, driver.replica.store().current_revision().value());
     CHECK(driver.end_of(1'000) == ErrorCode::compacted);
   }
-  driver.settle();
-  CHECK(driver.answer<etcdserverpb::CompactionResponse>(3'000).has_value());
   driver.take(1'001);
+  driver.settle();
+  CHECK(driver.replica.store().is_compacted());
   CHECK(driver.end_of(1'001) == std::nullopt);
   CHECK(driver.received<etcdserverpb::RangeResponse>(RequestId(1'001)).at(0).kvs(7).value() == "new");
 }
@@ -352,6 +359,8 @@ TEST_CASE("reads that arrive together are answered in order, within each step's 
 TEST_CASE("applied transactions are also answered within each step's budget") {
   Config config = small_steps();
   config.limits.apply_bytes_a_step = 10'000;
+  config.limits.range_keys_a_step = 100;
+  config.limits.range_chunk_bytes = config.limits.range_bytes_a_step = config.limits.stream_credit_bytes = 10'000;
   Listed listed(config);
   etcdserverpb::TxnRequest txn;
   for (int i = 0; i < 50; ++i) txn.add_success()->mutable_request_range()->set_key(key(i));
@@ -366,23 +375,63 @@ TEST_CASE("applied transactions are also answered within each step's budget") {
   CHECK(listed.replies.size() == 10);
 }
 
-TEST_CASE("when a snapshot replaces the store, a compaction no longer waits for lists") {
-  const Limits limits = small_steps().limits;
-  const kv::Header header;
-  kv::Applier applier;
-  for (int i = 0; i < listed_keys; ++i) {
-    applier.apply(kv::encode_command(std::uint64_t{1} << 63, kv::Method::put, put(key(i), "v").view()).view(), header,
-                  Instant());
+TEST_CASE("each range of a txn shows the changes before it, however late the client reads") {
+  Config config = small_steps();
+  SUBCASE("within the bound") {}
+  SUBCASE("past the bound") { config.limits.pinned_bytes_max = 1'000; }
+  Listed driver(config);
+  etcdserverpb::TxnRequest txn;
+  const auto add_list = [&] {
+    REQUIRE(txn.add_success()->mutable_request_range()->ParseFromString(std::string(all().view())));
+  };
+  add_list();
+  etcdserverpb::DeleteRangeRequest& most = *txn.add_success()->mutable_request_delete_range();
+  most.set_key(key(0));
+  most.set_range_end(key(150));
+  most.set_prev_kv(true);
+  add_list();
+  txn.add_success()->mutable_request_put()->set_key(key(500));
+  add_list();
+  driver.turn({driver.request(1'000, kv::Method::txn, encoded(txn))});
+  driver.settle();
+  CHECK(driver.sent(1'000) <= config.limits.stream_credit_bytes + 100);
+  driver.turn({driver.request(1'001, kv::Method::put, put(key(199), "new"))});
+  driver.settle();
+  driver.compact(1'002, driver.replica.store().current_revision().value());
+  if (config.limits.pinned_bytes_max == 1'000) {
+    CHECK(driver.end_of(1'000) == ErrorCode::reply_lost);
+    return;
   }
-  Result<kv::Listing> listing = applier.list(kv::decode(kv::Method::range, all(), limits).value(), header);
-  REQUIRE(listing.ok());
-  Ranges ranges(limits);
-  Effects effects;
-  ranges.begin(applier.store(), RequestId(1), std::move(listing).value(), Instant::never(), effects);
-  REQUIRE(ranges.hold_back(applier.store().current_revision().next(), Instant(), effects));
-  CHECK(ranges.wake_at() != Instant::never());
-  ranges.end_all(ErrorCode::leader_changed, effects);
-  CHECK(ranges.wake_at() == Instant::never());
+  driver.take(1'000);
+  const auto responses = driver.received<etcdserverpb::TxnResponse>(RequestId(1'000)).at(0).responses();
+  CHECK(responses[0].response_range().kvs_size() == listed_keys);
+  CHECK(responses[1].response_delete_range().prev_kvs_size() == 150);
+  CHECK(responses[2].response_range().kvs_size() == 50);
+  CHECK(responses[4].response_range().count() == 51);
+  CHECK(responses[4].response_range().kvs(49).value() == std::string(50, 'v'));
+}
+
+TEST_CASE("a large delete takes many steps, and no reader sees a part of it") {
+  Config config = small_steps();
+  config.limits.apply_bytes_a_step = 3'000;
+  Listed driver(config);
+  etcdserverpb::DeleteRangeRequest remove;
+  remove.set_key("key/");
+  remove.set_range_end("key0");
+  const std::uint64_t hash = driver.replica.hash();
+  driver.turn({driver.request(1'000, kv::Method::delete_range, encoded(remove))});
+  driver.written = driver.log.size();
+  driver.turn({LogWritten{driver.log.back().id}});
+  std::uint64_t steps = 0;
+  for (; driver.replica.applier().is_half_applied(); ++steps) {
+    CHECK(driver.replica.hash() == hash);
+    CHECK_FALSE(driver.has_answered(1'000));
+    CHECK(driver.wake_at <= driver.now);
+    driver.turn({driver.request(2'000 + steps, kv::Method::range, testing::range(key(0), true))});
+    CHECK(driver.answer<etcdserverpb::RangeResponse>(2'000 + steps)->count() == !driver.has_answered(1'000));
+  }
+  CHECK(steps > 15);
+  CHECK(driver.answer<etcdserverpb::DeleteRangeResponse>(1'000)->deleted() == listed_keys);
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// The bounds of one transaction's work: what is refused, that a refusal changes nothing, and that all members agree.
+// The bounds of the released versions on a transaction: what is refused, that a refusal changes nothing, and that all
+// members agree.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -30,16 +31,22 @@ struct Member {
   }
   void delete_all() {
     mvcc::Transaction transaction(store);
-    transaction.delete_range(all_keys, [](mvcc::Record) {});
+    transaction.delete_range(all_keys);
     transaction.commit();
   }
 
-  std::optional<ErrorCode> refusal(const TxnRequest& txn, TxnWork work = {}) {
-    const State state{store, lessor};
-    const auto response = is_read_only(txn) ? read_txn(store, txn, work) : write_txn(state, txn, work);
-    if (response.ok()) return std::nullopt;
-    return response.error();
+  std::optional<ErrorCode> refusal(const TxnRequest& txn, TxnRule rule = TxnRule::bounded) {
+    Counts counts;
+    work_bytes = 0;
+    Execution execution({store, lessor, counts, work_bytes}, {txn}, rule);
+    while (!execution.go_on(10'000)) continue;
+    const Result<Answer> answer = execution.take_answer({});
+    if (answer.ok()) return std::nullopt;
+    CHECK(TxnBounds::may_refuse(txn, value_of_a_mebibyte.size() + 100));
+    return answer.error();
   }
+
+  std::uint64_t work_bytes = 0;
 };
 
 TxnRequest ranges(int count, RangeRequest range = {.range = all_keys}) {
@@ -59,12 +66,23 @@ TEST_CASE("the keys that a transaction's ranges look at are bounded") {
         ErrorCode::txn_too_large);
 }
 
-TEST_CASE("the estimate of a transaction's work adds up all its ranges, up to a maximum") {
+TEST_CASE("an unbounded entry is never refused for its size") {
   Member member;
-  member.put_keys(100);
-  CHECK(keys_to_look_at(member.store, ranges(3), 1'000) == 300);
-  CHECK(keys_to_look_at(member.store, ranges(3), 250) == 250);
-  CHECK(keys_to_look_at(member.store, ranges(3, {.range = all_keys, .limit = 9}), 1'000) == 30);
+  member.put_keys(1'000);
+  const std::vector<Compare> all(128, {.result = CompareResult::greater, .range = all_keys});
+  for (const TxnRequest& txn : {ranges(128), TxnRequest{.compare = all}}) {
+    CHECK(member.refusal(txn) == ErrorCode::txn_too_large);
+    CHECK(member.refusal(txn, TxnRule::unbounded) == std::nullopt);
+  }
+  CHECK(keys_to_compare(member.store, {.compare = all, .failure = {{TxnRequest{.compare = all}}}}) == 256'000);
+}
+
+TEST_CASE("no state makes the usual transaction exceed the bounds") {
+  const TxnRequest update{.compare = {{.range = {"k", {}}}},
+                          .success = {{PutRequest{.key = "k"}}},
+                          .failure = {{RangeRequest{.range = {"k", {}}}}}};
+  CHECK_FALSE(TxnBounds::may_refuse(update, Limits().request_bytes_max));
+  CHECK(TxnBounds::may_refuse(update, TxnBounds::bytes_max));
 }
 
 TEST_CASE("the keys that a transaction's comparisons look at are bounded, also in nested transactions") {
@@ -121,10 +139,9 @@ TEST_CASE("the progress of compaction does not affect what is refused") {
   TxnRequest txn = ranges(120);
   txn.success.push_back({RangeRequest{.range = all_keys, .count_only = true}});
   for (Member* member : {&swept, &waiting}) {
-    TxnWork work;
-    CHECK(read_txn(member->store, txn, work).ok());
-    CHECK(work.keys < 1'000);
+    CHECK(member->refusal(txn) == std::nullopt);
   }
+  CHECK(swept.work_bytes == waiting.work_bytes);
 }
 
 }  // namespace

@@ -1,0 +1,105 @@
+#include "core/kv/txn_bounds.h"
+
+#include <algorithm>
+
+#include "core/kv/selection.h"
+
+namespace metastore::kv {
+namespace {
+
+/// What a count costs: a fixed number of looks, and one for each so many current keys, or for each key of an older
+/// revision.
+constexpr std::uint64_t looks_per_count = 100;
+constexpr std::uint64_t counted_per_look = 64;
+constexpr std::uint64_t revisions_and_tags = 64;
+
+/// What both branches of a txn contain.
+struct Contents {
+  std::uint64_t elements = 0;
+  std::uint64_t ranges = 0;
+  bool has_intervals = false;
+
+  void add(const TxnRequest& txn) {
+    elements += txn.compare.size() + txn.success.size() + txn.failure.size();
+    for (const Compare& compare : txn.compare) has_intervals = has_intervals || !compare.range.is_single();
+    for (const std::vector<Operation>* branch : {&txn.success, &txn.failure}) {
+      for (const Operation& operation : *branch) {
+        if (const auto* nested = get_if<TxnRequest>(&operation.request)) add(*nested);
+        if (const auto* range = get_if<RangeRequest>(&operation.request)) {
+          ++ranges;
+          has_intervals = has_intervals || !range->range.is_single();
+        }
+      }
+    }
+  }
+};
+
+}  // namespace
+
+bool TxnBounds::may_refuse(const TxnRequest& txn, std::uint64_t record_bytes_max) {
+  Contents all;
+  all.add(txn);
+  // A range may find a stored record, and one that the txn puts.
+  return all.has_intervals || all.elements + all.ranges * (all.elements + looks_per_count + 1) > keys_max ||
+         (all.ranges > 0 && record_bytes_max > bytes_max / 2 / all.ranges - revisions_and_tags);
+}
+
+template <typename Visit>
+void TxnBounds::look_at(const mvcc::KeyRange& range, Revision revision, Visit&& visit) {
+  store_.keys(range, revision, [&](mvcc::Record newest, mvcc::Record record) {
+    if (!record && newest.mod_revision() <= store_.compact_revision()) return true;
+    ++keys_;
+    return !are_exceeded() && (!record || visit(record));
+  });
+}
+
+void TxnBounds::add(const Compare& compare) {
+  if (compare.range.is_single()) {
+    ++keys_;
+  } else {
+    look_at(compare.range, store_.current_revision(), [&](mvcc::Record record) { return holds(compare, record); });
+  }
+}
+
+void TxnBounds::add_count(const mvcc::KeyRange& range, Revision revision) {
+  keys_ += looks_per_count;
+  if (revision == store_.current_revision()) {
+    keys_ += store_.count(range, revision) / counted_per_look;
+  } else {
+    look_at(range, revision, [](mvcc::Record) { return true; });
+  }
+}
+
+void TxnBounds::add(const RangeRequest& request) {
+  const Revision revision = request.revision > 0 ? Revision(request.revision) : store_.current_revision();
+  if (request.count_only) return add_count(request.range, revision);
+  ++keys_;
+  const std::uint64_t limit = fetch_limit(request);
+  std::uint64_t fetched = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t largest_bytes = 0;
+  const auto add = [&](std::uint64_t size) {
+    bytes += size;
+    largest_bytes = std::max(largest_bytes, size);
+  };
+  const auto fetch = [&](mvcc::Record record) {
+    if (passes(request, record)) add(record_field_size(2, record, shown(request)));
+    return ++fetched < limit && (request.limit > 0 || bytes_ + bytes <= bytes_max);
+  };
+  if (request.range.is_single()) {
+    if (const mvcc::Record record = store_.get(request.range.key, revision)) fetch(record);
+  } else {
+    look_at(request.range, revision, fetch);
+    if (fetched == limit) add_count(request.range, revision);
+  }
+  for (const PutRequest* put : puts_) {
+    ++keys_;
+    if (request.range.contains(put->key)) add(put->key.size() + put->value.size() + revisions_and_tags);
+    if (are_exceeded()) return;
+  }
+  const auto shown_max = static_cast<std::uint64_t>(std::max<std::int64_t>(request.limit, 0));
+  const bool is_cut = shown_max > 0 && shown_max < bytes;
+  bytes_ += is_cut ? std::min(bytes, shown_max * largest_bytes) : bytes;
+}
+
+}  // namespace metastore::kv

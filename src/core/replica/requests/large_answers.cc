@@ -1,0 +1,187 @@
+#include "core/replica/requests/large_answers.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/limit_line.h"
+
+namespace metastore {
+namespace {
+
+/// One answer gets about a quarter of a step's budget, so that several make progress in each step.
+constexpr std::uint64_t turns_a_step = 4;
+/// While clients are proposing, answers use only this fraction of a step's budget.
+constexpr std::uint64_t yields_a_step = 16;
+/// How long after a proposal clients count as proposing.
+constexpr Duration proposing = Duration::milliseconds(2);
+/// An answer that holds no more than this is served, however much the other answers hold.
+constexpr std::uint64_t held_bytes_allowed = 4'096;
+/// Looking at this many keys costs about as much as the request itself.
+constexpr std::uint64_t small_answer_keys = 256;
+
+}  // namespace
+
+LargeAnswers::LargeAnswers(const Limits& limits)
+    : limits_(limits),
+      chunk_bytes_(std::min({limits.range_chunk_bytes, limits.range_bytes_a_step, limits.stream_credit_bytes})),
+      keys_left_(limits.range_keys_a_step),
+      bytes_left_(limits.range_bytes_a_step) {}
+
+void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects) {
+  // The usual txn must not queue behind lists. Its caller counts the reply toward the budget of its own step.
+  if (std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
+      !answer.is_of_range() && answer.measure(store, keys) && answer.message_bytes() <= chunk_bytes_) {
+    return effects.replies.push_back({asker.id, answer.whole(store)});
+  }
+  pins_.emplace(answer.pinned(), asker.id);
+  if (asker.deadline != Instant::never()) deadlines_.emplace(asker.deadline, asker.id);
+  of_proposals_ += asker.was_proposed;
+  const auto [found, is_new] = answers_.try_emplace(asker.id, Sending{asker, std::move(answer)});
+  ASSERT(is_new);
+  if (advance(found, store, keys_left_, effects)) make_ready(found);
+}
+
+void LargeAnswers::run(const mvcc::Store& store, Instant now, Instant proposed_at, Effects& effects) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    end(answers_.find(deadlines_.begin()->second), ErrorCode::deadline_exceeded, effects);
+  }
+  const bool yields = now < proposed_at + proposing;
+  const std::uint64_t keys_max = yields ? limits_.range_keys_a_step / yields_a_step + 1 : limits_.range_keys_a_step;
+  const std::uint64_t keys_a_turn = keys_max / turns_a_step + 1;
+  // Answers that began in this turn have used a part of the budget. The waiting ones get a minimum all the same.
+  keys_left_ = std::clamp(keys_left_, keys_a_turn, keys_max);
+  bytes_left_ = std::max(bytes_left_, chunk_bytes_);
+  while (!ready_.empty() && keys_left_ > 0 && bytes_left_ >= chunk_bytes_) {
+    const auto found = answers_.find(ready_.front());
+    ready_.pop_front();
+    if (found == answers_.end()) continue;
+    found->second.is_ready = false;
+    if (advance(found, store, keys_a_turn, effects)) make_ready(found);
+  }
+  keys_left_ = keys_max;
+  bytes_left_ = yields ? chunk_bytes_ : limits_.range_bytes_a_step;
+}
+
+bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t keys, Effects& effects) {
+  kv::Answer& answer = found->second.answer;
+  const std::uint64_t given = std::min(keys, keys_left_);
+  std::uint64_t left = given;
+  kv::Answer::Part part;
+  if (answer.measure(store, left) && bytes_left_ >= chunk_bytes_) {
+    const std::uint64_t whole = answer.message_bytes();
+    if (!answer.is_stream() && whole > limits_.reply_bytes_max) {
+      effects.log_lines.push_back(limit_line(&Limits::reply_bytes_max));
+      end(found, ErrorCode::reply_too_large, effects);
+      return false;
+    }
+    const bool fits = !answer.is_stream() && !found->second.has_begun && whole <= bytes_left_;
+    part = answer.read(store, left, fits ? whole : chunk_bytes_);
+  }
+  keys_left_ -= given - left;
+  bytes_left_ -= std::min<std::uint64_t>(bytes_left_, part.bytes.size());
+  if (!part.bytes.empty()) {
+    const bool is_finished = answer.is_finished();
+    send(found, std::move(part), effects);
+    if (is_finished) return false;
+  }
+  answer.pause();
+  count_held(found->second, answer.held_bytes());
+  if (held_bytes_ <= limits_.ranges_held_bytes || found->second.held_bytes <= held_bytes_allowed) return true;
+  effects.log_lines.push_back(limit_line(&Limits::ranges_held_bytes));
+  end(found, ErrorCode::too_many_requests, effects);
+  return false;
+}
+
+void LargeAnswers::count_held(Sending& sending, std::uint64_t bytes) {
+  held_bytes_ += bytes - std::exchange(sending.held_bytes, bytes);
+}
+
+void LargeAnswers::send(Found found, kv::Answer::Part part, Effects& effects) {
+  const RequestId id = found->first;
+  Sending& sending = found->second;
+  const bool is_finished = sending.answer.is_finished();
+  if (is_finished && !sending.has_begun && !sending.answer.is_stream()) {
+    effects.replies.push_back({id, std::move(part.bytes)});
+    return forget(found);
+  }
+  sending.has_begun = true;
+  sending.undrained_bytes += part.bytes.size();
+  undrained_bytes_ += part.bytes.size();
+  Chunk& chunk = effects.chunks.emplace_back(Chunk{id, part.message_bytes, {}});
+  chunk.parts.push_back(std::move(part.bytes));
+  if (is_finished) end(found, std::nullopt, effects);
+}
+
+void LargeAnswers::end(Found found, std::optional<ErrorCode> error, Effects& effects) {
+  // A refusal would tell the client that a txn or a delete has changed nothing.
+  if (error && outcome(*error) == Outcome::refused && !found->second.answer.is_of_range())
+    error = ErrorCode::reply_lost;
+  if (found->second.has_begun) {
+    effects.stream_ends.push_back({found->first, error});
+  } else {
+    effects.replies.push_back({found->first, *error});
+  }
+  forget(found);
+}
+
+void LargeAnswers::forget(Found found) {
+  pins_.erase({found->second.answer.pinned(), found->first});
+  deadlines_.erase({found->second.asker.deadline, found->first});
+  undrained_bytes_ -= found->second.undrained_bytes;
+  of_proposals_ -= found->second.asker.was_proposed;
+  count_held(found->second, 0);
+  answers_.erase(found);
+}
+
+void LargeAnswers::close(RequestId id) {
+  if (const auto found = answers_.find(id); found != answers_.end()) forget(found);
+}
+
+void LargeAnswers::end_all(ErrorCode error, Effects& effects) {
+  while (!answers_.empty()) end(answers_.begin(), error, effects);
+}
+
+bool LargeAnswers::has_credit(const Sending& sending) const {
+  if (sending.undrained_bytes == 0) return true;
+  // The more bytes all answers have under way, the less credit each gets. So many stalled clients cannot block one that
+  // reads.
+  const std::uint64_t free = limits_.ranges_credit_bytes - std::min(limits_.ranges_credit_bytes, undrained_bytes_);
+  return sending.undrained_bytes + chunk_bytes_ <= std::min(limits_.stream_credit_bytes, free / 8);
+}
+
+void LargeAnswers::make_ready(Found found) {
+  if (found->second.is_ready || !has_credit(found->second)) return;
+  found->second.is_ready = true;
+  ready_.push_back(found->first);
+}
+
+void LargeAnswers::drained(RequestId id, std::uint64_t bytes) {
+  const auto found = answers_.find(id);
+  if (found == answers_.end()) return;
+  ASSERT(bytes <= found->second.undrained_bytes);
+  found->second.undrained_bytes -= bytes;
+  undrained_bytes_ -= bytes;
+  make_ready(found);
+}
+
+void LargeAnswers::end_before(Revision revision, Effects& effects) {
+  while (pinned() < revision) end(answers_.find(pins_.begin()->second), ErrorCode::compacted, effects);
+}
+
+void LargeAnswers::check_invariants() const {
+  std::uint64_t held = 0;
+  std::uint64_t undrained = 0;
+  for (const auto& [id, sending] : answers_) {
+    held += sending.held_bytes;
+    undrained += sending.undrained_bytes;
+    ASSERT(pins_.contains({sending.answer.pinned(), id}));
+    ASSERT((sending.is_ready || sending.undrained_bytes > 0));
+  }
+  ASSERT(held == held_bytes_);
+  ASSERT(undrained == undrained_bytes_);
+  ASSERT(pins_.size() == answers_.size());
+}
+
+}  // namespace metastore

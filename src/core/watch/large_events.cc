@@ -1,0 +1,60 @@
+#include "core/watch/large_events.h"
+
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/kv/message.h"
+
+namespace metastore::watch {
+
+LargeEvents::LargeEvents(const Watcher& watcher, Revision revision, bool has_previous, std::uint64_t fragment_bytes_max)
+    : stream_(watcher.stream),
+      watch_id_(watcher.id),
+      revision_(revision),
+      has_previous_(has_previous),
+      fragment_bytes_max_(fragment_bytes_max) {}
+
+void LargeEvents::add(std::int64_t sub, std::uint64_t event_bytes) {
+  ++size_;
+  if (spans_.empty() || spans_.back().end != sub) spans_.push_back({sub, sub});
+  ++spans_.back().end;
+  if (fragments_.empty() || fragments_.back() + event_bytes >= fragment_bytes_max_) fragments_.push_back(0);
+  fragments_.back() += event_bytes;
+}
+
+void LargeEvents::seal(const kv::Header& header, Revision current) {
+  header_ = header;
+  current_ = current;
+}
+
+Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
+  Response part{stream_, 0, {}};
+  if (bytes_left_ == 0) {
+    bytes_left_ = fragments_[next_fragment_++];
+    part.parts.push_back(
+        encode(header_, current_, {.watch_id = watch_id_, .fragment = next_fragment_ < fragments_.size()}));
+    part.message_bytes = part.size_bytes() + bytes_left_;
+  }
+  std::vector<std::pair<mvcc::Record, mvcc::Record>> events;
+  std::uint64_t bytes = 0;
+  const auto has_room = [&] { return events.empty() || (bytes < bytes_max && bytes < bytes_left_); };
+  while (has_room()) {
+    Span& span = spans_[next_span_];
+    store.unfreed_history({revision_, span.begin}, [&](mvcc::Record record) {
+      ASSERT((record.revision() == mvcc::RevisionPair{revision_, span.begin}));
+      const mvcc::Record previous = previous_of(store, record, has_previous_);
+      events.emplace_back(record, previous);
+      bytes += event_size(record, previous);
+      return ++span.begin < span.end && has_room();
+    });
+    if (span.begin == span.end) ++next_span_;
+  }
+  ASSERT(bytes <= bytes_left_);
+  bytes_left_ -= bytes;
+  part.parts.push_back(kv::build_message([&](auto& out) {
+    for (const auto& [record, previous] : events) write_event(out, record, previous);
+  }));
+  return part;
+}
+
+}  // namespace metastore::watch

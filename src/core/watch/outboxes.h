@@ -1,0 +1,59 @@
+// What waits on the streams that are sending large revisions. The messages of a stream cannot overlap, so all that
+// follows a large one waits behind it. A stream has an outbox only as long as something waits.
+#ifndef METASTORE_CORE_WATCH_OUTBOXES_H_
+#define METASTORE_CORE_WATCH_OUTBOXES_H_
+
+#include <absl/container/btree_set.h>
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/fields.h"
+#include "core/base/variant.h"
+#include "core/watch/large_events.h"
+
+namespace metastore::watch {
+
+class Outboxes {
+ public:
+  bool contains(RequestId stream) const { return outboxes_.contains(stream); }
+  /// Requires: all events in one outbox have the same `pinned`.
+  void add(LargeEvents events, Revision pinned);
+  /// Adds a message without events.   Requires: contains(stream).
+  void add(RequestId stream, Bytes message);
+  void close(RequestId stream);
+
+  /// The stream can take more.   Requires: contains(stream).
+  void make_ready(RequestId stream);
+  bool has_ready() const { return !ready_.empty(); }
+  /// The next part for the stream whose turn it is. That stream is no longer ready. None if no stream is.
+  std::optional<Response> take(const mvcc::Store& store, std::uint64_t bytes_max);
+
+  Revision pinned() const { return pins_.empty() ? mvcc::unpinned : pins_.begin()->first; }
+  std::vector<RequestId> pinning_before(Revision revision) const;
+  /// The approximate memory of the messages without events.
+  std::uint64_t held_bytes() const { return held_bytes_; }
+
+ private:
+  struct Outbox {
+    Revision pinned;
+    std::deque<Variant<Bytes, LargeEvents>> waiting;
+    std::uint64_t held_bytes = 0;
+    bool is_ready = false;
+    METASTORE_FIELDS(pinned, waiting, held_bytes, is_ready);
+  };
+
+  std::map<RequestId, Outbox> outboxes_;
+  absl::btree_set<std::pair<Revision, RequestId>> pins_;
+  std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have been closed meanwhile.
+  std::uint64_t held_bytes_ = 0;
+  METASTORE_FIELDS(outboxes_, pins_, ready_, held_bytes_);
+};
+
+}  // namespace metastore::watch
+
+#endif  // METASTORE_CORE_WATCH_OUTBOXES_H_

@@ -1,0 +1,83 @@
+#include "sim/judging/answer_judge.h"
+
+namespace metastore::sim {
+
+void AnswerJudge::on_booted() {
+  calls_.clear();
+  unfinished_.clear();
+  freed_bytes_ = subject_.replica().store().freed_bytes();
+}
+
+void AnswerJudge::on_input(const Input& input) {
+  if (const auto* opened = get_if<StreamOpened>(&input.event)) calls_[opened->id].stream = opened->method;
+  if (const auto* drained = get_if<StreamDrained>(&input.event); drained != nullptr && calls_.contains(drained->id)) {
+    calls_[drained->id].undrained_bytes -= drained->bytes;
+  }
+  if (const auto* closed = get_if<StreamClosed>(&input.event)) {
+    calls_.erase(closed->id);
+    unfinished_.erase(closed->id);
+  }
+  if (holds_alternative<ImageInstalled>(input.event)) has_installed_ = true;
+}
+
+void AnswerJudge::on_turn(const Effects& effects) {
+  for (const Chunk& chunk : effects.chunks) on_chunk(chunk);
+  for (const StreamEnd& end : effects.stream_ends) on_end(end.id, end.error);
+  for (const Reply& reply : effects.replies) {
+    const auto* error = get_if<ErrorCode>(&reply.result);
+    if (error != nullptr && *error == ErrorCode::reply_lost) on_end(reply.id, *error);
+  }
+  for (const RequestId id : unfinished_) {
+    if (calls_[id].undrained_bytes == 0 && effects.wake_at > subject_.loop->now()) {
+      fail(id, "waits for the rest of a message, and the member sleeps");
+    }
+  }
+  has_installed_ = false;
+  freed_bytes_ = subject_.replica().store().freed_bytes();
+}
+
+void AnswerJudge::on_chunk(const Chunk& chunk) {
+  Call& call = calls_[chunk.id];
+  if ((chunk.message_bytes > 0) != (call.bytes_left == 0)) return fail(chunk.id, "gets messages that overlap");
+  call.bytes_left += chunk.message_bytes;
+  for (const Bytes& part : chunk.parts) {
+    if (part.size() > call.bytes_left) return fail(chunk.id, "gets a message that is longer than announced");
+    call.bytes_left -= part.size();
+    call.undrained_bytes += part.size();
+  }
+  if (call.bytes_left > 0) {
+    unfinished_.insert(chunk.id);
+  } else if (unfinished_.erase(chunk.id) > 0) {
+    ++(call.stream == kv::Method::watch ? events_in_parts_ : replies_in_parts_);
+  }
+}
+
+void AnswerJudge::on_end(RequestId id, std::optional<ErrorCode> error) {
+  const bool is_backup = calls_[id].stream == kv::Method::snapshot;
+  const bool is_cut = unfinished_.erase(id) > 0;
+  calls_.erase(id);
+  if (error == ErrorCode::compacted || error == ErrorCode::reply_lost) {
+    const mvcc::Store& store = subject_.replica().store();
+    // A backup pins what was freed in memory, and is kept in the engine.
+    const std::uint64_t pinned =
+        is_backup ? store.freed_bytes() : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
+    ++given_up_;
+    if (pinned > subject_.replica().config().limits.pinned_bytes_max) return;
+    return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
+  }
+  const bool is_over = error == ErrorCode::deadline_exceeded || error == ErrorCode::stopped ||
+                       error == ErrorCode::no_leader || (error == ErrorCode::leader_changed && has_installed_);
+  if (is_cut && !is_over) fail(id, "ends within a message");
+}
+
+void AnswerJudge::fail(RequestId id, const std::string& what) {
+  judge_.fail({"whole answers", subject_.world.now(), "call " + std::to_string(id.value()) + " " + what});
+}
+
+void AnswerJudge::count(Counts& counts) const {
+  counts.add("judged: whole answers, replies in parts", replies_in_parts_);
+  counts.add("judged: whole answers, revisions in parts", events_in_parts_);
+  counts.add("judged: whole answers, given up for what they pin", given_up_);
+}
+
+}  // namespace metastore::sim
