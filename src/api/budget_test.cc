@@ -199,6 +199,64 @@ TEST_CASE("without room a stream gets no credit, until a stalled connection is c
   CHECK(member.logged(2).starts_with("closed: stalled for 3"));
 }
 
+TEST_CASE("a stream that stalls on a busy connection is reset when its memory is needed, and the others go on") {
+  SmallMember member;
+  FakeSocket& socket = member.connect();
+  FrameWriter write;
+  std::string asked = FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + FrameWriter::window_update(0, 1 << 30);
+  for (const std::int32_t stream : {1, 3}) asked += write.call(stream, put, "a");
+  testing::FrameReader read;
+  read.read(member.exchange(socket, asked));
+  member.answer_all(budget_bytes * 3 / 4);
+  std::vector<std::string> resets;
+  for (int i = 0; i < 5; ++i) {
+    for (const std::string& frame : read.read(member.exchange(socket, FrameWriter::window_update(3, 50'000)))) {
+      if (frame.starts_with("RST_STREAM")) resets.push_back(frame);
+    }
+    member.loop.advance(Duration::seconds(1));
+  }
+  CHECK(resets == std::vector<std::string>{"RST_STREAM 1 code=2"});
+  CHECK(!socket.destroyed);
+  CHECK(member.held(Pool::answers) < budget_bytes);
+}
+
+TEST_CASE("a slow reader with many streams leaves room for the streams of others") {
+  SmallMember member;
+  FakeSocket& slow = member.connect();
+  FrameWriter write;
+  std::string asked = FrameWriter::preface() + FrameWriter::settings({{4, 0}});
+  for (const std::int32_t stream : {1, 3}) asked += write.headers(stream, testing::grpc_headers(watch), false);
+  member.exchange(slow, asked);
+  TestClient& other = member.client();
+  other.http2.open(watch, std::nullopt);
+  other.exchange();
+  for (const auto& [id, bytes] : {std::pair(1, 600'000U), std::pair(2, 10'000U), std::pair(3, 1'000U)}) {
+    member.gateway.stream({{RequestId(id), bytes, {filler(bytes)}}}, {});
+  }
+  member.exchange(slow, FrameWriter::window_update(1, 20'000) + FrameWriter::window_update(3, 20'000));
+  CHECK(member.credit() == 1'000);
+  member.exchange(slow, FrameWriter::window_update(0, 600'000) + FrameWriter::window_update(1, 600'000));
+  CHECK(member.credit() == 611'000);
+}
+
+TEST_CASE("while the engine is behind, large requests wait and small ones do not") {
+  SmallMember member;
+  TestClient& client = member.client();
+  for (int i = 0; i < 2; ++i) client.http2.call(put, filler(200'000), std::nullopt);
+  client.http2.call(put, filler(300'000), std::nullopt);
+  client.exchange();
+  member.facts.engine_behind = true;
+  member.answer_all(0);
+  client.http2.call(put, filler(10), std::nullopt);
+  client.exchange();
+  member.loop.advance(Duration::seconds(1));
+  CHECK(member.inbox.requests.size() == 1);
+  member.facts.engine_behind = false;
+  member.loop.advance(Duration::milliseconds(10));
+  client.exchange();
+  CHECK(member.inbox.requests.size() == 2);
+}
+
 TEST_CASE("a slow reader is not closed, although it holds more than the budget") {
   SmallMember member;
   FakeSocket& slow = member.connect();

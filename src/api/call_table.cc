@@ -166,14 +166,18 @@ void CallTable::cancel(RequestId id) {
   if (stream.is_open) inbox_.post(StreamClosed{id});
 }
 
-void CallTable::on_drained(StreamDrained event) {
-  event.id = current_id(event.id);
-  if (budget_.has_room(Pool::answers)) return inbox_.post(event);
-  const auto found = streams_.find(event.id);
+void CallTable::on_drained(const StreamDrained& event) {
+  const auto found = streams_.find(current_id(event.id));
   if (found == streams_.end()) return;
   Call& call = found->second;
-  if (call.withheld_bytes == 0) call.account->streams_without_credit.push_back(event.id);
+  call.unsent_bytes -= event.bytes;
   call.withheld_bytes += event.bytes;
+  if (!budget_.is_half_full(Pool::answers)) {
+    return inbox_.post(StreamDrained{found->first, std::exchange(call.withheld_bytes, 0)});
+  }
+  // A slow reader gets more only when it has taken everything, so that it holds less.
+  if (call.unsent_bytes > 0 || std::exchange(call.waits_for_credit, true)) return;
+  call.account->streams_without_credit.push_back(found->first);
   call.account->wait_for(Pool::answers);
 }
 
@@ -201,11 +205,13 @@ std::uint64_t CallTable::use_room(Account& account) {
 }
 
 std::uint64_t CallTable::give_credit(Account& account) {
-  for (auto& waiting = account.streams_without_credit; !waiting.empty();) {
+  for (auto& waiting = account.streams_without_credit; !waiting.empty() && account.has_room_for_credit();) {
     const auto found = streams_.find(waiting.front());
     waiting.pop_front();
     if (found == streams_.end()) continue;
+    found->second.waits_for_credit = false;
     const std::uint64_t bytes = std::exchange(found->second.withheld_bytes, 0);
+    if (bytes == 0) continue;
     inbox_.post(StreamDrained{found->first, bytes});
     return bytes;
   }
@@ -264,8 +270,9 @@ CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
 
 void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends) {
   for (Chunk& chunk : chunks) {
-    const Call* call = find_stream(chunk);
+    Call* const call = find_stream(chunk);
     if (call == nullptr) continue;
+    for (const Bytes& part : chunk.parts) call->unsent_bytes += part.size();
     std::optional<std::uint64_t> message_bytes;
     if (chunk.message_bytes > 0) {
       message_bytes = chunk.message_bytes;

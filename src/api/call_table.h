@@ -80,7 +80,7 @@ class CallTable final : private port::Task {
   void send_request(StreamRequest request);
   void end_requests(const StreamRequestsEnded& end);
   /// The client has taken a part of an answer.
-  void on_drained(StreamDrained event);
+  void on_drained(const StreamDrained& event);
   /// Goes on with one call of the connection that waits for room for its answer. Returns the room that it takes.
   std::uint64_t use_room(Account& account);
 
@@ -114,7 +114,9 @@ class CallTable final : private port::Task {
     std::optional<Repeatable> repeatable = {};  ///< Of a call that may be a read, the first time that it is made.
     RequestId first_id = {};                    ///< Of a read that is made again: the id that its sink knows.
     std::uint64_t answer_bytes = 0;    ///< The room that such a read needs. It is set aside until the answer begins.
-    std::uint64_t withheld_bytes = 0;  ///< Credit of a stream.
+    std::uint64_t unsent_bytes = 0;    ///< Of a stream.
+    std::uint64_t withheld_bytes = 0;  ///< Its credit.
+    bool waits_for_credit = false;     ///< It is in its account's list.
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.

@@ -147,6 +147,25 @@ Instant ClientConnection::stalled_since() const {
   return std::min(taking_.lacking_since(), sending_.lacking_since());
 }
 
+std::uint64_t ClientConnection::stalled_bytes(Pool pool, Instant stalled_by) {
+  const std::uint64_t bytes = account_.bytes(pool);
+  if (stalled_since() <= stalled_by) return bytes;
+  auto* http2 = get_if<Http2Calls>(&protocol_);
+  if (http2 == nullptr || pool != Pool::answers || bytes == 0 || is_gone_ || is_closing_ || is_parked) return 0;
+  return bytes * http2->stalled_percent(loop_.now(), stalled_by) / 100;
+}
+
+void ClientConnection::end_stalled(Instant stalled_by, std::uint64_t bytes) {
+  const std::string held = " with " + std::to_string(bytes) + " bytes that others need";
+  if (stalled_since() <= stalled_by) {
+    const std::string pause = std::to_string((loop_.now() - stalled_since()).milliseconds());
+    return evict(&Limits::clients_bytes_max, "closed: stalled for " + pause + " ms" + held);
+  }
+  account_.report(&Limits::clients_bytes_max, "streams are reset: stalled" + held);
+  get_as<Http2Calls>(protocol_).reset_stalled(stalled_by);
+  flush_soon();
+}
+
 bool ClientConnection::is_bulky() const {
   return !is_gone_ && !is_closing_ && !is_writing_ &&
          visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > bulky_bytes; }, protocol_);

@@ -64,8 +64,11 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Account& account() { return account_; }
   /// Goes on with one thing that waits for room in the pool. Returns its size, or 0 if it must still wait.
   std::uint64_t use_room(Pool pool);
-  /// Since when this connection waits for its client, without progress. Never, if it does not wait.
-  Instant stalled_since() const;
+  /// What is held of the pool for a client without progress since `stalled_by`. If only some of its streams have
+  /// stalled, an estimate of their part.
+  std::uint64_t stalled_bytes(Pool pool, Instant stalled_by);
+  /// Closes the connection, or resets those streams.
+  void end_stalled(Instant stalled_by, std::uint64_t bytes);
   /// Closes the connection at once and cancels its calls.
   void drop();
   /// The same because of a limit, with a log line.
@@ -131,6 +134,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   void receive(BytesView bytes);
   void begin_protocol(std::string bytes);
   void begin_closing();
+  /// Since when this connection waits for its client, without progress. Never, if it does not wait.
+  Instant stalled_since() const;
   void update_reading();
   /// Tells the budget what this connection holds, and notes whether the client makes progress.
   void update_account();

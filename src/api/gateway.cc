@@ -5,6 +5,11 @@
 #include "core/base/assert.h"
 
 namespace metastore::api {
+namespace {
+
+constexpr Duration engine_glance = Duration::milliseconds(5);
+
+}  // namespace
 
 void Gateway::serve() {
   for (const auto& listener : listeners_) listener->accept();
@@ -55,11 +60,20 @@ void Gateway::flush_soon(ClientConnection& connection) {
 }
 
 void Gateway::run() {
+  budget_.is_engine_behind = facts_.is_engine_behind();
+  // Nothing reports the end of that. An earlier turn replaces this one.
+  if (budget_.is_engine_behind) loop_.run_at(*this, loop_.now() + engine_glance);
   calls_.answer_refused();
   read_waiting();
   flush_all();
   hand_out_room();
   stalled_.watch();
+}
+
+bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const {
+  if (!budget_.is_replica_behind() || bytes <= options_.limits.light_read_bytes) return false;
+  // Large requests wait by flow control, so that their connection can still be read.
+  return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);
 }
 
 void Gateway::read_waiting() {
@@ -75,7 +89,7 @@ void Gateway::read_waiting() {
       continue;
     }
     ClientConnection& connection = *found->second;
-    connection.is_parked = must_wait(connection.unread_bytes());
+    connection.is_parked = must_wait(connection, connection.unread_bytes());
     if (connection.is_parked) {
       parked_.push_back(reads_.front());
       reads_.pop_front();

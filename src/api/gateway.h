@@ -78,8 +78,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   // For connections.
 
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise they wait, and read_soon() is due.
-  bool admits(const ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
-    return !must_wait(bytes) && reads_.admits(connection.number(), has_asked, bytes, loop_.now());
+  bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
+    return !must_wait(connection, bytes) && reads_.admits(connection.number(), has_asked, bytes, loop_.now());
   }
   void read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting);
   void flush_soon(ClientConnection& connection);
@@ -96,10 +96,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
   void run() override;
   void accept(std::unique_ptr<port::Connection> connection, Admission admission);
-  /// Whether so many bytes of a connection must wait until the replica has answered earlier requests.
-  bool must_wait(std::uint64_t bytes) const {
-    return budget_.is_replica_behind() && bytes > options_.limits.light_read_bytes;
-  }
+  /// Whether so many bytes of a connection must wait until the replica has caught up.
+  bool must_wait(ClientConnection& connection, std::uint64_t bytes) const;
   void read_waiting();
   void flush_all();
   /// Returns how much was written. A connection that has ended is destroyed.

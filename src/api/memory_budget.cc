@@ -74,7 +74,7 @@ bool Account::has_room(Pool pool) const {
       // Enough for the calls of an ordinary client, whatever the others do.
       return budget_.has_room(pool) || held <= budget_.bytes_max(pool) / 64;
     case Pool::reserved:
-      return held == 0 ? budget_.has_room(pool) : !budget_.is_half_full(pool);
+      return budget_.has_room(pool) && (held == 0 || !budget_.is_half_full(pool));
     case Pool::answers:
       if (!budget_.is_large_answer(held)) return budget_.has_room(pool);
       return !budget_.is_half_full(pool) && held <= budget_.limits_.connection_reply_bytes_max;
@@ -83,6 +83,12 @@ bool Account::has_room(Pool pool) const {
       return held > 0 || budget_.has_room(pool);
   }
   UNREACHABLE();
+}
+
+bool Account::has_room_for_credit() const {
+  // A few streams that the client does not read must not stop its others.
+  const bool holds_little = bytes_[Pool::answers] <= budget_.bytes_max(Pool::answers) / 32;
+  return holds_little ? budget_.has_room(Pool::answers) : !budget_.is_half_full(Pool::answers);
 }
 
 void Account::wait_for(Pool pool) {

@@ -57,7 +57,9 @@ class MemoryBudget {
   std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
   std::uint64_t bytes_max(Pool pool) const { return bytes_max_[pool]; }
   /// The last one that gets room may exceed the pool. So no request or answer is too large for it.
-  bool has_room(Pool pool) const { return bytes_[pool] < bytes_max_[pool]; }
+  bool has_room(Pool pool) const {
+    return bytes_[pool] < bytes_max_[pool] && !(pool == Pool::reserved && is_engine_behind);
+  }
   bool is_half_full(Pool pool) const { return bytes_[pool] >= bytes_max_[pool] / 2; }
   /// Whether clients wait or are refused because of what others hold.
   bool is_needed(Pool pool) const;
@@ -68,12 +70,15 @@ class MemoryBudget {
   /// Counts a request while the replica has it. False if the replica has too many.
   [[nodiscard]] bool submit(std::uint64_t bytes);
   void on_answered(std::uint64_t bytes);
-  /// The replica has so many requests that connections which send much must wait.
-  bool is_replica_behind() const { return submitted_bytes_ > limits_.clients_bytes_max / 2; }
+  /// The replica has so many requests or changes that connections which send much must wait.
+  bool is_replica_behind() const { return is_engine_behind || submitted_bytes_ > limits_.clients_bytes_max / 2; }
   /// Whether a request of this size needs a reservation.
   bool is_large_request(std::uint64_t bytes) const { return bytes > limits_.stream_window_bytes; }
   /// Smaller answers never wait.
   bool is_large_answer(std::uint64_t bytes) const { return bytes > small_answer_bytes_; }
+
+  /// Kept by the gateway: see MemberFacts::is_engine_behind(). Large requests then find no room.
+  bool is_engine_behind = false;
 
  private:
   friend class Account;
@@ -113,6 +118,8 @@ class Account {
 
   /// Whether this connection may take more of the pool now.
   bool has_room(Pool pool) const;
+  /// Whether a stream of this connection that has sent everything may get credit now.
+  bool has_room_for_credit() const;
   /// Asks for a call of ClientConnection::use_room() once the pool has room.
   void wait_for(Pool pool);
   bool waits_for(Pool pool) const { return waits_[pool]; }

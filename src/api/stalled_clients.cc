@@ -1,7 +1,6 @@
 #include "api/stalled_clients.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -60,16 +59,13 @@ void StalledClients::close_largest(Pool pool, Instant stalled_by, std::uint64_t 
   std::vector<std::pair<std::uint64_t, std::uint64_t>> stalled;  // Size and number.
   std::uint64_t stalled_bytes = 0;
   for (const auto& [number, connection] : connections_) {
-    if (connection->stalled_since() > stalled_by) continue;
-    stalled_bytes += stalled.emplace_back(connection->account().bytes(pool), number).first;
+    const std::uint64_t bytes = connection->stalled_bytes(pool, stalled_by);
+    if (bytes > 0) stalled_bytes += stalled.emplace_back(bytes, number).first;
   }
   std::sort(stalled.begin(), stalled.end());
   for (; stalled_bytes > kept_bytes; stalled.pop_back()) {
     const auto [bytes, number] = stalled.back();
-    ClientConnection& connection = *connections_.at(number);
-    const std::string pause = std::to_string((loop_.now() - connection.stalled_since()).milliseconds());
-    connection.evict(&Limits::clients_bytes_max,
-                     "closed: stalled for " + pause + " ms with " + std::to_string(bytes) + " bytes that others need");
+    connections_.at(number)->end_stalled(stalled_by, bytes);
     stalled_bytes -= bytes;
   }
 }

@@ -1,5 +1,5 @@
-// Closes connections that have stalled, when others need their memory. While the budget has room, a client may pause
-// for as long as it likes.
+// Closes connections that have stalled, when others need their memory. Streams that stall on a busy connection are
+// reset. While the budget has room, a client may pause for as long as it likes.
 //
 // A pool can be exceeded, by the answers of writes and by the credit that streams already have. The further it is
 // exceeded, the shorter is the pause that counts as a stall. Only to keep the process alive, far beyond the budget, is

@@ -1,5 +1,6 @@
 #include "server/member.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -319,6 +320,12 @@ std::string LocalMember::cluster_id() const { return hexadecimal(peers_.link->se
 std::string LocalMember::members() const { return members_json(replica().members()) + "\n"; }
 
 bool LocalMember::is_learner() const { return replica().status().is_learner; }
+
+bool LocalMember::is_engine_behind() const {
+  const Limits& limits = replica().config().limits;
+  // Fewer changes than checkpoint_bytes wait for the interval, and not for the engine.
+  return replica().store().unsaved_bytes() > std::max(limits.checkpoint_waiting_bytes_max / 2, limits.checkpoint_bytes);
+}
 
 std::vector<std::string> LocalMember::alarms() const {
   std::vector<std::string> names;

@@ -105,6 +105,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
+  bool is_engine_behind() const override;
   std::string cluster_id() const override;
   std::string members() const override;
   std::vector<std::string> alarms() const override;

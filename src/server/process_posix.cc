@@ -20,9 +20,9 @@ namespace {
 constexpr std::uint64_t second = 1'000'000'000;
 
 /// The allocator keeps up to the first number of freed bytes. Blocks from the second size on are mapped separately and
-/// returned to the system at once.
+/// returned to the system at once. The largest values are smaller, because a new mapping costs more than copying them.
 constexpr int freed_bytes_held = 33'554'432;
-constexpr int mapped_bytes_min = 1'048'576;
+constexpr int mapped_bytes_min = 4'194'304;
 
 std::string content_of(const char* path) {
   std::ostringstream text;

@@ -9,6 +9,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import resource
 import shutil
 import socket
@@ -64,7 +65,9 @@ class Backpressure(unittest.TestCase):
 
     def tearDown(self):
         if TIMES:
-            print(f"{self.id()}: {time.monotonic() - self.began:.1f} s, {self.growth() >> 20} MiB more", flush=True)
+            cpu = float(re.findall(rb"^process_cpu_seconds_total (.*)", self.metrics(), re.M)[0])
+            print(f"{self.id()}: {time.monotonic() - self.began:.1f} s, {cpu:.1f} s of the member's CPU,",
+                  f"{self.growth() >> 20} MiB more", flush=True)
 
     def assert_no_limit_was_reached(self):
         self.assertNotIn("a limit was reached", self.server.log())

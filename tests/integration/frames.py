@@ -1,6 +1,7 @@
 """HTTP/2 frames and protobuf fields by hand, and many gRPC connections in one thread. For tests that decide when a
 client reads. Response headers are not decoded: a call has succeeded if it ends after a whole message."""
 
+import collections
 import selectors
 import socket
 import struct
@@ -75,7 +76,7 @@ class Connection:
         self.socket.setblocking(False)
         self.unsent, self.unread = bytearray(greeting(WINDOW_MAX)), b""
         self.window = self.stream_window = 65535
-        self.calls, self.sending = {}, {}
+        self.calls, self.sending = {}, collections.OrderedDict()
         self.messages = self.ended = 0
 
     def call(self, path, body, ends=True):
@@ -97,8 +98,7 @@ class Connection:
                 return True
 
     def send_frame(self):
-        stream = next(iter(self.sending))
-        call = self.sending.pop(stream)
+        stream, call = self.sending.popitem(last=False)
         size = min(16384, call.window, self.window, len(call.unsent))
         if size <= 0 or call.has_ended:
             return

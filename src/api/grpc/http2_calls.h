@@ -56,6 +56,8 @@ class Http2Calls final : public port::CallSink {
   bool is_backed_up(bool is_writing) const;
   std::optional<Instant> unfinished_since() const { return http2_.unfinished_since(); }
   bool awaits_input() const { return unfinished_since().has_value(); }
+  std::uint64_t stalled_percent(Instant now, Instant by) { return http2_.stalled_percent(now, by); }
+  void reset_stalled(Instant by) { http2_.reset_stalled(by); }
   bool send_ping();
 
   void begin_shutdown() { http2_.begin_shutdown(); }

@@ -149,6 +149,7 @@ struct Http2Session::Callbacks {
     Stream& stream = *static_cast<Stream*>(source->ptr);
     const std::uint64_t payload = stream.body.send(size, *session.out_);
     session.waiting_bytes_ -= size;
+    stream.taking.on_moved(size);
     stream.was_served = stream.is_counted;
     if (!stream.has_ended && payload > 0) {
       if (stream.drained_bytes == 0) session.draining_.push_back(&stream);

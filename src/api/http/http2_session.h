@@ -112,6 +112,11 @@ class Http2Session {
   std::uint64_t held_bytes() const;
   /// Lets the client send the rest of one large request that waits for room. Returns its size, or 0.
   std::uint64_t use_reserved_room(Instant now);
+  /// The percentage of the streams with unsent answers whose windows the client has kept shut since `stalled_by`. Only
+  /// these calls note how long a window is shut.
+  std::uint64_t stalled_percent(Instant now, Instant stalled_by);
+  /// Resets those streams.
+  void reset_stalled(Instant stalled_by);
   /// Frames that wait to be written, without DATA.
   std::size_t waiting_frames() const;
   /// Since when the client has sent nothing more of a preface, headers or message that it began. The oldest one counts.

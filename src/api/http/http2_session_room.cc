@@ -89,6 +89,29 @@ std::uint64_t Http2Session::use_reserved_room(Instant now) {
   return bytes;
 }
 
+std::uint64_t Http2Session::stalled_percent(Instant now, Instant stalled_by) {
+  std::uint64_t unsent = 0;
+  std::uint64_t stalled = 0;
+  for (const auto& stream : streams_) {
+    const std::uint64_t bytes = stream->body.unsent_bytes();
+    const bool is_shut =
+        bytes > 0 && nghttp2_session_get_stream_remote_window_size(session_.get(), stream->number) == 0;
+    stream->taking.update(is_shut, bytes, now);
+    unsent += bytes > 0 ? 1 : 0;
+    stalled += stream->taking.lacking_since() <= stalled_by ? 1 : 0;
+  }
+  return unsent == 0 ? 0 : 100 * stalled / unsent;
+}
+
+void Http2Session::reset_stalled(Instant stalled_by) {
+  for (const auto& stream : streams_) {
+    if (stream->taking.lacking_since() > stalled_by) continue;
+    stream->taking = {};
+    // gRPC reports this code as Internal, after which etcd's client opens its watches again.
+    nghttp2_must(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream->number, NGHTTP2_INTERNAL_ERROR));
+  }
+}
+
 void Http2Session::release(Stream& stream) {
   account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
   without_room_.erase(stream.number);

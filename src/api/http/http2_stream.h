@@ -11,6 +11,7 @@
 #include "api/http/http2_header.h"
 #include "api/http/http2_session.h"
 #include "api/http/request_head.h"
+#include "api/progress.h"
 #include "api/unfinished_requests.h"
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
@@ -31,6 +32,7 @@ struct CallState {
   bool is_answer_complete = false;   ///< Trailers follow once the body is sent.
   GrpcStatus status;                 ///< Of the complete answer.
   std::uint64_t drained_bytes = 0;   ///< Sent in this write_to, before the call has ended.
+  Progress taking;                   ///< Of the answer, while the stream's window is shut.
   bool is_counted = false;           ///< A streaming call, which counts in limits.streams_max.
   bool was_served = false;           ///< Such a call has sent a response.
   std::uint64_t reserved_bytes = 0;  ///< For the request that is arriving.

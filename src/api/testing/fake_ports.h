@@ -139,6 +139,7 @@ class FakeFacts final : public port::MemberFacts {
   bool has_leader() const override { return leader; }
   Instant awaits_leader_until(Instant) const override { return leader_awaited_until; }
   bool is_learner() const override { return learner; }
+  bool is_engine_behind() const override { return engine_behind; }
   std::vector<std::string> alarms() const override { return raised; }
   port::Versions versions() const override { return known; }
   std::string cluster_id() const override { return "c1"; }
@@ -148,6 +149,7 @@ class FakeFacts final : public port::MemberFacts {
   bool leader = true;
   Instant leader_awaited_until = Instant::from_nanoseconds(0);
   bool learner = false;
+  bool engine_behind = false;
   std::vector<std::string> raised;
   port::Versions known{"3.7.1", "3.7.0", "3.7.0"};
 };
