@@ -326,10 +326,25 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (const auto id = calls_.waiting.take(read.key)) {
+      // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
+      // take turns with lists, on the budget of those.
+      if (reads_are_behind_ && is_large_get(read.request)) {
+        list(read.request, *id, read.deadline, effects);
+        bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
+        continue;
+      }
       serve(now, read.request, *id, read.deadline, effects);
     }
     bytes_left -= std::min(bytes_left, cost.bytes());
   }
+  reads_are_behind_ = calls_.reads.has_ready();
+}
+
+bool Replica::is_large_get(const kv::Request& request) const {
+  const auto* get = get_if<kv::RangeRequest>(&request.body());
+  if (get == nullptr || !get->range.is_single()) return false;
+  const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
+  return record && record.encoded().size() > state_.config.limits.range_chunk_bytes;
 }
 
 void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {

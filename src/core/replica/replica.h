@@ -153,6 +153,7 @@ class Replica {
   void serve_reads(Instant now, Effects& effects);
   void serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
   void list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
+  bool is_large_get(const kv::Request& request) const;
   void refuse_late(Instant now, Effects& effects);
   ErrorCode explain_timeout(const Waiting::Expired& expired) const;
   Instant wake_at(Instant now) const;
@@ -163,7 +164,8 @@ class Replica {
   std::vector<Waiting::Key> admitted_;  ///< Held calls that continue in the next turn.
   bool watches_have_more_ = false;
   bool is_stopping_ = false;
-  METASTORE_FIELDS(state_, calls_, parts_, admitted_, watches_have_more_, is_stopping_);
+  bool reads_are_behind_ = false;  ///< The last step has left ready reads.
+  METASTORE_FIELDS(state_, calls_, parts_, admitted_, watches_have_more_, is_stopping_, reads_are_behind_);
 };
 
 }  // namespace metastore

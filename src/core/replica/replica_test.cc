@@ -221,6 +221,21 @@ TEST_CASE("member list, status and alarms return the current state") {
   CHECK(alarms->header().revision() == 1);
 }
 
+TEST_CASE("a small read does not wait behind many gets of a large value") {
+  Driver driver;
+  driver.lead();
+  driver.turn({driver.request(1, kv::Method::put, put("large", std::string(1'200'000, 'v')))});
+  driver.settle();
+  std::vector<Event> gets;
+  for (std::uint64_t id = 2; id <= 50; ++id) {
+    gets.push_back(driver.request(id, kv::Method::range, range(id < 50 ? "large" : "small", true)));
+  }
+  driver.turn(std::move(gets));
+  driver.turn({});
+  CHECK(std::ranges::count(driver.replies, RequestId(50), &Reply::id) == 1);
+  CHECK(std::ranges::count(driver.replies, RequestId(49), &Reply::id) == 0);
+}
+
 TEST_CASE("equal inputs give equal effects, byte for byte") {
   const auto run = [] {
     Driver driver;
