@@ -291,18 +291,19 @@ TEST_CASE("past the limits new calls are refused with a status, and a small clie
   crowd.exchange();
   REQUIRE(crowd.results.size() == 1);
   CHECK(crowd.results[0].text == "metastore: too many open calls (--limits=streams_max)");
-  CHECK(member.held(Pool::requests) < 10'000);
+  CHECK(member.held(Pool::requests) < budget_bytes / 8);
   for (int i = 0; i < 10; ++i) {
     for (int j = 0; j < 100; ++j) crowd.http2.call(put, Bytes(), std::nullopt);
     crowd.exchange();
   }
-  CHECK(member.inbox.requests.size() == 500);
+  const std::size_t served = member.inbox.requests.size();
+  CHECK(served == 500);
   CHECK(crowd.results.back().code == StatusCode::unavailable);
   CHECK(crowd.results.back().text == "metastore: too many open calls (--limits=clients_bytes_max)");
   TestClient& small = member.client();
   small.http2.call(put, Bytes(), std::nullopt);
   member.send(small);
-  CHECK(member.inbox.requests.size() == 501);
+  CHECK(member.inbox.requests.size() == served + 1);
   CHECK(crowd.http2.usable());
 }
 

@@ -26,8 +26,7 @@ constexpr std::uint64_t first_request_cost = 1'024;
 }  // namespace
 
 void UnreadBytes::clear() {
-  // An idle connection keeps no buffer.
-  std::string().swap(bytes_);
+  bytes_.clear();
   at_ = 0;
 }
 
@@ -205,6 +204,7 @@ void ClientConnection::begin_closing() {
 
 void ClientConnection::update_account() {
   const Instant now = loop_.now();
+  if (!account_.budget().allows_spare_buffers()) unread_.free_if_empty();
   visit(
       [&](const auto& protocol) {
         account_.set(Pool::requests, unread_.held_bytes() + protocol.held_bytes() + account_.postponed_bytes);

@@ -33,8 +33,10 @@ class UnreadBytes {
   void clear();
   bool empty() const { return bytes_.empty(); }
   std::size_t size() const { return bytes_.size() - at_; }
-  /// What they occupy, including those that were read since it was last empty.
-  std::size_t held_bytes() const { return bytes_.size(); }
+  std::size_t held_bytes() const { return bytes_.capacity(); }
+  void free_if_empty() {
+    if (empty()) bytes_.shrink_to_fit();
+  }
   /// The first bytes, `size` at most. They are valid until the next call of another function.
   BytesView front(std::uint64_t size) const { return BytesView(bytes_).substr(at_, size); }
   void remove(std::size_t size);

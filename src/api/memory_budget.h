@@ -61,6 +61,8 @@ class MemoryBudget {
     return bytes_[pool] < bytes_max_[pool] && !(pool == Pool::reserved && is_engine_behind);
   }
   bool is_half_full(Pool pool) const { return bytes_[pool] >= bytes_max_[pool] / 2; }
+  /// Whether a connection may keep buffers that it does not use now. They count in Pool::requests.
+  bool allows_spare_buffers() const { return bytes_[Pool::requests] < bytes_max_[Pool::requests] / 16; }
   /// Whether clients wait or are refused because of what others hold.
   bool is_needed(Pool pool) const;
   /// The next connection that waits for room, in turn. It must wait again if it needs more. Null if none waits.

@@ -34,6 +34,7 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(wal_batch_bytes_max, 1, 100'000),
     METASTORE_DRAWN(connection_send_bytes_max, 1'024, 1'048'576),
     METASTORE_DRAWN(clients_bytes_max, 65'536, 10'000'000, Where::each_member),
+    METASTORE_DRAWN(client_stall_ms, 10, 3'000),
     METASTORE_DRAWN(connection_reply_bytes_max, 1, 1'000'000),
     METASTORE_DRAWN(stream_window_bytes, 64, 32'768),
     METASTORE_DRAWN(light_share_percent, 1, 90),

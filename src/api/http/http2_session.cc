@@ -264,7 +264,7 @@ void Http2Session::on_stream_close(Stream& stream) {
   stream.reader.clear();
   stream.body.clear();
   count_received(stream);
-  if (unused_.size() < unused_streams_max && !account_.budget().is_half_full(Pool::requests))
+  if (unused_.size() < unused_streams_max && account_.budget().allows_spare_buffers())
     return unused_.push_back(&stream);
   streams_.back()->place = stream.place;
   std::swap(streams_[stream.place], streams_.back());
