@@ -323,6 +323,8 @@ void Replica::serve_reads(Instant now, Effects& effects) {
       calls_.reads.gather(std::move(read));
     } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
       calls_.answer(read.key, *denial, effects);
+    } else if (!read.leaders_answer.empty()) {
+      calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
     } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (const auto id = calls_.waiting.take(read.key)) {

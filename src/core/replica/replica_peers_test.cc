@@ -363,6 +363,35 @@ TEST_CASE("a follower serves keep-alives and the remaining time of a lease") {
   CHECK(cluster.at(follower).replica.metrics().leases.revoked == 1);
 }
 
+TEST_CASE("a follower tells the keys of a lease that are too many for a message of the leader") {
+  Config config = testing::test_config();
+  config.limits.peer_frame_bytes_max = 1'000;
+  Cluster cluster(3, config);
+  cluster.begin();
+  etcdserverpb::LeaseGrantRequest grant;
+  grant.set_id(7);
+  grant.set_ttl(100);
+  cluster.ask(cluster.leader(), 1, kv::Method::lease_grant, testing::encoded(grant));
+  etcdserverpb::PutRequest leased;
+  leased.set_key(std::string(1'000, 'k'));
+  leased.set_lease(7);
+  cluster.ask(cluster.leader(), 2, kv::Method::put, testing::encoded(leased));
+  cluster.run(Duration::milliseconds(10));
+  cluster.loses = [](const Envelope& sent) {
+    return holds_alternative<LeaderReply>(sent.message) && get_as<LeaderReply>(sent.message).message.size() > 1'000;
+  };
+  etcdserverpb::LeaseTimeToLiveRequest ask;
+  ask.set_id(7);
+  ask.set_keys(true);
+  cluster.ask(cluster.follower(), 3, kv::Method::lease_time_to_live, testing::encoded(ask));
+  cluster.run(Duration::milliseconds(10));
+  const auto told = cluster.answer<etcdserverpb::LeaseTimeToLiveResponse>(cluster.follower(), 3).value();
+  CHECK(told.ttl() == 99);
+  CHECK(told.grantedttl() == 100);
+  REQUIRE(told.keys_size() == 1);
+  CHECK(told.keys(0) == leased.key());
+}
+
 TEST_CASE("a keep-alive that a lost leader did not answer is answered by the next leader") {
   Cluster cluster(3);
   cluster.begin();

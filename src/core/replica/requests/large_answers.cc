@@ -32,7 +32,8 @@ LargeAnswers::LargeAnswers(const Limits& limits)
 void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects) {
   // The usual txn must not queue behind lists. Its caller counts the reply toward the budget of its own step.
   if (std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
-      !answer.is_of_range() && answer.measure(store, keys) && answer.message_bytes() <= chunk_bytes_) {
+      !answer.is_of_range() && answer.measure(store, keys) &&
+      (answer.message_bytes() <= chunk_bytes_ || answer.pinned() == mvcc::unpinned)) {
     return effects.replies.push_back({asker.id, answer.whole(store)});
   }
   pins_.emplace(answer.pinned(), asker.id);
@@ -88,7 +89,9 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   }
   answer.pause();
   count_held(found->second, answer.held_bytes());
-  if (held_bytes_ <= limits_.ranges_held_bytes || found->second.held_bytes <= held_bytes_allowed) return true;
+  // A list can be asked for again, and the answer to a proposal cannot.
+  const std::uint64_t held_bytes_max = limits_.ranges_held_bytes * (found->second.asker.was_proposed ? 4 : 1);
+  if (held_bytes_ <= held_bytes_max || found->second.held_bytes <= held_bytes_allowed) return true;
   effects.log_lines.push_back(limit_line(&Limits::ranges_held_bytes));
   end(found, ErrorCode::too_many_requests, effects);
   return false;

@@ -411,6 +411,18 @@ TEST_CASE("each range of a txn shows the changes before it, however late the cli
   CHECK(responses[4].response_range().kvs(49).value() == std::string(50, 'v'));
 }
 
+TEST_CASE("a txn of many puts is answered at once") {
+  Config config = small_steps();
+  config.limits.ranges_held_bytes = 1;
+  config.limits.range_bytes_a_step = 100;
+  Listed driver(config);
+  etcdserverpb::TxnRequest txn;
+  for (int i = 0; i < 128; ++i) txn.add_success()->mutable_request_put()->set_key(key(i));
+  driver.turn({driver.request(1'000, kv::Method::txn, encoded(txn))});
+  driver.settle();
+  CHECK(driver.answer<etcdserverpb::TxnResponse>(1'000).value().responses_size() == 128);
+}
+
 TEST_CASE("a large delete takes many steps, and no reader sees a part of it") {
   Config config = small_steps();
   config.limits.apply_bytes_a_step = 3'000;

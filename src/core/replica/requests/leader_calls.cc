@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
+#include "core/kv/fields.h"
+#include "core/kv/message.h"
 #include "core/kv/response.h"
 
 namespace metastore {
@@ -13,6 +15,12 @@ std::optional<kv::Method> method_of(BytesView wanted) {
     if (kv::name(method) == wanted) return method;
   }
   return std::nullopt;
+}
+
+Bytes without_keys(BytesView time_to_live) {
+  kv::LeaseTimeToLiveRequest request;
+  ASSERT(kv::read(time_to_live, request));
+  return kv::build_message([&](auto& out) { out.varint(1, request.id); });
 }
 
 }  // namespace
@@ -42,10 +50,11 @@ void LeaderCalls::send(Instant now, Effects& effects) {
     // The leader judges the permissions. A change of another user meanwhile must not end a stream of keep-alives.
     if (call.caller.kind == auth::Caller::Kind::token) caller.proven_at = auth::ageless;
     call.asked_at = now;
+    const Bytes message = call.leaves_keys_out ? without_keys(call.message.view()) : call.message;
     state_.send(state_.raft.leader(), LeaderCall{.term = state_.raft.term(),
                                                  .id = ++last_call_,
                                                  .method = Bytes::copy_of(kv::name(call.method)),
-                                                 .message = kv::with_caller(call.message.view(), caller)});
+                                                 .message = kv::with_caller(message.view(), caller)});
     sent_.emplace(last_call_, std::move(call));
   }
 }
@@ -55,16 +64,36 @@ void LeaderCalls::on_reply(const LeaderReply& reply, Effects& effects) {
   if (found == sent_.end()) return;
   // The leader could not tell the outcome, so the call is sent again.
   if (!reply.ok && outcome(reply.error) == Outcome::unknown) return;
-  const Call call = std::move(found->second);
+  Call call = std::move(found->second);
   sent_.erase(found);
   const std::optional<RequestId> id = calls_.waiting.find(call.key);
   if (!id.has_value()) return;
+  if (!reply.ok && reply.error == ErrorCode::reply_too_large && !std::exchange(call.leaves_keys_out, true)) {
+    return ask(std::move(call));
+  }
   if (!reply.ok) return calls_.answer(call.key, reply.error, effects);
   Bytes message = kv::with_member(reply.message.view(), state_.config.member);
   if (call.method == kv::Method::lease_keep_alive) {
     return calls_.keep_alives.answer(*id, call.key, std::move(message));
   }
-  calls_.answer(call.key, std::move(message), effects);
+  if (!call.leaves_keys_out) return calls_.answer(call.key, std::move(message), effects);
+  calls_.reads.gather({.key = call.key,
+                       .request = kv::decode(call.method, call.message, state_.config.limits).value(),
+                       .caller = call.caller,
+                       .leaders_answer = std::move(message)});
+}
+
+Bytes LeaderCalls::with_keys(const Read& read) const {
+  kv::LeaseTimeToLiveResponse response{.revision = state_.store().current_revision(),
+                                       .id = LeaseId(get_as<kv::LeaseTimeToLiveRequest>(read.request.body()).id),
+                                       .remaining_seconds = -1};
+  if (state_.lessor().exists(response.id)) {
+    response.remaining_seconds = 0;
+    ASSERT(kv::read_fields(read.leaders_answer.view(), kv::field(3, response.remaining_seconds),
+                           kv::field(4, response.granted_seconds)));
+    response.keys = state_.lessor().keys(response.id).value();
+  }
+  return kv::encode(state_.header(), response);
 }
 
 std::optional<ClientRequest> LeaderCalls::accept(MemberId from, const LeaderCall& call) {
@@ -106,11 +135,13 @@ void LeaderCalls::reply(RequestId id, const Variant<Bytes, ErrorCode>& result, E
   const auto found = peer_calls_.find(id);
   if (found == peer_calls_.end()) return;
   LeaderReply reply{.term = found->second.term, .id = found->second.id};
-  if (const Bytes* message = get_if<Bytes>(&result)) {
-    reply.ok = true;
-    reply.message = *message;
+  if (const auto* error = get_if<ErrorCode>(&result)) {
+    reply.error = *error;
+  } else if (get_as<Bytes>(result).size() > state_.config.limits.peer_frame_bytes_max / 2) {
+    reply.error = ErrorCode::reply_too_large;
   } else {
-    reply.error = get_as<ErrorCode>(result);
+    reply.ok = true;
+    reply.message = get_as<Bytes>(result);
   }
   effects.messages.push_back({state_.config.member, found->second.from, std::move(reply)});
   peer_calls_.erase(found);

@@ -1,6 +1,7 @@
 // Requests that only the leader can serve: a lease's remaining time, and keep-alives. A follower forwards them for its
 // clients. The leader serves them like client requests and sends the replies back. They change nothing but the end of a
-// lease, so a follower may send them again.
+// lease, so a follower may send them again. If a lease has too many keys for a message between members, the follower
+// asks for its time alone, and reads the keys from its own state.
 #ifndef METASTORE_CORE_REPLICA_REQUESTS_LEADER_CALLS_H_
 #define METASTORE_CORE_REPLICA_REQUESTS_LEADER_CALLS_H_
 
@@ -26,7 +27,8 @@ class LeaderCalls {
     Bytes message;
     auth::Caller caller;
     Instant asked_at = {};
-    METASTORE_FIELDS(key, method, message, caller, asked_at);
+    bool leaves_keys_out = false;
+    METASTORE_FIELDS(key, method, message, caller, asked_at, leaves_keys_out);
   };
 
   LeaderCalls(ReplicaState& state, Calls& calls)
@@ -36,6 +38,9 @@ class LeaderCalls {
   void ask(Call call) { unsent_.push_back(std::move(call)); }
   void send(Instant now, Effects& effects);
   void on_reply(const LeaderReply& reply, Effects& effects);
+
+  /// Adds the keys of the lease to `Read::leaders_answer`.
+  Bytes with_keys(const Read& read) const;
 
   /// As the leader: turns the call into a client request for the replica to serve. None if this member does not lead in
   /// the call's term, or if the message is a copy of an earlier one.
