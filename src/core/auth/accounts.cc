@@ -39,6 +39,18 @@ Done Accounts::commit(Names& changed, BytesView name) {
   return {};
 }
 
+void Accounts::adopt(const Accounts& other) {
+  if (hash() == other.hash()) return;
+  for (const Accounts* side : {&std::as_const(*this), &other}) {
+    for (const auto& user : side->users_) changes_.users.insert(user.first);
+    for (const auto& role : side->roles_) changes_.roles.insert(role.first);
+  }
+  restore(other.is_enabled_, other.revision_);
+  users_ = other.users_;
+  roles_ = other.roles_;
+  on_change();
+}
+
 Status<> Accounts::enable() {
   const User* user = find_user(root);
   if (user == nullptr) return ErrorCode::root_user_missing;

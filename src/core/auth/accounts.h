@@ -69,6 +69,9 @@ class Accounts {
   void restore(BytesView name, User user) { users_[std::string(name)] = std::move(user); }
   void restore(BytesView name, Role role) { roles_[std::string(name)] = std::move(role); }
 
+  /// Replaces everything by the contents of `other`.
+  void adopt(const Accounts& other);
+
   struct Changes {
     bool any = false;
     Names users;

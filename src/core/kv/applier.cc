@@ -190,7 +190,7 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
         if (line) applied.auth_line = std::move(line).value();
       },
       [&](MemberAttributes& attributes) { applied.member_attributes = std::move(attributes); },
-      [&](ClusterVersion& cluster) { applied.cluster_version = std::move(cluster.version); },
+      [&](ClusterVersion& cluster) { applied.cluster_version = std::move(cluster); },
       [&](const StateHashPoint&) { applied.is_state_hash_point = true; },
       [&](const LeaseCheckpoint& checkpoint) {
         for (const lease::Remaining& remaining : checkpoint.leases) lessor_.note(remaining, now);

@@ -33,7 +33,7 @@ struct Applied {
   Result<Bytes> reply;           ///< The response's protobuf message; empty if there is none.
   std::optional<Answer> answer;  ///< In place of the message, for a txn or a delete.
   std::optional<MemberAttributes> member_attributes;
-  std::optional<std::string> cluster_version;
+  std::optional<ClusterVersion> cluster_version;
   bool is_state_hash_point = false;
   bool waits_for_compaction = false;  ///< The reply must wait until the store is also compacted physically.
   std::uint64_t cost = 0;             ///< The request's cost against the quota.

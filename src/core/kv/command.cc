@@ -35,6 +35,7 @@ constexpr std::uint32_t header_auth_revision = 3;
 constexpr std::uint32_t header_is_member = 101;  ///< etcd does not have it.
 constexpr std::uint32_t data_id_field = 101;
 constexpr std::uint32_t version_field = 102;
+constexpr std::uint32_t baseline_field = 101;
 constexpr std::size_t header_bytes = 1 + 10;
 constexpr std::uint64_t id_mark = std::uint64_t{1} << 63;
 
@@ -120,7 +121,9 @@ bool read_header(BytesView message, Command& out) {
   return true;
 }
 
-bool read(BytesView message, ClusterVersion& out) { return read_fields(message, field(1, out.version)); }
+bool read(BytesView message, ClusterVersion& out) {
+  return read_fields(message, field(1, out.version), field(baseline_field, out.baseline));
+}
 
 bool read_attributes(BytesView message, MemberAttributes& out) {
   const auto add_url = [&](BytesView url) {
@@ -177,8 +180,11 @@ Bytes with_lease(BytesView message, LeaseId lease, std::int64_t ttl_seconds) {
   });
 }
 
-Bytes encode_cluster_version(std::uint64_t id, std::string_view version) {
-  return encode(id, Field::cluster_version_set, {}, [&](auto& out) { out.text(1, version); });
+Bytes encode_cluster_version(std::uint64_t id, std::string_view version, BytesView baseline) {
+  return encode(id, Field::cluster_version_set, {}, [&](auto& out) {
+    out.text(1, version);
+    out.text(baseline_field, baseline);
+  });
 }
 
 Bytes encode_member_attributes(std::uint64_t id, const MemberAttributes& attributes) {

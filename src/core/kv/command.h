@@ -32,6 +32,7 @@ struct MemberAttributes {
 /// The version of the API that the whole cluster supports.
 struct ClusterVersion {
   std::string version;
+  std::string baseline = {};  ///< Rows (replica/maintenance/state_baseline.h), in a field that etcd does not have.
   bool operator==(const ClusterVersion&) const = default;
 };
 
@@ -80,7 +81,7 @@ Bytes encode_alarm(std::uint64_t id, const Alarm& alarm);
 /// Adds the proposer's decisions to a LeaseGrantRequest, so that the flags of other members have no effect when it is
 /// applied: an id if the client left the choice to the server, and a longer time to live. 0 keeps the requested value.
 Bytes with_lease(BytesView message, LeaseId lease, std::int64_t ttl_seconds);
-Bytes encode_cluster_version(std::uint64_t id, std::string_view version);
+Bytes encode_cluster_version(std::uint64_t id, std::string_view version, BytesView baseline = {});
 /// etcd takes these two for commands without an effect.
 Bytes encode_state_hash_point(std::uint64_t id);
 Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaining>& leases);

@@ -140,6 +140,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   state_.raft.flush(now, state_.raft_output);
   take_raft_output(effects);
   parts_.peers.announce(effects);
+  parts_.changes.report_missing_majority(now, effects);
   parts_.peers.leave_if_removed(effects);
   parts_.leader.observe(now);
   parts_.defragmentation.run(now, effects);
@@ -237,7 +238,8 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
     parts_.publication.on_attributes(std::move(*applied.member_attributes), effects);
   }
   if (applied.cluster_version.has_value()) {
-    parts_.publication.on_cluster_version(*std::move(applied.cluster_version), effects);
+    parts_.comparison.on_baseline(now, applied.cluster_version->baseline, effects);
+    parts_.publication.on_cluster_version(std::move(applied.cluster_version->version), effects);
   }
   if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);

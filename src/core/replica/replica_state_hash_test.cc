@@ -63,6 +63,44 @@ std::set<std::uint64_t> corrupt(Cluster& cluster, std::uint64_t n) {
   return members;
 }
 
+/// Restarts member `n` as if it came from etcd 3.4, with its own hash of a password, note of a lease and removed id.
+void convert(Cluster& cluster, std::uint64_t n) {
+  cluster.crash(n);
+  Image& image = cluster.disk(n).image.value();
+  image.applier->accounts().restore("ann", auth::User{"salted by " + std::to_string(n)});
+  image.applier->accounts().restore(false, 2 + n);
+  image.applier->lessor().note({LeaseId(5), static_cast<std::int64_t>(100 * n)}, Instant());
+  image.members.restore_removed(MemberId(100 + n));
+  image.members.restore_provisional();
+  cluster.restart(n);
+}
+
+TEST_CASE("converted members take the users of their leader before they compare hashes") {
+  for (const bool converts_all : {true, false}) {
+    Cluster cluster(3, often(3));
+    cluster.begin();
+    cluster.ask(cluster.leader(), 1'000, kv::Method::lease_grant, kv::with_lease("", LeaseId(5), 3'600));
+    Writer writer{cluster};
+    writer.put_some(5);
+    cluster.run(Duration::seconds(1));
+    const std::uint64_t follower = cluster.follower();
+    for (const std::uint64_t n : cluster.up()) {
+      if (converts_all || n == follower) convert(cluster, n);
+    }
+    cluster.begin();
+    writer.put_some(20);
+    cluster.run(Duration::seconds(3));
+    const std::uint64_t leader = cluster.leader();
+    for (const std::uint64_t n : cluster.up()) {
+      CHECK(corrupt(cluster, n).empty());
+      CHECK(cluster.at(n).replica.compared_hash().has_value());
+      CHECK(cluster.at(n).replica.accounts().users().size() == (converts_all ? 1 : 0));
+      CHECK(cluster.at(n).replica.hash() == cluster.at(leader).replica.hash());
+      CHECK(!cluster.at(n).replica.members().is_provisional());
+    }
+  }
+}
+
 TEST_CASE("a member that lost one put gets the alarm CORRUPT within one interval of hash points") {
   Cluster cluster(3, often());
   cluster.begin();

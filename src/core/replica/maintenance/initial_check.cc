@@ -26,6 +26,9 @@ void InitialCheck::run(Instant now, const std::optional<StateHash>& own, Effects
   } else if (now >= ends_at_) {
     is_pending_ = false;
     effects.log_lines.push_back({LogLevel::warn, "skipped the initial corruption check: no peer told its hash", {}});
+  } else if (state_.members.is_provisional()) {
+    // The state has no hash before its baseline.
+    ends_at_ = std::min(ends_at_, now + state_.config.request_timeout());
   } else if (!own.has_value() || own->index <= recovered_) {
     if (calls_.waiting.contains(proposed_)) return;
     proposed_ = proposals_.propose_own(now, kv::encode_state_hash_point(state_.next_proposal_id()), effects);

@@ -10,12 +10,14 @@ namespace metastore {
 void StateComparison::hash_state(LogIndex index) {
   ASSERT(index == state_.applied_index);
   hashed_at_ = index;
+  if (state_.members.is_provisional()) return;
   own_ = StateHash{Term(), index, state_.config.is_redacted ? 0 : state_.hash()};
   reported_to_ = {};
 }
 
 void StateComparison::on_hash(MemberId from, const StateHash& hash) {
   if (state_.members.find(from) == nullptr) return;
+  if (StateBaseline::is_request(hash)) return baseline_.on_request();
   const bool is_comparable = own_.has_value() && own_->index == hash.index;
   if (hash.term == Term()) {
     if (is_comparable) state_.send(from, StateHash{state_.raft.term(), own_->index, own_->hash});
@@ -63,6 +65,7 @@ void StateComparison::report() {
 void StateComparison::run(Instant now, Effects& effects) {
   mark_point(now);
   if (!state_.is_leader()) hashes_.clear();
+  baseline_.run(now, effects);
   initial_.run(now, own_, effects);
   if (may_serve()) report();
   if (!state_.raft.accepts_proposals()) return;

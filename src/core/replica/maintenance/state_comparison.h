@@ -10,6 +10,7 @@
 #include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/maintenance/initial_check.h"
+#include "core/replica/maintenance/state_baseline.h"
 #include "core/replica/maintenance/state_hashes.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
@@ -22,6 +23,7 @@ class StateComparison {
       : state_(state),
         hashes_(state.config.request_timeout()),
         initial_(state, calls, proposals),
+        baseline_(state),
         marked_at_(now),
         compaction_marked_at_(now),
         compacted_(state.store().compact_revision()) {}
@@ -33,6 +35,7 @@ class StateComparison {
   void hash_state(LogIndex index);
   /// Takes another member's hash, or answers its question.
   void on_hash(MemberId from, const StateHash& hash);
+  void on_baseline(Instant now, BytesView rows, Effects& effects) { baseline_.take(now, rows, effects); }
   /// Marks the next point, reports this member's hash, and raises alarms.
   void run(Instant now, Effects& effects);
   Instant wake_at(Instant now) const;
@@ -48,12 +51,13 @@ class StateComparison {
   LogIndex hashed_at_;                     ///< The last point that was applied.
   std::pair<Term, LogIndex> marked_;       ///< The last point that this leader has proposed.
   InitialCheck initial_;
+  StateBaseline baseline_;
   Instant marked_at_;
   Instant compaction_marked_at_;
   Revision compacted_;                        ///< The last compaction that got a point.
   std::optional<LogIndex> compaction_point_;  ///< That point, until a majority agrees on it.
-  METASTORE_FIELDS(hashes_, own_, reported_to_, hashed_at_, marked_, initial_, marked_at_, compaction_marked_at_,
-                   compacted_, compaction_point_);
+  METASTORE_FIELDS(hashes_, own_, reported_to_, hashed_at_, marked_, initial_, baseline_, marked_at_,
+                   compaction_marked_at_, compacted_, compaction_point_);
 };
 
 }  // namespace metastore

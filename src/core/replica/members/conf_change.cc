@@ -38,6 +38,28 @@ nlohmann::json to_json(const Member& member) {
   return json;
 }
 
+/// A field that is absent or null leaves `member` as it is.
+bool from_json(const nlohmann::json& json, Member& member) {
+  if (!json.is_object()) return false;
+  const auto read_urls = [](const nlohmann::json& list, std::vector<std::string>& urls) {
+    const auto is_text = [](const nlohmann::json& url) { return url.is_string(); };
+    if (!list.is_array() || !std::all_of(list.begin(), list.end(), is_text)) return false;
+    urls.assign(list.begin(), list.end());
+    return true;
+  };
+  for (const auto& item : json.items()) {
+    const std::string& key = item.key();
+    const nlohmann::json& value = item.value();
+    if (value.is_null()) continue;
+    if (key == "id" && value.is_number_unsigned()) member.id = MemberId(value.get<std::uint64_t>());
+    if (key == "name" && value.is_string()) member.name = value;
+    if (key == "isLearner" && value.is_boolean()) member.is_learner = value;
+    if (key == "peerURLs" && !read_urls(value, member.peer_urls)) return false;
+    if (key == "clientURLs" && !read_urls(value, member.client_urls)) return false;
+  }
+  return true;
+}
+
 std::string to_context(const MembershipChange& change) {
   nlohmann::json context = to_json(change.member);
   if (change.kind == Kind::add_learner) context["isLearner"] = true;
@@ -104,6 +126,10 @@ std::string etcd_json(const Member& member) {
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
+bool read_etcd_json(BytesView text, Member& member) {
+  return from_json(nlohmann::json::parse(text, nullptr, false), member);
+}
+
 std::optional<MembershipChange> decode_membership_change(BytesView entry) {
   raftpb::ConfChange message;
   if (!message.ParseFromArray(entry.data(), static_cast<int>(entry.size()))) return std::nullopt;
@@ -111,16 +137,10 @@ std::optional<MembershipChange> decode_membership_change(BytesView entry) {
   if (message.type() == raftpb::ConfChangeRemoveNode) return change;
 
   const nlohmann::json context = nlohmann::json::parse(message.context(), nullptr, false);
-  if (!context.is_object()) return std::nullopt;
-  if (const auto found = context.find("name"); found != context.end() && found->is_string()) {
-    change.member.name = *found;
-  }
-  if (const auto found = context.find("peerURLs"); found != context.end() && found->is_array()) {
-    for (const nlohmann::json& url : *found) {
-      if (!url.is_string()) return std::nullopt;
-      change.member.peer_urls.push_back(url);
-    }
-  }
+  Member named;
+  if (!from_json(context, named)) return std::nullopt;
+  change.member.name = std::move(named.name);
+  change.member.peer_urls = std::move(named.peer_urls);
   const auto promotes = context.find("isPromote");
   const bool is_promotion = promotes != context.end() && promotes->is_boolean() && *promotes;
   if (message.type() == raftpb::ConfChangeAddNode) change.kind = is_promotion ? Kind::promote : Kind::add;
@@ -138,6 +158,16 @@ std::string members_json(const Members& members) {
     if (!member.client_urls.empty()) one["clientURLs"] = member.client_urls;
   }
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::optional<std::vector<Member>> decode_members_json(BytesView text) {
+  const nlohmann::json all = nlohmann::json::parse(text, nullptr, false);
+  if (!all.is_array()) return std::nullopt;
+  std::vector<Member> members;
+  for (const nlohmann::json& one : all) {
+    if (!from_json(one, members.emplace_back()) || members.back().id == MemberId()) return std::nullopt;
+  }
+  return members;
 }
 
 MembershipChange membership_change(const kv::Request& request, WallTime asked_at) {

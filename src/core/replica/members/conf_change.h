@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/fields.h"
@@ -23,6 +24,8 @@ Bytes encode(const MembershipChange& change, std::uint64_t proposal_id);
 std::optional<MembershipChange> decode_membership_change(BytesView entry);
 /// A member as etcd stores it in its database.
 std::string etcd_json(const Member& member);
+/// Reads that form, or a part of it, into `member`. Returns false if the text is not valid.
+[[nodiscard]] bool read_etcd_json(BytesView text, Member& member);
 
 /// The change that a client requests. `asked_at`: the id of an added member depends on this time.
 /// Requires: the request's consistency is `configured`.
@@ -47,6 +50,7 @@ bool leaves_too_few_connected(const Members& members, const MembershipChange& ch
 
 /// As etcd's peer port lists them. The context of a change has the same form.
 std::string members_json(const Members& members);
+std::optional<std::vector<Member>> decode_members_json(BytesView text);
 
 }  // namespace metastore
 

@@ -51,6 +51,21 @@ void Members::publish(kv::MemberAttributes attributes) {
   found->second.version = std::move(attributes.version);
 }
 
+void Members::adopt(const Members& leaders) {
+  ++version_;
+  hash_.reset();
+  if (std::exchange(is_provisional_, false)) dropped_.insert(MemberId());
+  for (const MemberId id : std::exchange(removed_, leaders.removed_)) {
+    if (!removed_.contains(id)) dropped_.insert(id);
+  }
+  // Only configuration entries say who belongs to the cluster and who votes. A difference there must show in the hash.
+  for (auto& [id, member] : members_) {
+    const bool is_learner = member.is_learner;
+    if (const Member* theirs = leaders.find(id)) member = *theirs;
+    member.is_learner = is_learner;
+  }
+}
+
 const Member* Members::find(MemberId id) const {
   const auto found = members_.find(id);
   return found == members_.end() ? nullptr : &found->second;

@@ -17,6 +17,11 @@
 
 namespace metastore {
 
+/// Stands for the data id of a member that has run under etcd, which knows no data ids. Only a converted directory
+/// passes for it. Such a directory shows in its incarnation, which has the bit `converted_incarnation`.
+inline constexpr std::uint64_t data_id_under_etcd = 1;
+inline constexpr std::uint64_t converted_incarnation = std::uint64_t{1} << 24;
+
 struct Member {
   MemberId id;
   std::string name;  ///< Empty until the member has published itself.
@@ -56,6 +61,13 @@ class Members {
     hash_.reset();
     removed_.insert(id);
   }
+  /// Whether this state was converted from etcd's, and has not taken a baseline since (maintenance/state_baseline.h).
+  bool is_provisional() const { return is_provisional_; }
+  void restore_provisional() { is_provisional_ = true; }
+  /// Takes the attributes and the removed ids of the leader's table. The table is not provisional afterwards.
+  void adopt(const Members& leaders);
+  /// The ids whose rows adopt() has made obsolete.
+  const std::set<MemberId>& dropped() const { return dropped_; }
   /// A hash of the whole table. It does not depend on the order of past changes. It is cached until the next change.
   std::uint64_t hash() const;
   /// Rises with each change.
@@ -66,9 +78,11 @@ class Members {
 
   std::map<MemberId, Member> members_;
   std::set<MemberId> removed_;  ///< Ids of removed members, which are never used again.
+  std::set<MemberId> dropped_;
+  bool is_provisional_ = false;
   std::uint64_t version_ = 0;
   mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
-  METASTORE_FIELDS(members_, removed_, version_, hash_);
+  METASTORE_FIELDS(members_, removed_, dropped_, is_provisional_, version_, hash_);
 };
 
 /// The first entries in the log of a new cluster: one configuration change per member, sorted by member id, with term

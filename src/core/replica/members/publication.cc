@@ -48,7 +48,7 @@ void Publication::on_attributes(kv::MemberAttributes attributes, Effects& effect
 }
 
 void Publication::on_cluster_version(std::string version, Effects& effects) {
-  if (state_.cluster_version.empty()) {
+  if (state_.cluster_version.empty() && !version.empty()) {
     effects.log_lines.push_back({LogLevel::info, "set initial cluster version", {{"cluster-version", version}}});
   } else if (state_.cluster_version != version) {
     effects.log_lines.push_back(

@@ -89,6 +89,21 @@ void Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key
                 effects);
 }
 
+void Reconfiguration::report_missing_majority(Instant now, Effects& effects) {
+  if (!state_.members.is_provisional() || state_.has_leader()) return;
+  const std::vector<MemberId>& voters = state_.raft.conf_state().voters;
+  const auto moved =
+      static_cast<std::uint64_t>(std::ranges::count_if(voters, [&](MemberId id) { return is_connected(id, now); }));
+  const std::uint64_t needed = voters.size() / 2 + 1;
+  if (moved >= needed || (moved == reported_moved_ && now < reports_again_at_)) return;
+  reported_moved_ = moved;
+  reports_again_at_ = now + Duration::seconds(30);
+  const std::string status = std::to_string(moved) + " of " + std::to_string(voters.size()) + " members " +
+                             (moved == 1 ? "runs" : "run") + " MetaStore; " + std::to_string(needed) +
+                             (needed == 1 ? " is" : " are") + " needed";
+  effects.log_lines.push_back({LogLevel::info, "waiting for more members to leave etcd", {{"status", status}}});
+}
+
 void Reconfiguration::check_invariants() const {
   // Raft uses a configuration as soon as its entry is in the log, and a snapshot's before the snapshot is installed.
   // The member table follows later.

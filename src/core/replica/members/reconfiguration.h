@@ -32,6 +32,8 @@ class Reconfiguration {
 
   /// `key`: the client's request, if this member received it.
   void apply(const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects);
+  /// After a conversion: logs how many voters have left etcd, while these are too few to elect a leader.
+  void report_missing_majority(Instant now, Effects& effects);
   /// The member table and Raft's configuration name the same voters and learners.
   void check_invariants() const;
   Instant wake_at(Instant) const { return Instant::never(); }
@@ -42,7 +44,9 @@ class Reconfiguration {
   ReplicaState& state_;
   Calls& calls_;
   Connections connections_;
-  METASTORE_FIELDS(connections_);
+  std::uint64_t reported_moved_ = 0;
+  Instant reports_again_at_ = Instant::from_nanoseconds(0);
+  METASTORE_FIELDS(connections_, reported_moved_, reports_again_at_);
 };
 
 }  // namespace metastore

@@ -59,6 +59,7 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
   put_account_changes(rows_, applier.accounts());
   if (members_version_ != members.version()) {
     members_version_ = members.version();
+    for (const MemberId id : members.dropped()) rows_.erase(Table::members, NumberKey(id.value()).view());
     put_members(rows_, members);
   }
   const std::size_t before_erases = rows_.size();

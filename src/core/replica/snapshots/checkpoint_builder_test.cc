@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
 #include <string>
 
 #include "core/base/prng.h"
@@ -42,6 +43,38 @@ TEST_CASE("an image refuses invalid rows and names them") {
   Image twice;
   CHECK(twice.take(Table::leases, number_key, "\2").ok());
   CHECK(!twice.take(Table::leases, number_key, "\2").ok());
+}
+
+TEST_CASE("a checkpoint keeps a table of members provisional, until it has adopted the leader's") {
+  Members members;
+  members.restore({.id = MemberId(1), .name = "stale"});
+  members.restore_removed(MemberId(2));
+  members.restore_provisional();
+  RowWriter converted;
+  put_members(converted, members);
+  std::map<std::string, std::string> table;
+  const auto stored_after = [&table](const Bytes& rows) {
+    for (RowReader reader(rows.view()); const std::optional<Row> row = reader.next();) {
+      if (row->table != Table::members) continue;
+      table.erase(std::string(row->key));
+      if (row->value.has_value()) table.emplace(row->key, *row->value);
+    }
+    Image image;
+    for (const auto& [key, value] : table) REQUIRE(image.take(Table::members, key, value).ok());
+    return image.members;
+  };
+  CHECK(stored_after(converted.take()).is_provisional());
+
+  Members leaders;
+  leaders.restore({.id = MemberId(1), .name = "current"});
+  leaders.restore_removed(MemberId(3));
+  members.adopt(leaders);
+  kv::Applier applier;
+  const Limits limits;
+  CheckpointBuilder builder(Duration(), limits, LogIndex());
+  const Members stored = stored_after(builder.take(Instant(), {LogIndex(1), Term(1), {}}, applier, members, "").rows);
+  CHECK(!stored.is_provisional());
+  CHECK(stored.hash() == leaders.hash());
 }
 
 TEST_CASE("a restart from a checkpoint and the log after it restores the same state") {

@@ -108,7 +108,7 @@ Status<std::string> Image::take_member(BytesView key, BytesView value) {
   Decoder in(value);
   const bool is_removed = in.boolean();
   if (id.has_value() && in.ok() && is_removed && in.at_end()) {
-    members.restore_removed(MemberId(*id));
+    *id == 0 ? members.restore_provisional() : members.restore_removed(MemberId(*id));
     return Done{};
   }
   Member member{.id = MemberId(id.value_or(0))};

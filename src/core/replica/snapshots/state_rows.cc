@@ -86,6 +86,8 @@ void put_members(RowWriter& rows, const Members& members) {
   for (const auto& [id, member] : members.all()) put_member(rows, member);
   // Removed members stay in the table, so that their ids are never used again.
   for (const MemberId id : members.removed()) rows.put(Table::members, NumberKey(id.value()).view(), "\1");
+  // No member has the id 0, and former releases can read this row.
+  if (members.is_provisional()) rows.put(Table::members, NumberKey(0).view(), "\1");
 }
 
 void put_accounts(RowWriter& rows, const auth::Accounts& accounts) {
