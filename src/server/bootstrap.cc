@@ -83,7 +83,12 @@ Result<Bootstrap, std::string> join(const Configuration& configuration, const st
            "; add it with 'member add', or correct --initial-advertise-peer-urls";
   }
   if (self->data_id != 0) return already_bootstrapped(configuration, self->id);
-  return Bootstrap{MemberOptions::NewCluster{self->id, roster->from.cluster, {}}, roster->peers, roster->from.cluster};
+  std::vector<Peer> peers = roster->peers;
+  // The page /members has no data ids, also if MetaStore serves it. The log will tell them.
+  if (roster->from.member == MemberId()) {
+    for (Peer& peer : peers) peer.data_id = 0;
+  }
+  return Bootstrap{MemberOptions::NewCluster{self->id, roster->from.cluster, {}}, peers, roster->from.cluster};
 }
 
 Result<Bootstrap, std::string> found(const Configuration& configuration, const std::optional<net::Roster>& roster) {
@@ -117,6 +122,7 @@ std::optional<net::PeerInquiry::Subject> inquiry(const Configuration& configurat
   if (subject.urls.empty() || configuration.member.forces_new_cluster) return std::nullopt;
   const bool is_joining = !has_data && !configuration.starts_new_cluster;
   subject.asks_again = is_joining;
+  subject.asks_etcd = !has_data;
   // Members of other clusters may also answer at these URLs.
   if (!has_data && !is_joining) subject.cluster = new_cluster_of(configuration).cluster;
   if (is_joining) {

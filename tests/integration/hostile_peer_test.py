@@ -233,7 +233,7 @@ class RealEtcd(unittest.TestCase):
             time.sleep(1)
             lines = [line for line in member.log().splitlines() if REJECTED in line]
             self.assertEqual(1, len(lines), lines)
-            self.assertIn("this is the peer port of a MetaStore member", lines[0])
+            self.assertIn("the caller runs etcd", lines[0])
             self.assertEqual((0, "OK\n", ""), etcdctl(member.endpoint, "put", "a", "1"))
 
 

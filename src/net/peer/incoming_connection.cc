@@ -9,11 +9,13 @@ namespace metastore::net {
 namespace {
 
 /// Whether these first bytes are a method of HTTP/1. As the length of a frame, they would exceed every hello.
-/// An etcd that takes this member for its peer asks for /raft. It is refused, so that the log tells of it.
 bool is_http(BytesView bytes) {
-  return bytes.size() >= 3 && bytes.substr(0, 3).find_first_not_of("ACDEGHLOPSTU") == BytesView::npos &&
-         bytes.substr(0, 16).find(" /raft") == BytesView::npos;
+  return bytes.size() >= 3 && bytes.substr(0, 3).find_first_not_of("ACDEGHLOPSTU") == BytesView::npos;
 }
+
+/// An etcd that takes this member for its peer asks for /raft. It must never get the status 403 or 410, at which it
+/// stops as a removed member. It gets a refusal, which is no HTTP at all.
+bool is_from_etcd(BytesView bytes) { return bytes.substr(0, 16).find(" /raft") != BytesView::npos; }
 
 }  // namespace
 
@@ -49,7 +51,11 @@ void PeerAcceptor::IncomingConnection::run() {
 }
 
 void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
-  if (!std::exchange(has_spoken_, true) && is_http(bytes) && acceptor_.pages_ != nullptr) {
+  const bool is_request = !std::exchange(has_spoken_, true) && is_http(bytes);
+  if (is_request && is_from_etcd(bytes)) {
+    return refuse({RefusalReason::not_a_peer, "the caller runs etcd, which cannot exchange messages with MetaStore"});
+  }
+  if (is_request && acceptor_.pages_ != nullptr) {
     acceptor_.pages_->on_accepted(std::make_unique<ReadAhead>(loop(), std::move(connection_), std::string(bytes)));
     return end();
   }

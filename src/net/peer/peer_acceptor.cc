@@ -78,7 +78,7 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
         RefusalReason::removed_member,
         caller + " has been removed for good; delete its data directory and " + "add it again as a new member"};
   }
-  if (peer->second.data_id != 0 && hello.from.data_id != peer->second.data_id) {
+  if (!has_data_id(hello.from, peer->second.data_id)) {
     return Refusal{RefusalReason::other_data, caller + " runs on another data directory than the one it joined with; " +
                                                   "remove it and add it again"};
   }

@@ -183,8 +183,10 @@ void PeerChannel::on_connect_failed(const port::ConnectError& error) {
 
 void PeerChannel::on_bytes(BytesView bytes) {
   context_.counts.received_bytes += bytes.size();
+  const bool is_http = state_ == State::greeting && bytes.starts_with("HTTP/");
   while (state_ == State::greeting || state_ == State::connected) {
     const auto frame = reader_->next(bytes);
+    if (!frame && is_http) return refuse(RefusalReason::not_a_peer, "it answers in HTTP, so it probably runs etcd");
     if (!frame) return refuse(RefusalReason::damaged, std::string(describe(frame.error())));
     if (!frame.value().has_value()) return;
     heard_ = now();
@@ -219,7 +221,7 @@ bool PeerChannel::on_welcome(const Frame& frame) {
     refuse(RefusalReason::wrong_member, "another member answers at its URL; correct its peer URLs");
     return false;
   }
-  if (data_id_ != 0 && welcome->from.data_id != data_id_) {
+  if (!has_data_id(welcome->from, data_id_)) {
     refuse(RefusalReason::other_data,
            "it runs on another data directory than the one it joined with; remove it and add it again");
     return false;

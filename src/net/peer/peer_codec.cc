@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/encoder.h"
+#include "core/replica/members/members.h"
 
 namespace metastore::net {
 namespace {
@@ -40,6 +41,11 @@ std::optional<T> whole(const Decoder& in, T value) {
 }
 
 }  // namespace
+
+bool has_data_id(const PeerIdentity& identity, std::uint64_t known) {
+  if (known == 0 || known == identity.data_id) return true;
+  return known == data_id_under_etcd && (identity.incarnation & converted_incarnation) != 0;
+}
 
 std::string encode(const Hello& hello) {
   std::string bytes;

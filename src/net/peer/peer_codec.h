@@ -29,6 +29,9 @@ struct PeerIdentity {
   bool operator==(const PeerIdentity&) const = default;
 };
 
+/// Whether `identity` is that of the data directory with which the member is known. 0: none is known.
+bool has_data_id(const PeerIdentity& identity, std::uint64_t known);
+
 /// Each peer gets two connections, so that large messages do not delay urgent ones.
 enum class Lane : std::uint8_t { urgent = 0, bulk = 1 };
 

@@ -1,8 +1,11 @@
 #include "net/peer/peer_inquiry.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "core/base/urls.h"
+#include "core/replica/members/conf_change.h"
 #include "net/peer/peer_address.h"
 #include "net/peer/peer_frame.h"
 
@@ -13,13 +16,38 @@ constexpr Duration pause = Duration::milliseconds(100);
 /// A question without an answer after this time is asked again.
 constexpr Duration question_time = Duration::seconds(1);
 
+/// The answer of etcd's peer port to GET /members: the cluster in a header, and the members as JSON.
+std::optional<Roster> decode_members_page(BytesView response) {
+  const std::size_t head_end = response.find("\r\n\r\n");
+  if (head_end == BytesView::npos) return std::nullopt;
+  std::string head(response.substr(0, head_end + 2));
+  for (char& c : head) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  constexpr std::string_view cluster_header = "\r\nx-etcd-cluster-id: ";
+  const std::size_t header = head.find(cluster_header);
+  if (header == std::string::npos || head.find(" 200 ") != head.find(' ')) return std::nullopt;
+  std::uint64_t cluster = 0;
+  std::from_chars(head.data() + header + cluster_header.size(), head.data() + head.size(), cluster, 16);
+  const auto members = decode_members_json(response.substr(head_end + 4));
+  if (cluster == 0 || !members) return std::nullopt;
+  Roster roster{.from = {.cluster = ClusterId(cluster)}, .peers = {}};
+  for (const Member& member : *members) {
+    // As in etcd, a member has run if it has published its client URLs.
+    roster.peers.push_back({member.id, member.peer_urls, member.client_urls.empty() ? 0 : data_id_under_etcd});
+  }
+  return roster;
+}
+
 }  // namespace
 
 /// One question to one URL.
 class PeerInquiry::Question final : private port::Connector, private port::ConnectionUser {
  public:
-  Question(PeerInquiry& inquiry, const std::string& url, const PeerAddress& address)
-      : inquiry_(inquiry), url_(url), budget_{roster_bytes_max, 0}, reader_(budget_, roster_bytes_max) {
+  Question(PeerInquiry& inquiry, const std::string& url, const PeerAddress& address, bool is_http)
+      : inquiry_(inquiry),
+        url_(url),
+        host_(is_http ? address_text(address.host, address.port) : ""),
+        budget_{roster_bytes_max, 0},
+        reader_(budget_, roster_bytes_max) {
     attempt_ = inquiry_.networks_.to(address)->connect(address.host, address.port, *this);
   }
   Question(const Question&) = delete;
@@ -30,6 +58,8 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
     attempt_.reset();
     connection_ = std::move(connection);
     connection_->set_user(*this);
+    // With HTTP/1.0, the answer is not chunked.
+    if (!host_.empty()) return connection_->write("GET /members HTTP/1.0\r\nHost: " + host_ + "\r\n\r\n");
     std::string out;
     append_frame(out, FrameKind::inquiry, encode_inquiry());
     connection_->write(std::move(out));
@@ -37,6 +67,7 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
   void on_connect_failed(const port::ConnectError&) override { fail(); }
   void on_bytes(BytesView bytes) override {
     if (is_over_) return;
+    if (!host_.empty()) return on_page_bytes(bytes);
     const auto frame = reader_.next(bytes);
     if (!frame) return fail();
     if (!frame.value().has_value()) return;
@@ -48,12 +79,23 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
   void on_drained() override {}
   void on_closed() override { fail(); }
 
+  /// etcd may keep the connection open for seconds, so the page ends with its list.
+  void on_page_bytes(BytesView bytes) {
+    if (response_.append(bytes).size() > roster_bytes_max) return fail();
+    auto roster = response_.ends_with("]\n") ? decode_members_page(response_) : std::nullopt;
+    if (!roster) return;
+    inquiry_.on_members_page(*std::move(roster));
+    fail();
+  }
+
   void fail() {
     if (!std::exchange(is_over_, true)) inquiry_.on_failed();
   }
 
   PeerInquiry& inquiry_;
   const std::string url_;
+  const std::string host_;  ///< Empty unless the question is for /members.
+  std::string response_;
   FrameBudget budget_;
   FrameReader reader_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
@@ -76,7 +118,8 @@ void PeerInquiry::ask() {
   questions_.clear();
   for (const std::string& url : subject_.urls) {
     if (const auto address = parse_peer_url(url); address && networks_.to(*address) != nullptr) {
-      questions_.push_back(std::make_unique<Question>(*this, url, *address));
+      questions_.push_back(std::make_unique<Question>(*this, url, *address, false));
+      if (subject_.asks_etcd) questions_.push_back(std::make_unique<Question>(*this, url, *address, true));
     }
   }
   open_ = questions_.size();
@@ -84,10 +127,11 @@ void PeerInquiry::ask() {
   loop_.run_at(*this, std::min(ends_at_, loop_.now() + question_time));
 }
 
-bool PeerInquiry::is_helpful() const {
-  if (subject_.cluster != ClusterId() && roster_->from.cluster != subject_.cluster) return false;
+bool PeerInquiry::is_helpful(const std::optional<Roster>& roster) const {
+  if (!roster.has_value()) return false;
+  if (subject_.cluster != ClusterId() && roster->from.cluster != subject_.cluster) return false;
   if (subject_.wanted.empty()) return true;
-  return std::any_of(roster_->peers.begin(), roster_->peers.end(), [this](const Peer& peer) {
+  return std::any_of(roster->peers.begin(), roster->peers.end(), [this](const Peer& peer) {
     std::vector<std::string> urls = peer.urls;
     // Comparing whole strings is a total order.
     std::sort(urls.begin(), urls.end());
@@ -103,14 +147,18 @@ void PeerInquiry::on_answered(Roster roster, const std::string& url) {
   std::erase_if(roster.peers, [&self](const Peer& peer) { return peer.id == self.id; });
   roster.peers.push_back(std::move(self));
   roster_ = std::move(roster);
-  if (is_helpful()) return end();
+  if (is_helpful(roster_)) return end();
   // The asked member may not have applied the wanted change yet.
   on_failed();
 }
 
+void PeerInquiry::on_members_page(Roster roster) {
+  if (!has_ended_ && !is_helpful(page_)) page_ = std::move(roster);
+}
+
 void PeerInquiry::on_failed() {
   if (--open_ > 0 || has_ended_) return;
-  if (!subject_.asks_again) return end();
+  if (!subject_.asks_again || is_helpful(page_)) return end();
   loop_.run_at(*this, std::min(ends_at_, loop_.now() + pause));
 }
 
@@ -121,7 +169,7 @@ void PeerInquiry::end() {
 }
 
 void PeerInquiry::run() {
-  if (loop_.now() >= ends_at_) return end();
+  if (loop_.now() >= ends_at_ || is_helpful(page_)) return end();
   ask();
 }
 

@@ -25,6 +25,8 @@ class PeerInquiry final : private port::Task {
     ClusterId cluster;                ///< An answer is useful if it comes from this cluster; 0: from any.
     Duration patience;                ///< The inquiry ends after this time without a useful answer.
     bool asks_again = true;           ///< False: it ends as soon as every URL has failed.
+    /// Also asks for etcd's page /members. Its answer counts only once the other questions of a round have failed.
+    bool asks_etcd = false;
   };
 
   /// Starts at once, and runs `done` once at the end. The ports and `done` outlive it.
@@ -34,7 +36,10 @@ class PeerInquiry final : private port::Task {
   PeerInquiry& operator=(const PeerInquiry&) = delete;
 
   /// The useful answer, else the newest one. The member that gave it is among `peers`, with the URL that was asked.
-  const std::optional<Roster>& roster() const { return roster_; }
+  /// In an answer of etcd's, only the cluster of `from` is set, and members that have run have data_id_under_etcd.
+  const std::optional<Roster>& roster() const {
+    return !is_helpful(roster_) && page_ && (!roster_ || is_helpful(page_)) ? page_ : roster_;
+  }
   bool has_ended() const { return has_ended_; }
 
  private:
@@ -43,8 +48,9 @@ class PeerInquiry final : private port::Task {
 
   void ask();
   void on_answered(Roster roster, const std::string& url);
+  void on_members_page(Roster roster);
   void on_failed();
-  bool is_helpful() const;
+  bool is_helpful(const std::optional<Roster>& roster) const;
   void end();
   void run() override;
 
@@ -57,6 +63,7 @@ class PeerInquiry final : private port::Task {
   std::size_t open_ = 0;
   bool has_ended_ = false;
   std::optional<Roster> roster_;
+  std::optional<Roster> page_;  ///< From /members.
 };
 
 }  // namespace metastore::net

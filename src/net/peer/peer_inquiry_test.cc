@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/replica/members/members.h"
 #include "net/peer/peer_frame.h"
 #include "net/peer/peer_link.h"
 #include "sim/world/loop_sim.h"
@@ -115,6 +116,34 @@ TEST_CASE("without any listener an inquiry ends at once, or at its timeout if it
   CHECK_FALSE(asked.ask(subject).has_value());
   CHECK(asked.loop.now() >= began + Duration::seconds(3));
   subject.urls = {"https://h:1"};
+  CHECK_FALSE(asked.ask(subject).has_value());
+}
+
+TEST_CASE("etcd's page of members answers an inquiry, although etcd closes no connection") {
+  struct Etcd final : port::Acceptor, port::ConnectionUser {
+    void on_accepted(std::unique_ptr<port::Connection> accepted) override {
+      connections.emplace_back(std::move(accepted))->set_user(*this);
+      connections.back()->write(page);
+    }
+    void on_bytes(BytesView) override {}
+    void on_drained() override {}
+    void on_closed() override {}
+    std::string page;
+    std::vector<std::unique_ptr<port::Connection>> connections;
+  };
+  Asked asked;
+  Etcd etcd;
+  const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, etcd)).value();
+  listener->accept();
+  const std::string rest =
+      "\r\nX-Etcd-Cluster-Id: 1f\r\n\r\n"
+      R"([{"id":2,"peerURLs":["http://127.0.0.1:2382"],"clientURLs":["http://c"]},)"
+      R"({"id":3,"peerURLs":["http://127.0.0.1:2383"]}])"
+      "\n";
+  const PeerInquiry::Subject subject{.urls = {url(2)}, .patience = Duration::seconds(3), .asks_etcd = true};
+  etcd.page = "HTTP/1.0 200 OK" + rest;
+  CHECK(asked.ask(subject) == Roster{{.cluster = ClusterId(0x1f)}, {peer(2, data_id_under_etcd), peer(3, 0)}});
+  etcd.page = "HTTP/1.0 500 Internal Server Error" + rest;
   CHECK_FALSE(asked.ask(subject).has_value());
 }
 
