@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/file_swap.h"
 #include "login/hashes_openssl.h"
 #include "login/jwt_openssl.h"
 #include "net/descriptors_posix.h"
@@ -34,6 +35,7 @@
 #include "server/member.h"
 #include "server/networks_asio.h"
 #include "server/process_posix.h"
+#include "server/takeover_asio.h"
 #include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/recovery.h"
@@ -121,9 +123,20 @@ bool has_begun(const Configuration& configuration) {
   if (!configuration.keeps_state) return false;
   const auto files = storage::PosixFiles::open_existing(configuration.data_dir);
   if (!files) return false;
-  if (!configuration.wal_dir.empty()) return files.value()->exists("member");
+  if (!configuration.wal_dir.empty() || backup::is_swap_unfinished(*files.value()))
+    return files.value()->exists("member");
   const auto found = storage::holds_member(*files.value());
   return !found || found.value();
+}
+
+/// Without --data-dir, etcd keeps its data in NAME.etcd. A member that takes its place must not begin anew beside it.
+void follow_etcd_directory(Flags& flags) {
+  const auto has_member = [&](const char* ending) {
+    return ::access((flags.name + ending + "/member").c_str(), F_OK) == 0;
+  };
+  if (flags.given.contains("data-dir") || has_member(".metastore") || !has_member(".etcd")) return;
+  flags.data_dir = flags.name + ".etcd";
+  flags.given.insert("data-dir");
 }
 
 /// One run of the member in this process. The fields end in reverse order: each outlives those that use it.
@@ -160,6 +173,9 @@ class Server {
     if (!has_moved) return has_moved.error().message;
     if (!has_moved.value()) logger_.log({{LogLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
     directory_ = std::make_unique<Directory>(std::move(files).value(), configuration_);
+    const Step taken = take_over(configuration_, !has_moved.value(),
+                                 {loop_, network_, logger_, *directory_->files, directory_->engines});
+    if (!taken) return taken;
     const auto has_data = storage::holds_member(*directory_->files);
     if (!has_data) return has_data.error().message;
     has_data_ = has_data.value();
@@ -191,7 +207,7 @@ class Server {
     auto member = LocalMember::boot(options, ports());
     if (!member) return member.error().message;
     member_ = std::move(member).value();
-    return Done{};
+    return directory_ == nullptr ? Done{} : keep_etcd_out(*directory_->files, logger_);
   }
 
   Step start_recorder() {
@@ -299,6 +315,7 @@ int main(int argc, char** argv) {
   auto flags = parse_flags(arguments, environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
+  follow_etcd_directory(flags.value());
   const auto configuration = configure(flags.value(), limits_for_memory(usable_memory_bytes()));
   if (!configuration) return leave(configuration.error());
   return serve(configuration.value(), environment);

@@ -288,7 +288,7 @@ TEST_CASE("migration applies what etcd's log has behind the database") {
     for (const BytesView part : frames.parts()) bytes += part;
     bytes.resize(bytes.size() - cut);
     return apply_etcd_log(
-        log, database, [](BytesView password) { return "hash of " + std::string(password); }, nullptr);
+        log, database, {[](BytesView password, BytesView) { return "hash of " + std::string(password); }, 2}, nullptr);
   };
 
   SUBCASE("uncommitted entries count, replaced and torn ones do not") {

@@ -10,6 +10,7 @@
 #include "core/kv/auth_messages.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/replica/members/conf_change.h"
 
 namespace metastore::backup {
 
@@ -30,6 +31,8 @@ class Loader {
       database_.applied = LogIndex(index.value_or(0));
       return index.has_value() && *index <= std::uint64_t{revision_max};
     }
+    if (key == etcd_keys::applied_term) database_.applied_term = Term(decode_number(value).value_or(0));
+    if (key == etcd_keys::storage_version) database_.storage_version = value;
     if (key != etcd_keys::scheduled_compaction && key != etcd_keys::finished_compaction) return true;
     const std::optional<Change> change = decode_change(value);
     if (change) compacted_ = std::max(compacted_, change->revision.main);
@@ -89,6 +92,22 @@ class Loader {
   bool take_user(BytesView name, BytesView value) { return take_account(name, kv::decode_user(value)); }
   bool take_role(BytesView name, BytesView value) { return take_account(name, kv::decode_role(value)); }
 
+  bool take_cluster(BytesView key, BytesView value) {
+    if (key == etcd_keys::cluster_version) database_.cluster_version = value;
+    return true;
+  }
+  bool take_member(BytesView, BytesView value) {
+    Member member;
+    if (!read_etcd_json(value, member) || member.id == MemberId()) return false;
+    database_.members.restore(std::move(member));
+    return true;
+  }
+  bool take_removed(BytesView key, BytesView) {
+    const std::optional<MemberId> id = decode_member_key(key);
+    if (id && database_.members.find(*id) == nullptr) database_.members.restore_removed(*id);
+    return id.has_value();
+  }
+
   /// A compaction may have removed all changes of the newest revision.
   Revision revision() const { return std::max({Revision(1), last_.main, compacted_}); }
 
@@ -139,10 +158,11 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump) {
   Database database{.state = std::make_unique<kv::Applier>()};
   Loader loader(database);
   const BucketLoader all[] = {
-      {buckets::meta, &Loader::take_meta},   {buckets::key, &Loader::take_change},
-      {buckets::lease, &Loader::take_lease}, {buckets::alarm, &Loader::take_alarm},
-      {buckets::auth, &Loader::take_auth},   {buckets::users, &Loader::take_user},
-      {buckets::roles, &Loader::take_role},
+      {buckets::meta, &Loader::take_meta},      {buckets::key, &Loader::take_change},
+      {buckets::lease, &Loader::take_lease},    {buckets::alarm, &Loader::take_alarm},
+      {buckets::auth, &Loader::take_auth},      {buckets::users, &Loader::take_user},
+      {buckets::roles, &Loader::take_role},     {buckets::cluster, &Loader::take_cluster},
+      {buckets::members, &Loader::take_member}, {buckets::members_removed, &Loader::take_removed},
   };
   for (const BucketLoader& bucket : all) {
     std::uint64_t rows = 0;

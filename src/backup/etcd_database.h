@@ -1,5 +1,5 @@
-// Builds the replicated state from etcd's database: keys with their history, leases, alarms, users and roles. Members
-// and versions stay behind, because the state goes to a new cluster. Rows that etcd cannot have written are refused.
+// Builds the replicated state from etcd's database: keys with their history, leases, alarms, users and roles, and
+// what it says of the cluster. Rows that etcd cannot have written are refused.
 #ifndef METASTORE_BACKUP_ETCD_DATABASE_H_
 #define METASTORE_BACKUP_ETCD_DATABASE_H_
 
@@ -10,13 +10,18 @@
 
 #include "backup/bolt_reader.h"
 #include "core/kv/applier.h"
+#include "core/replica/members/members.h"
 
 namespace metastore::backup {
 
 struct Database {
   std::unique_ptr<kv::Applier> state;
-  LogIndex applied;                ///< The last entry of the former cluster that is known to be in the state.
-  std::vector<std::string> notes;  ///< Sentences for the operator.
+  LogIndex applied;                  ///< The last entry of the former cluster that is known to be in the state.
+  std::vector<std::string> notes;    ///< Sentences for the operator.
+  Term applied_term = {};            ///< 0 before etcd 3.5.
+  Members members = {};              ///< Reliable from etcd 3.6 on (etcd_members.h).
+  std::string cluster_version = {};  ///< Empty in a restored database.
+  std::string storage_version = {};  ///< Empty before etcd 3.6.
 };
 
 /// If `bump` is not 0, the revision is raised by it and all history is compacted.

@@ -3,8 +3,10 @@
 #ifndef METASTORE_BACKUP_ETCD_SCHEMA_H_
 #define METASTORE_BACKUP_ETCD_SCHEMA_H_
 
+#include <charconv>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "core/base/bytes.h"
 #include "core/mvcc/etcd_key.h"
@@ -27,6 +29,9 @@ inline constexpr const char* roles = "authRoles";
 
 namespace etcd_keys {
 inline constexpr const char* applied_index = "consistent_index";
+inline constexpr const char* applied_term = "term";
+inline constexpr const char* conf_state = "confState";
+inline constexpr const char* cluster_version = "clusterVersion";
 inline constexpr const char* finished_compaction = "finishedCompactRev";
 inline constexpr const char* scheduled_compaction = "scheduledCompactRev";
 inline constexpr const char* storage_version = "storageVersion";
@@ -36,6 +41,19 @@ inline constexpr const char* auth_revision = "authRevision";
 
 /// Larger revisions are refused, so that a restored cluster has room to count on.
 inline constexpr std::int64_t revision_max = std::int64_t{1} << 62;
+
+/// etcd writes the id of a member in hexadecimal.
+inline std::string member_key(MemberId id) {
+  char digits[16];
+  return {digits, std::to_chars(digits, digits + sizeof digits, id.value(), 16).ptr};
+}
+
+inline std::optional<MemberId> decode_member_key(BytesView key) {
+  std::uint64_t id = 0;
+  const auto [end, error] = std::from_chars(key.data(), key.data() + key.size(), id, 16);
+  if (error != std::errc() || end != key.data() + key.size() || id == 0) return std::nullopt;
+  return MemberId(id);
+}
 
 struct Change {
   mvcc::RevisionPair revision;

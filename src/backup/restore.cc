@@ -39,14 +39,32 @@ StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port
 
 }  // namespace
 
-StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
-                      port::Engines& engines, port::Logger* progress) {
+StorageStatus check_storable(const kv::Applier& state) {
   const auto is_too_long = [](const auto& account) { return account.first.size() > auth::name_bytes_max; };
   if (std::ranges::any_of(state.accounts().users(), is_too_long) ||
       std::ranges::any_of(state.accounts().roles(), is_too_long)) {
     return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) +
                               " bytes; delete it in etcd first"};
   }
+  return Done{};
+}
+
+StorageStatus write_checkpoint(const kv::Applier& state, const Members& members, std::string_view cluster_version,
+                               const raft::Mark& mark, port::Engines& engines, port::Logger* progress) {
+  const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
+  if (!engine) return engine.error();
+  if (const StorageStatus status = write_records(state.store(), *engine.value(), progress); !status) return status;
+  RowWriter applied;
+  put_applied(applied, mark);
+  for (const Bytes& rows : {small_tables(state, members, cluster_version), applied.take()}) {
+    if (const StorageStatus status = engine.value()->write({mark.index, rows}); !status) return status;
+  }
+  return Done{};
+}
+
+StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
+                      port::Engines& engines, port::Logger* progress) {
+  if (const StorageStatus status = check_storable(state); !status) return status;
   Members members;
   for (const Member& one : member.members) members.restore(one);
   // A member that starts empty with the same flags has one entry for each member. The mark lies behind these, so that
@@ -56,14 +74,8 @@ StorageStatus restore(const kv::Applier& state, const RestoredMember& member, po
 
   if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
   if (const StorageStatus status = storage::write_identity(files, {member.data_id, 1}); !status) return status;
-  const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
-  if (!engine) return engine.error();
-  if (const StorageStatus status = write_records(state.store(), *engine.value(), progress); !status) return status;
-  RowWriter applied;
-  put_applied(applied, mark);
-  for (const Bytes& rows : {small_tables(state, members, ""), applied.take()}) {
-    if (const StorageStatus status = engine.value()->write({mark.index, rows}); !status) return status;
-  }
+  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress); !status)
+    return status;
 
   raft::LogWrite first;
   first.hard_state = raft::HardState{mark.term, MemberId(), mark.index};

@@ -6,6 +6,7 @@
 #define METASTORE_BACKUP_RESTORE_H_
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "core/host/port/engine.h"
@@ -21,6 +22,12 @@ struct RestoredMember {
   storage::Metadata metadata;
   std::vector<Member> members;  ///< The whole new cluster.
 };
+
+/// Makes `state` the checkpoint at `mark`. Requires: the engine is empty. `progress` may be null.
+port::StorageStatus write_checkpoint(const kv::Applier& state, const Members& members, std::string_view cluster_version,
+                                     const raft::Mark& mark, port::Engines& engines, port::Logger* progress);
+/// Errors: the engine cannot store the state.
+port::StorageStatus check_storable(const kv::Applier& state);
 
 /// Requires: the directory holds no member. `progress` may be null.
 port::StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,

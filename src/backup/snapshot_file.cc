@@ -23,8 +23,8 @@ namespace {
 constexpr std::uint64_t page_unit_bytes = 512;
 constexpr std::uint64_t hashed_at_once_bytes = 1 << 18;
 
-StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
-  Progress progress(sink, "checking the hash", pages_bytes);
+StorageResult<std::string> hash_of(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
+  Progress progress(sink, "computing the hash", pages_bytes);
   Sha256 hash;
   std::string bytes;
   for (std::uint64_t offset = 0; offset < pages_bytes; offset += bytes.size()) {
@@ -34,9 +34,15 @@ StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, po
     hash.add({bytes.data(), got.value()});
     progress.advance(bytes.size());
   }
-  bytes.assign(Sha256::digest_bytes, '\0');
+  return hash.finish();
+}
+
+StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
+  const StorageResult<std::string> hash = hash_of(file, pages_bytes, sink);
+  if (!hash) return hash.error();
+  std::string bytes(Sha256::digest_bytes, '\0');
   if (const StorageResult<std::size_t> got = file.read_at(pages_bytes, bytes); !got) return got.error();
-  return bytes == hash.finish();
+  return bytes == hash.value();
 }
 
 }  // namespace
@@ -60,6 +66,15 @@ StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& nam
   if (!matches) return matches.error();
   if (!matches.value()) return reader.value().damaged("its SHA-256 hash does not match its contents");
   return reader;
+}
+
+StorageStatus append_hash(port::File& file, port::Logger* progress) {
+  const StorageResult<std::uint64_t> size = file.size();
+  if (!size) return size.error();
+  const StorageResult<std::string> hash = hash_of(file, size.value(), progress);
+  if (!hash) return hash.error();
+  const BytesView part = hash.value();
+  return file.write_at(size.value(), {&part, 1});
 }
 
 StorageResult<SnapshotStatus> status_of(BoltReader reader) {

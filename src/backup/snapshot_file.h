@@ -16,6 +16,9 @@ enum class HashCheck : std::uint8_t { required, if_present, skipped };
 port::StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& name, HashCheck check,
                                               port::Logger* progress);
 
+/// Makes a snapshot of a database.
+port::StorageStatus append_hash(port::File& file, port::Logger* progress);
+
 struct SnapshotStatus {
   std::uint32_t hash = 0;  ///< The CRC-32C of all names, keys and values.
   Revision revision;       ///< Of the last change in the file.

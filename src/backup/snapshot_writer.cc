@@ -1,17 +1,17 @@
 #include "backup/snapshot_writer.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
 #include "backup/each_row.h"
 #include "backup/etcd_schema.h"
+#include "backup/progress.h"
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
 #include "core/replica/members/conf_change.h"
-#include "core/replica/snapshots/image.h"
+#include "core/replica/snapshots/image_reader.h"
 #include "storage/schema.h"
 
 namespace metastore::backup {
@@ -22,12 +22,7 @@ using port::StorageStatus;
 
 namespace {
 
-using Buckets = std::map<std::string, std::map<std::string, std::string>>;
-
-std::string member_key(MemberId id) {
-  char digits[16];
-  return {digits, std::to_chars(digits, digits + sizeof digits, id.value(), 16).ptr};
-}
+constexpr std::uint64_t written_at_once_bytes = 1 << 20;
 
 /// All buckets but those of keys and leases. They name no version, because an older etcd stops at a newer one.
 Buckets small_buckets(const Image& image) {
@@ -59,19 +54,61 @@ Buckets small_buckets(const Image& image) {
   return all;
 }
 
-/// A row of the table of leases as etcd's leasepb.Lease.
-Bytes lease_message(BytesView key, BytesView value) {
-  Decoder in(value);
-  const std::int64_t ttl_seconds = in.i64();
-  const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
+/// etcd's leasepb.Lease.
+Bytes lease_message(std::uint64_t id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
   return kv::build_message([&](auto& out) {
-    out.varint(1, *decode_number(key));
+    out.varint(1, id);
     out.varint(2, ttl_seconds);
     out.varint(3, remaining_seconds);
   });
 }
 
+void add_buckets(BoltWriter& writer, const Buckets& all) {
+  for (const auto& [name, rows] : all) {
+    for (const auto& [key, value] : rows) writer.add(key, value);
+    writer.end_bucket(name);
+  }
+}
+
+void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombstone, BytesView message) {
+  // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
+  if (is_tombstone) message.remove_suffix(kv::varint_field_size(3, kv::to_varint(revision.main)));
+  writer.add(mvcc::EtcdKey(revision, is_tombstone).view(), message);
+}
+
 }  // namespace
+
+StorageStatus write_database(const Image& image, const Buckets& more, port::File& file, port::Logger* sink) {
+  BoltWriter writer;
+  Buckets all = small_buckets(image);
+  for (const auto& [name, rows] : more) all[name].insert(rows.begin(), rows.end());
+  image.applier->lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
+    const std::uint64_t number = kv::to_varint(id);
+    all[buckets::lease].emplace(NumberKey(number).view(), lease_message(number, ttl_seconds, remaining_seconds).view());
+  });
+  all.try_emplace(buckets::lease);
+  // The first pages are known only at the end.
+  std::uint64_t offset = writer.file_bytes();
+  const auto write_pages = [&] {
+    const std::string pages = writer.take_pages();
+    const BytesView part = pages;
+    return file.write_at(std::exchange(offset, offset + pages.size()), {&part, 1});
+  };
+  add_buckets(writer, all);
+  const auto records = records_by_revision(image.applier->store(), image.applier->store().compact_revision());
+  Progress progress(sink, "writing the database", records.size());
+  for (const auto& [revision, record] : records) {
+    add_change(writer, revision, record.tombstone(), record.encoded());
+    progress.advance(1);
+    if (writer.file_bytes() - offset < written_at_once_bytes) continue;
+    if (const StorageStatus status = write_pages(); !status) return status;
+  }
+  writer.end_bucket(buckets::key);
+  const std::string first = writer.finish();
+  if (const StorageStatus status = write_pages(); !status) return status;
+  const BytesView part = first;
+  return file.write_at(0, {&part, 1});
+}
 
 StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   Image image;
@@ -80,7 +117,9 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
     EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       // There may be many leases, and they take less memory as pages than in an image.
       if (table == Table::leases) {
-        writer_.add(key, lease_message(key, value).view());
+        Decoder in(value);
+        const std::int64_t ttl_seconds = in.i64();
+        writer_.add(key, lease_message(*decode_number(key), ttl_seconds, in.at_end() ? 0 : in.i64()).view());
       } else if (const Status<std::string> status = image.take(table, key, value); !status) {
         return StorageError{status.error()};
       }
@@ -90,10 +129,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   }
   writer_.end_bucket(buckets::lease);
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
-  for (const auto& [name, rows] : small_buckets(image)) {
-    for (const auto& [key, value] : rows) writer_.add(key, value);
-    writer_.end_bucket(name);
-  }
+  add_buckets(writer_, small_buckets(image));
   revision_ = image.applier->store().current_revision();
   counter_ = writer_;
   counter_->count_only();
@@ -106,11 +142,7 @@ StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
   next_key_ = revision.main <= *revision_ && bytes_left_ == 0 ? key : "";
   if (!wants_more_) return Done{};
   bytes_left_ -= std::min(bytes_left_, key.size() + value.size());
-  const bool is_tombstone = value.front() == 1;
-  BytesView message = value.substr(1);
-  // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
-  if (is_tombstone) message.remove_suffix(kv::varint_field_size(3, kv::to_varint(revision.main)));
-  (counter_ ? *counter_ : writer_).add(mvcc::EtcdKey(revision, is_tombstone).view(), message);
+  add_change(counter_ ? *counter_ : writer_, revision, value.front() == 1, value.substr(1));
   return Done{};
 }
 

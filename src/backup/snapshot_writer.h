@@ -6,14 +6,23 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
 #include "backup/bolt_writer.h"
 #include "backup/sha256.h"
 #include "core/host/port/engine.h"
+#include "core/host/port/executors.h"
+#include "core/replica/snapshots/image.h"
 
 namespace metastore::backup {
+
+/// Rows by bucket and key.
+using Buckets = std::map<std::string, std::map<std::string, std::string>>;
+
+/// Writes a state that is in memory as etcd's database, with the rows of `more`. It adds no hash, and does not sync.
+port::StorageStatus write_database(const Image& image, const Buckets& more, port::File& file, port::Logger* progress);
 
 class SnapshotWriter final : private port::RowVisitor {
  public:

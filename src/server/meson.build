@@ -25,7 +25,8 @@ if part != 'pure'
 endif
 # What only the server's program has.
 program_sources = files(
-  'flight_recorder_asio.cc', 'networks_asio.cc', 'commands/backup_commands_posix.cc',
+  'flight_recorder_asio.cc', 'networks_asio.cc', 'takeover_asio.cc', 'commands/backup_commands_posix.cc',
+  'commands/offline_posix.cc', 'commands/stopped_member_posix.cc',
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc',
 )

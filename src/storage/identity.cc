@@ -14,7 +14,7 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr std::string_view path = "member/identity";
+constexpr std::string_view path = identity_path;
 constexpr std::string_view path_before = "member/identity.tmp";
 constexpr std::string_view version_name = "metastore-identity ";
 constexpr std::uint64_t identity_version = 1;

@@ -12,6 +12,8 @@
 
 namespace metastore::storage {
 
+inline constexpr std::string_view identity_path = "member/identity";
+
 struct Identity {
   std::uint64_t data_id = 0;
   std::uint64_t incarnation = 0;  ///< 0 until the log exists. After that, a missing log is an error.

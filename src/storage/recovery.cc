@@ -20,7 +20,6 @@ using port::StorageStatus;
 namespace {
 
 constexpr std::string_view member_directory = "member";
-constexpr std::string_view engine_directory = "member/db";
 
 struct ReadLog {
   Wal::Position position;
@@ -180,10 +179,8 @@ StorageResult<bool> holds_member(port::Files& files) {
 
 StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
                                 const NewMember& new_member) {
-  if (files.exists(etcd_database)) {
-    return StorageError{"the data directory is etcd's own: it has " + std::string(etcd_database) +
-                        ", which metastore cannot serve; choose another data directory, and bring the data there with "
-                        "'metastore migrate --from ETCD_DATA_DIR --data-dir DIR'"};
+  if (files.exists(etcd_database) && !files.exists(identity_path)) {
+    return StorageError{"the data directory is etcd's own, and has not been converted"};
   }
   if (const StorageStatus status = make_member_directories(files); !status) return status.error();
   const StorageResult<std::optional<Identity>> identity = read_identity(files);
@@ -249,6 +246,39 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
   recovery.wal = std::move(wal).value();
   recovery.engine = std::move(engine).value();
   return recovery;
+}
+
+StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
+  const StorageResult<std::optional<Identity>> identity = read_identity(files);
+  if (!identity) return identity.error();
+  if (!identity.value()) return StorageError{"it holds no member of MetaStore"};
+  const StorageResult<bool> has_log = holds_member(files);
+  if (!has_log) return has_log.error();
+  if (!has_log.value()) return StorageError{"it has no log; if the member ran with --wal-dir, give the same flag"};
+  const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
+  if (!segments) return segments.error();
+  StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
+  if (!engine) return engine.error();
+
+  const auto load = [&](port::Engine& from) -> StorageResult<Inspection> {
+    StorageResult<std::optional<Image>> image = ImageLoader().load(from);
+    if (!image) return image.error();
+    StorageResult<ReadLog> log =
+        read_log(files, segments.value(), image.value() ? image.value()->applied : raft::Mark{}, {});
+    if (!log) return log.error();
+    return Inspection{*identity.value(),
+                      log.value().position.metadata,
+                      {.log = std::move(log.value().recovered), .image = std::move(image).value()}};
+  };
+  StorageResult<Inspection> found = load(*engine.value());
+  if (!found) return found;
+  const StorageStatus fit = check_fit(found.value().recovered.image, found.value().recovered.log);
+  if (fit) return found;
+  const auto staged = interrupted_install(*engine.value(), found.value().recovered.log.compacted);
+  if (!staged) return staged.error();
+  if (staged.value() == nullptr) return fit.error();
+  if (const StorageStatus status = staged.value()->check(); !status) return status.error();
+  return load(*staged.value());
 }
 
 }  // namespace metastore::storage

@@ -20,6 +20,7 @@
 namespace metastore::storage {
 
 inline constexpr std::string_view etcd_database = "member/snap/db";
+inline constexpr std::string_view engine_directory = "member/db";
 
 /// How to create a member if the data directory contains none yet. Ignored otherwise.
 struct NewMember {
@@ -46,6 +47,15 @@ port::StorageResult<bool> holds_member(port::Files& files);
 
 port::StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
                                       const NewMember& new_member);
+
+struct Inspection {
+  Identity identity;
+  Metadata metadata;
+  Recovered recovered;
+};
+
+/// Reads what recover() would return, for a tool. It changes neither the identity, the log nor the checkpoint.
+port::StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines);
 
 }  // namespace metastore::storage
 

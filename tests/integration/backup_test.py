@@ -7,7 +7,6 @@ import json
 import os
 import re
 import resource
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -15,7 +14,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from servers import Cluster, Server, etcdctl, eventually
+from servers import Cluster, Server, etcd_programs, etcdctl, eventually
 
 METASTORE = LOAD_CLIENT = ETCD = KEYS = ""
 ETCDCTL = ETCDUTL = "etcdctl"
@@ -203,7 +202,6 @@ class Backups(unittest.TestCase):
         self.assertEqual("v2 API (1); they stay behind" in said, bool(v2))
         self.assertEqual(before, stamps(etcd.data_directory) | stamps(log))
         self.assertNotIn(b"clear-text", Path(ours.data_directory, "member/db/data.mdb").read_bytes())
-        self.refused("metastore migrate --from", *ours.command(), f"--data-dir={etcd.data_directory}")
 
         self.same(expected, contents(ours.start(), past))
         second = self.server(METASTORE, "--initial-cluster-state=existing", name="m2")
@@ -291,10 +289,5 @@ class Backups(unittest.TestCase):
 if __name__ == "__main__":
     METASTORE, LOAD_CLIENT, ETCD = map(os.path.abspath, sys.argv[1:4])
     KEYS = sys.argv[4]
-    if os.path.isdir(ETCD):
-        if not shutil.which("go"):
-            raise unittest.SkipTest("etcd's current tools need a Go toolchain")
-        tools = [["go", "-C", ETCD, "tool", "-n", tool] for tool in ("server", "etcdctl", "etcdutl")]
-        # The first call builds a tool, and only the second one is sure to name the file in Go's cache.
-        ETCD, ETCDCTL, ETCDUTL = [subprocess.check_output(tool, text=True).strip() for tool in tools * 2][3:]
+    ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
     unittest.main(argv=sys.argv[:1] + sys.argv[5:])

@@ -257,13 +257,6 @@ class Disk(BrokenMachine):
 
 
 class Directory(BrokenMachine):
-    def test_a_data_directory_of_etcd(self):
-        with Server(ETCD) as etcd:
-            self.member.data_directory = etcd.data_directory
-            etcd.kill()
-            self.refuses("etcd's own", "member/snap/db", "choose another data directory")
-            etcd.start()
-
     def test_a_log_without_identity(self):
         self.written()
         os.rename(self.member.path("member/identity"), self.member.path("kept"))

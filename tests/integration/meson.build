@@ -43,6 +43,12 @@ if have_grpc and etcd.found()
   foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
     test('backups, etcd ' + name, python_test, args: backup_test + [tools, '100000'], suite: 'ecosystem', timeout: 900)
   endforeach
+  foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
+    test('conversions, etcd ' + name, python_test, args: [files('conversion_test.py'), metastore, load_client, tools],
+      suite: name == '3.4' ? 'integration' : 'ecosystem', timeout: 900)
+    test('swaps, etcd ' + name, python_test, args: [files('swap_test.py'), metastore, tools], suite: 'ecosystem',
+      timeout: 900)
+  endforeach
   test('lists', python_test, args: [integration[7], metastore, etcd.full_path(), grpc_client], suite: 'integration',
     timeout: 120)
   test('metrics', python_test, args: [integration[5], metastore, etcd.full_path(), metrics_absent],

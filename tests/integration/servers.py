@@ -10,6 +10,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import unittest
 import urllib.request
 
 READY_SECONDS = 30
@@ -59,7 +60,7 @@ class Server:
         self.log_path = os.path.join(self.directory, "log")
         self.client_port, self.peer_port = ports or free_ports(2)
         self.peer_listen_port = self.peer_port
-        self.peer_scheme = "http"
+        self.client_scheme = self.peer_scheme = "http"
         self.initial_cluster = f"{name}={self.peer_url}"
         self.process = None
 
@@ -72,7 +73,7 @@ class Server:
         return f"{self.peer_scheme}://{HOST}:{self.peer_port}"
 
     def command(self):
-        client, peer = f"http://{self.endpoint}", self.peer_url
+        client, peer = f"{self.client_scheme}://{self.endpoint}", self.peer_url
         return self.wrapper + [
             self.binary, f"--name={self.name}", f"--data-dir={self.data_directory}",
             f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
@@ -200,6 +201,19 @@ class Cluster:
     def __exit__(self, *_):
         for member in self.members:
             member.__exit__()
+
+
+def etcd_programs(path):
+    """The paths of etcd, etcdctl and etcdutl. `path` is a Go module that has them as tools, or a server. Debian's
+    etcdctl stands in for the tools that do not lie beside that server."""
+    if not os.path.isdir(path):
+        beside = [os.path.join(os.path.dirname(path), name) for name in ("etcdctl", "etcdutl")]
+        return path, *(tool if os.path.exists(tool) else "etcdctl" for tool in beside)
+    if not shutil.which("go"):
+        raise unittest.SkipTest("etcd's current tools need a Go toolchain")
+    tools = [["go", "-C", path, "tool", "-n", tool] for tool in ("server", "etcdctl", "etcdutl")]
+    # The first call builds a tool, and only the second one is sure to name the file in Go's cache.
+    return tuple(subprocess.check_output(tool, text=True).strip() for tool in tools * 2)[3:]
 
 
 def etcdctl(endpoint, *arguments, stdin="", seconds=20):

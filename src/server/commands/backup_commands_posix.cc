@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -16,13 +16,15 @@
 
 #include "backup/etcd_database.h"
 #include "backup/etcd_log.h"
+#include "backup/file_swap.h"
 #include "backup/restore.h"
 #include "backup/snapshot_file.h"
 #include "backup/status_text.h"
 #include "core/base/assert.h"
-#include "login/hashes_openssl.h"
 #include "server/bootstrap.h"
 #include "server/commands/backup_flags.h"
+#include "server/commands/offline_posix.h"
+#include "server/commands/stopped_member_posix.h"
 #include "server/flags/initial_cluster.h"
 #include "server/logging/log_lines.h"
 #include "storage/files_posix.h"
@@ -36,21 +38,6 @@ using port::StorageError;
 using port::StorageResult;
 using port::StorageStatus;
 using storage::PosixFiles;
-
-/// Prints at most one line of progress in two seconds, so short work prints none.
-class ProgressLines final : public port::Logger {
- public:
-  void log(const std::vector<LogLine>& lines) override {
-    const auto now = std::chrono::steady_clock::now();
-    if (now < shown_at_ + std::chrono::seconds(2)) return;
-    shown_at_ = now;
-    const std::string percent = std::to_string(get_as<std::uint64_t>(lines.back().fields.front().value));
-    std::fputs((std::string(lines.back().message) + ": " + percent + "%\n").c_str(), stderr);
-  }
-
- private:
-  std::chrono::steady_clock::time_point shown_at_ = std::chrono::steady_clock::now();
-};
 
 StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) {
   std::error_code error;
@@ -98,15 +85,6 @@ bool is_within(const std::string& path, const std::string& directory) {
   return false;
 }
 
-/// As etcd 3.4 does it, with its default cost: bcrypt reads only the first 72 bytes.
-std::string hash_clear_password(BytesView password) {
-  // No login here can match a password with a zero byte, and an empty hash matches none.
-  if (password.find('\0') != BytesView::npos) return "";
-  std::string salt(16, '\0');
-  ASSERT(::getentropy(salt.data(), salt.size()) == 0);
-  return login::HashesOpenssl(Flags().bcrypt_cost).hash_password(std::string(password.substr(0, 72)), salt);
-}
-
 std::string summary_of(const backup::Database& database) {
   const kv::Applier& state = *database.state;
   std::string text = "Revision " + std::to_string(state.store().current_revision().value()) + ", keys " +
@@ -133,6 +111,7 @@ StorageResult<std::string> write_member(const backup::Database& database, const 
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
   const StorageStatus status = backup::restore(*database.state, restored, *files.value(), engines, &progress);
   if (!status) return status.error();
+  if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
   return summary_of(database) + "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name +
          " at " + joined(configuration.advertise_peer_urls) + ", of the new cluster " +
          hexadecimal(cluster.cluster.value()) + ".\n";
@@ -178,7 +157,7 @@ StorageResult<std::string> run_migrate(const BackupCommand& command, ProgressLin
   if (!database) return database.error();
   const auto log = PosixFiles::open_existing(wal_dir);
   if (!log) return StorageError{log.error().message + "; if etcd ran with --wal-dir, give it as --from-wal-dir"};
-  const auto end = backup::apply_etcd_log(*log.value(), database.value(), hash_clear_password, &progress);
+  const auto end = backup::apply_etcd_log(*log.value(), database.value(), etcd_settings(command.member), &progress);
   if (!end) return StorageError{wal_dir + ": " + end.error().message};
   database.value().notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
                                    std::to_string(end.value().index.value()) +
@@ -195,11 +174,10 @@ Exit run_backup_command(std::span<const std::string_view> arguments) {
   // A write beyond the file size limit is an error, not a signal.
   std::signal(SIGXFSZ, SIG_IGN);
   ProgressLines progress;
-  const BackupCommand::Kind kind = command.value().kind;
-  const auto run = kind == BackupCommand::Kind::status    ? run_status
-                   : kind == BackupCommand::Kind::restore ? run_restore
-                                                          : run_migrate;
-  const StorageResult<std::string> text = run(command.value(), progress);
+  // In the order of BackupCommand::Kind.
+  constexpr std::array runs = {run_status, run_restore, run_migrate, run_save, run_revert};
+  const StorageResult<std::string> text =
+      runs.at(static_cast<std::size_t>(command.value().kind))(command.value(), progress);
   if (!text) return {1, {}, "metastore: " + text.error().message + "\n"};
   return {0, text.value(), {}};
 }

@@ -1,5 +1,5 @@
-// Runs `metastore snapshot status`, `snapshot restore` and `migrate` on real files. Each reads and checks its whole
-// source before it writes anything, and never writes to the source.
+// Runs `metastore snapshot`, `migrate` and `revert` on real files. Each reads and checks its whole source before it
+// writes anything. Only `revert` changes its source.
 #ifndef METASTORE_SERVER_COMMANDS_BACKUP_COMMANDS_POSIX_H_
 #define METASTORE_SERVER_COMMANDS_BACKUP_COMMANDS_POSIX_H_
 

@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t default_bump = 1'000'000'000;
 
 /// Sets of commands, with one bit for each BackupCommand::Kind.
-constexpr unsigned of_status = 1, of_restore = 2, of_migrate = 4;
+constexpr unsigned of_status = 1, of_restore = 2, of_migrate = 4, of_save = 8, of_revert = 16;
 
 struct BackupFlag {
   enum Type : std::uint8_t { text, boolean, number, of_server };
@@ -26,8 +26,11 @@ constexpr BackupFlag backup_flags[] = {
     {"from", BackupFlag::text, of_migrate, "Data directory of a stopped etcd member; it is only read."},
     {"from-wal-dir", BackupFlag::text, of_migrate, "That member's --wal-dir, if it has one."},
     {"dry-run", BackupFlag::boolean, of_migrate, "Read everything and print where the log ends, but write nothing."},
-    {"data-dir", BackupFlag::of_server, of_restore | of_migrate, "Directory to make; the default is NAME.metastore."},
-    {"wal-dir", BackupFlag::of_server, of_restore | of_migrate, "Directory for the log, if not within --data-dir."},
+    {"data-dir", BackupFlag::of_server, of_restore | of_migrate | of_save | of_revert,
+     "The member's data directory; a new one is NAME.metastore by default."},
+    {"wal-dir", BackupFlag::of_server, of_restore | of_migrate | of_save | of_revert,
+     "Directory of its log, if not within --data-dir."},
+    {"etcd-version", BackupFlag::text, of_revert, "3.5, 3.6 or 3.7; the default is the one that the member came from."},
     {"name", BackupFlag::of_server, of_restore | of_migrate, "Name of the new member."},
     {"initial-advertise-peer-urls", BackupFlag::of_server, of_restore | of_migrate, "Peer URLs of the new member."},
     {"initial-cluster", BackupFlag::of_server, of_restore, "Members of the new cluster: name=url,..."},
@@ -43,6 +46,8 @@ constexpr std::string_view backup_usage[] = {
     "metastore snapshot status FILE [flags]",
     "metastore snapshot restore FILE [flags]",
     "metastore migrate --from ETCD_DATA_DIR --data-dir DIR [flags]",
+    "metastore snapshot save FILE --data-dir DIR [flags]",
+    "metastore revert --data-dir DIR [flags]",
 };
 
 Exit backup_help() {
@@ -126,7 +131,8 @@ bool is_backup_command(std::span<const std::string_view> arguments) {
     if (arguments[0] == "-wal-dir") return false;
     first = arguments[0] == "-w" || arguments[0] == "--write-out" ? 2 : 1;
   }
-  return first < arguments.size() && (arguments[first] == "snapshot" || arguments[first] == "migrate");
+  const std::string_view word = first < arguments.size() ? arguments[first] : "";
+  return word == "snapshot" || word == "migrate" || word == "revert";
 }
 
 Result<BackupCommand, Exit> parse_backup_command(std::span<const std::string_view> arguments) {
@@ -139,6 +145,17 @@ Result<BackupCommand, Exit> parse_backup_command(std::span<const std::string_vie
     command.kind = BackupCommand::Kind::migrate;
     command.source = texts["from"];
     if (words.size() > 1 || command.source.empty()) return wrong_backup_usage("usage: " + std::string(backup_usage[2]));
+  } else if (words[0] == "revert") {
+    command.kind = BackupCommand::Kind::revert;
+    if (words.size() > 1 || texts["data-dir"].empty())
+      return wrong_backup_usage("usage: " + std::string(backup_usage[4]));
+  } else if (words.size() > 1 && words[1] == "save") {
+    command.kind = BackupCommand::Kind::save;
+    if (words.size() != 3 || texts["data-dir"].empty()) {
+      return wrong_backup_usage("usage: " + std::string(backup_usage[3]) +
+                                "; for a running member, use 'etcdctl snapshot save'");
+    }
+    command.source = words[2];
   } else if (words.size() > 1 && (words[1] == "status" || words[1] == "restore")) {
     command.kind = words[1] == "status" ? BackupCommand::Kind::status : BackupCommand::Kind::restore;
     if (words.size() != 3) {
@@ -146,7 +163,7 @@ Result<BackupCommand, Exit> parse_backup_command(std::span<const std::string_vie
     }
     command.source = words[2];
   } else {
-    return wrong_backup_usage("snapshot has the commands status and restore, and 'etcdctl snapshot save' takes one");
+    return wrong_backup_usage("snapshot has the commands save, status and restore");
   }
   for (const BackupFlag* flag : given) {
     if ((flag->commands >> static_cast<unsigned>(command.kind) & 1) != 0) continue;
@@ -154,6 +171,7 @@ Result<BackupCommand, Exit> parse_backup_command(std::span<const std::string_vie
   }
 
   command.source_wal_dir = texts["from-wal-dir"];
+  command.etcd_version = texts["etcd-version"];
   command.is_dry_run = booleans["dry-run"];
   command.skips_hash_check = booleans["skip-hash-check"];
   if (texts.contains("write-out")) command.format = texts["write-out"];

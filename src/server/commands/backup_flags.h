@@ -1,4 +1,4 @@
-// The command lines of `metastore snapshot` and `metastore migrate`, with etcdutl's flags. As there, flags may stand
+// The command lines of `metastore snapshot`, `migrate` and `revert`, with etcdutl's flags. As there, flags may stand
 // before and after the file, and the environment is ignored. Flags that the server has too are checked by its code.
 #ifndef METASTORE_SERVER_COMMANDS_BACKUP_FLAGS_H_
 #define METASTORE_SERVER_COMMANDS_BACKUP_FLAGS_H_
@@ -14,15 +14,16 @@
 namespace metastore::server {
 
 struct BackupCommand {
-  enum class Kind : std::uint8_t { status, restore, migrate };
+  enum class Kind : std::uint8_t { status, restore, migrate, save, revert };
   Kind kind = Kind::status;
   std::string source;          ///< The snapshot, or etcd's data directory.
   std::string source_wal_dir;  ///< Empty: the log is in that directory.
   std::string format = "simple";
+  std::string etcd_version;  ///< Empty: the one that the member came from.
   bool skips_hash_check = false;
   bool is_dry_run = false;
   std::uint64_t bump = 0;
-  Configuration member;  ///< The member whose data directory is made.
+  Configuration member;  ///< The member whose data directory is made or read.
 };
 
 /// `arguments` without the program's name.

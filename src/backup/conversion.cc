@@ -1,0 +1,305 @@
+#include "backup/conversion.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "backup/etcd_log.h"
+#include "backup/etcd_members.h"
+#include "backup/file_swap.h"
+#include "backup/progress.h"
+#include "backup/restore.h"
+#include "backup/reversion.h"
+#include "backup/snapshot_file.h"
+#include "core/replica/members/cluster_version.h"
+#include "core/replica/members/conf_change.h"
+#include "storage/identity.h"
+#include "storage/recovery.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+constexpr const char* start_etcd_once = "; start etcd, write a key, and stop it with SIGTERM";
+
+/// What etcd would start from.
+struct EtcdMember {
+  Database database;
+  EtcdLog log;
+  Members members;
+  LogIndex members_at;  ///< The entries behind this one may change `members`.
+};
+
+StorageResult<Database> load_file(port::Files& files, const std::string& path, port::Logger* progress) {
+  const auto file = files.open(path, port::OpenMode::read);
+  if (!file) return file.error();
+  auto reader = open_snapshot(*file.value(), path, HashCheck::skipped, progress);
+  if (!reader) return reader.error();
+  return load_database(std::move(reader).value(), 0);
+}
+
+/// The newest valid file *.snap that the database includes. Without one, the members begin with the log.
+StorageResult<SnapFile> newest_snap_file(port::Files& files, LogIndex applied) {
+  const StorageResult<std::vector<std::string>> names = files.list(snap_path);
+  if (!names) return names.error();
+  for (auto name = names.value().rbegin(); name != names.value().rend(); ++name) {
+    if (!name->ends_with(".snap")) continue;
+    const StorageResult<std::string> bytes = read_file(files, storage::path_in(snap_path, *name));
+    if (!bytes) return bytes.error();
+    std::optional<SnapFile> file = decode_snap_file(bytes.value());
+    if (file && file->index <= applied) return *std::move(file);
+  }
+  return SnapFile{};
+}
+
+StorageResult<EtcdMember> read_member(port::Files& files, const std::string& path, port::Logger* progress) {
+  StorageResult<Database> loaded = load_file(files, path, progress);
+  if (!loaded) return loaded.error();
+  Database& database = loaded.value();
+  StorageResult<SnapFile> snap = SnapFile{database.applied, database.members};
+  if (database.cluster_version.empty() || is_newer("3.6.0", database.cluster_version)) {
+    snap = newest_snap_file(files, database.applied);
+    if (!snap) return snap.error();
+  }
+  StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, snap.value().index, database.applied);
+  if (!log) return log.error();
+  return EtcdMember{std::move(database), std::move(log).value(), std::move(snap.value().members), snap.value().index};
+}
+
+/// Also finds the term of the database's last entry, and drops a log that the database has overtaken.
+StorageResult<EtcdMember> open_member(port::Files& files, port::Logger* progress) {
+  StorageResult<EtcdMember> read = read_member(files, std::string(storage::etcd_database), progress);
+  if (read && read.value().log.snapshot.index > read.value().database.applied) {
+    // etcd was stopped before it gave a snapshot from the leader the name of its database.
+    const std::string name = snap_file_name(read.value().log.snapshot);
+    const std::string received = storage::path_in(snap_path, name.substr(name.find('-') + 1) + ".db");
+    if (files.exists(received)) read = read_member(files, received, progress);
+  }
+  if (!read) return read;
+  auto& [database, log, members, members_at] = read.value();
+  const std::optional<Term> logged = log.term_at(database.applied);
+  // A follower applies committed entries while it still writes them to its log.
+  const bool is_overtaken = database.applied > log.end().index ||
+                            (logged && database.applied > log.hard_state.commit && database.applied_term > *logged);
+  if (!is_overtaken) {
+    database.applied_term = logged.value_or(database.applied_term);
+    if (!logged && database.applied_term == Term()) return lacks_entries(database.applied);
+  } else if (log.hard_state.commit > database.applied) {
+    return lacks_entries(database.applied);
+  } else if (database.applied_term == Term()) {
+    return StorageError{"etcd's database is ahead of its log" + std::string(start_etcd_once)};
+  } else {
+    log.entries.clear();
+    members = database.members;
+    members_at = database.applied;
+  }
+  for (const LogIndex index : {database.applied, members_at}) {
+    if (!log.continues(index)) return lacks_entries(index);
+  }
+  return read;
+}
+
+/// etcd logs a change of members before it judges it, and skips one that is not valid.
+StorageStatus apply_change(EtcdMember& etcd, const raft::Entry& entry) {
+  const std::string named = "entry " + std::to_string(entry.index.value());
+  const std::optional<MembershipChange> change = decode_membership_change(entry.data.view());
+  if (!change) return StorageError{named + " is not a valid change of members"};
+  const std::optional<ErrorCode> objected = objection(etcd.members, *change, 1);
+  bool is_valid = !objected;
+  if (objected == ErrorCode::too_many_learners) {
+    // The limit is a flag of etcd's, so only its database knows the verdict.
+    const Members& known = etcd.database.members;
+    is_valid = known.find(change->member.id) != nullptr || known.removed().contains(change->member.id);
+    if (!is_valid && entry.index > etcd.database.applied) {
+      return StorageError{named + " adds a second learner, which etcd has not judged yet" + start_etcd_once};
+    }
+  }
+  if (is_valid) etcd.members.apply_conf_change(entry);
+  return Done{};
+}
+
+/// The entry up to which the checkpoint reaches. It includes all changes of members: etcd counts one from its apply on
+/// and MetaStore from its append on, which is the same only for a committed one.
+StorageResult<LogIndex> checkpoint_index(const EtcdMember& etcd) {
+  LogIndex index = etcd.database.applied;
+  for (const raft::Entry& entry : etcd.log.entries) {
+    if (entry.type == raft::EntryType::normal || entry.index <= index) continue;
+    if (entry.index > etcd.log.hard_state.commit) {
+      return StorageError{"entry " + std::to_string(entry.index.value()) +
+                          " changes the members, and etcd has not applied it" + start_etcd_once};
+    }
+    index = entry.index;
+  }
+  if (index == LogIndex())
+    return StorageError{"the member has not joined its cluster yet" + std::string(start_etcd_once)};
+  return index;
+}
+
+/// Marks the members that cannot come back with an empty directory.
+void set_data_ids(Members& members, const Members& reverted, bool is_restored) {
+  const Members former = members;
+  for (auto [id, member] : former.all()) {
+    const Member* known = reverted.find(id);
+    if (known != nullptr && known->data_id != 0) {
+      member.data_id = known->data_id;
+      member.version = known->version;
+    } else if (is_restored || !member.client_urls.empty()) {
+      member.data_id = data_id_under_etcd;
+      member.version = version_under_etcd;
+    }
+    members.restore(std::move(member));
+  }
+}
+
+/// Such as "3.5". A cluster has the version 3.0 until all its members have told theirs.
+std::string release_of(const Database& database) {
+  for (const std::string& version : {database.cluster_version, database.storage_version}) {
+    if (is_newer(version, "3.0.0")) return version.substr(0, version.rfind('.'));
+  }
+  return "";
+}
+
+/// Applies the entries up to `last`. Those that the database holds count only for the members.
+StorageStatus advance(EtcdMember& etcd, LogIndex last, const EtcdSettings& settings) {
+  const StateView state{*etcd.database.state, etcd.members, etcd.database.cluster_version};
+  for (const raft::Entry& entry : etcd.log.entries) {
+    if (entry.index <= etcd.members_at || entry.index > last) continue;
+    if (entry.type != raft::EntryType::normal) {
+      if (const StorageStatus status = apply_change(etcd, entry); !status) return status;
+    } else if (const auto applied = apply_etcd_entry(state, entry, settings); !applied) {
+      return applied.error();
+    }
+  }
+  return Done{};
+}
+
+/// Translates the entries behind `first`. They are applied too, but only to find disputed ones.
+StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogIndex first, const EtcdSettings& settings,
+                                                       port::Logger* sink) {
+  const StateView state{*etcd.database.state, etcd.members, etcd.database.cluster_version};
+  Progress progress(sink, "translating the log", etcd.log.entries.size());
+  std::vector<raft::Entry> tail;
+  for (const raft::Entry& entry : etcd.log.entries) {
+    progress.advance(1);
+    if (entry.index <= first) continue;
+    StorageResult<Bytes> data = apply_etcd_entry(state, entry, settings);
+    if (!data) return data.error();
+    tail.push_back({entry.term, entry.index, entry.type, std::move(data).value()});
+  }
+  return tail;
+}
+
+StorageResult<Conversion> stage_member(port::Files& files, port::Engines& engines, FileSwap& swap,
+                                       std::uint64_t data_id, const EtcdSettings& settings, port::Logger* progress) {
+  StorageResult<EtcdMember> opened = open_member(files, progress);
+  if (!opened) return opened.error();
+  EtcdMember& etcd = opened.value();
+  Database& database = etcd.database;
+  const StorageResult<LogIndex> index = checkpoint_index(etcd);
+  if (!index) return index.error();
+  const StorageResult<std::optional<RevertedMember>> reverted = read_reverted(files, etcd.log.metadata);
+  if (!reverted) return reverted.error();
+  // etcdutl removes the version. The other members of a restored cluster need the same data.
+  const bool is_restored = database.cluster_version.empty() && database.state->store().current_revision() > Revision(1);
+
+  if (const StorageStatus status = advance(etcd, index.value(), settings); !status) return status.error();
+  if (const StorageStatus status = check_storable(*database.state); !status) return status.error();
+  set_data_ids(etcd.members, reverted.value() ? reverted.value()->members : Members(), is_restored);
+  etcd.members.restore_provisional();
+  const Term term = index.value() == database.applied ? database.applied_term : *etcd.log.term_at(index.value());
+  const raft::Mark mark{index.value(), term, conf_state_of(etcd.members)};
+  if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member" + std::string(start_etcd_once)};
+  const StorageStatus written =
+      write_checkpoint(*database.state, etcd.members, database.cluster_version, mark, engines, progress);
+  if (!written) return written.error();
+  const Revision revision = database.state->store().current_revision();
+
+  const StorageResult<std::vector<raft::Entry>> tail = translate_tail(etcd, mark.index, settings, progress);
+  if (!tail) return tail.error();
+  raft::HardState hard_state = etcd.log.hard_state;
+  hard_state.commit = std::max(hard_state.commit, mark.index);
+  // etcd writes the hard state behind the entries, and sends no vote of a term before that is durable.
+  const Term last_term = tail.value().empty() ? term : tail.value().back().term;
+  if (hard_state.term < last_term) hard_state = {last_term, MemberId(), hard_state.commit};
+  storage::Identity identity = reverted.value() ? reverted.value()->identity : storage::Identity{data_id, 0};
+  identity.incarnation |= converted_incarnation;
+
+  StorageStatus staged = swap.stage_log(etcd.log.metadata, mark, tail.value(), hard_state);
+  if (staged) staged = swap.stage_guard(release_of(database));
+  if (staged) staged = swap.stage_file(storage::identity_path, storage::encode_identity(identity));
+  if (!staged) return staged.error();
+  if (etcd.log.v2_requests > 0)
+    database.notes.emplace_back("The log has requests of the v2 API. No v2 data is converted.");
+  return Conversion{"", true, release_of(database), mark.index, tail.value().size(), revision, database.notes};
+}
+
+/// etcd makes its database before it asks the other members, so a failed first start leaves an empty one.
+StorageStatus check_never_begun(port::Files& files) {
+  if (!files.exists(storage::etcd_database)) return Done{};
+  const auto file = files.open(storage::etcd_database, port::OpenMode::read);
+  if (!file) return file.error();
+  auto reader = BoltReader::open(*file.value(), std::string(storage::etcd_database), nullptr);
+  if (!reader) return reader.error();
+  const StorageResult<Database> database = load_database(std::move(reader).value(), 0);
+  if (!database) return database.error();
+  const Database& found = database.value();
+  const bool has_keys = found.state->store().current_revision() > Revision(1);
+  if (found.applied == LogIndex() && !has_keys && found.members.all().empty()) return Done{};
+  return StorageError{"it has a database but no log; if etcd ran with --wal-dir, give the same flag"};
+}
+
+}  // namespace
+
+bool belongs_to_etcd(port::Files& files) { return has_snap_directory(files) && !files.exists(storage::identity_path); }
+
+StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, std::uint64_t data_id,
+                                  const EtcdSettings& settings, port::Logger* progress) {
+  const StorageResult<bool> has_log = storage::holds_member(files);
+  if (!has_log) return has_log.error();
+  // An interrupted conversion may have left a checkpoint.
+  if (const StorageStatus status = clear_directory(files, storage::engine_directory); !status) return status.error();
+  FileSwap swap(files, "etcd");
+  StorageResult<Conversion> conversion = Conversion{};
+  if (has_log.value()) {
+    if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
+    conversion = stage_member(files, engines, swap, data_id, settings, progress);
+  } else if (const StorageStatus status = check_never_begun(files); !status) {
+    return status.error();
+  }
+  if (!conversion) {
+    // etcd may need the space.
+    const StorageStatus cleared = clear_directory(files, storage::engine_directory);
+    return StorageError{conversion.error().message + (cleared ? "" : ". Then: " + cleared.error().message)};
+  }
+  swap.put_aside(snap_path);
+  swap.put_aside(reverted_path);
+  StorageResult<std::string> suffix = swap.commit();
+  if (!suffix) return suffix.error();
+  conversion.value().kept_suffix = std::move(suffix).value();
+  return conversion;
+}
+
+StorageStatus check_log_is_ours(port::Files& files) {
+  if (!has_snap_directory(files)) return Done{};
+  const StorageResult<bool> has_log = storage::holds_member(files);
+  if (!has_log) return has_log.error();
+  // Recovery explains a missing log.
+  if (!has_log.value()) return Done{};
+  const StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, LogIndex(), LogIndex());
+  if (!log) return StorageError{"etcd was started on this data directory, and " + log.error().message};
+  const std::vector<raft::Entry>& entries = log.value().entries;
+  const auto first = std::ranges::find_if(entries, is_written_by_etcd);
+  if (first == entries.end()) return Done{};
+  return StorageError{"etcd was started on this data directory, and has appended the entries " +
+                      std::to_string(first->index.value()) + " to " + std::to_string(entries.back().index.value()) +
+                      " to its log; nothing was changed. To go on with what etcd has served, remove " +
+                      std::string(storage::identity_path) +
+                      ", and the next start converts etcd's data. Or remove this member from its cluster and add it "
+                      "again with an empty directory"};
+}
+
+}  // namespace metastore::backup

@@ -1,0 +1,39 @@
+// Turns the data directory of an etcd member into that of the same member of MetaStore (decisions: Swapping the
+// program). The database becomes the checkpoint, and the log behind it is translated entry by entry. Ids, term and vote
+// stay. etcd's files are only read, and renamed at the end. After a failure, etcd or another conversion can go on.
+#ifndef METASTORE_BACKUP_CONVERSION_H_
+#define METASTORE_BACKUP_CONVERSION_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "backup/etcd_entries.h"
+#include "core/host/port/engine.h"
+#include "core/host/port/executors.h"
+
+namespace metastore::backup {
+
+/// Requires, here and below: finish_swap() has succeeded.
+bool belongs_to_etcd(port::Files& files);
+
+struct Conversion {
+  std::string kept_suffix;   ///< Ends the names of etcd's files.
+  bool has_member = false;   ///< False: etcd had never begun a log here, and the directory is now empty.
+  std::string etcd_version;  ///< Such as "3.5"; empty if the directory does not say.
+  LogIndex checkpoint;
+  std::uint64_t entries = 0;  ///< Behind the checkpoint.
+  Revision revision;
+  std::vector<std::string> notes;  ///< Sentences for the operator.
+};
+
+/// Requires: belongs_to_etcd(). `data_id` is drawn at random. `progress` may be null.
+port::StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, std::uint64_t data_id,
+                                        const EtcdSettings& settings, port::Logger* progress);
+
+/// For a directory of ours that had no guard, and on which etcd was started. Errors: etcd has appended entries.
+port::StorageStatus check_log_is_ours(port::Files& files);
+
+}  // namespace metastore::backup
+
+#endif  // METASTORE_BACKUP_CONVERSION_H_

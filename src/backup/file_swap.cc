@@ -1,0 +1,207 @@
+#include "backup/file_swap.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "storage/wal_segment.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+/// Every release of etcd refuses a data directory that has both `member` and this name.
+constexpr std::string_view journal_path = "proxy";
+constexpr std::string_view journal_head =
+    "MetaStore was interrupted while it renamed the files below. This file keeps etcd from starting on a part of "
+    "them.\n"
+    "Do not remove it. Start MetaStore, or run 'metastore revert', with the same --data-dir and --wal-dir.\n\n";
+
+constexpr std::string_view guard_text =
+    "This is a data directory of MetaStore. This file keeps etcd from starting on it. Do not remove it.\n"
+    "To go back to etcd, run 'metastore revert'.\n";
+constexpr std::string_view guard_origin = "Converted from etcd ";
+
+constexpr std::string_view staged_suffix = ".new";
+
+std::string_view directory_of(std::string_view path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == std::string_view::npos ? "" : path.substr(0, slash);
+}
+
+StorageStatus write_parts(port::Files& files, std::string_view path, std::span<const BytesView> parts) {
+  if (files.exists(path)) {
+    if (const StorageStatus status = files.remove(path); !status) return status;
+  }
+  const StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::create);
+  if (!file) return file.error();
+  if (const StorageStatus status = file.value()->write_at(0, parts); !status) return status;
+  return file.value()->sync();
+}
+
+StorageStatus write_atomically(port::Files& files, std::string_view path, BytesView contents) {
+  const std::string before = std::string(path) + ".tmp";
+  if (const StorageStatus status = write_file(files, before, contents); !status) return status;
+  if (const StorageStatus status = files.rename(before, path); !status) return status;
+  return files.sync_directory(directory_of(path));
+}
+
+/// A rename is done if its target exists. That holds for a staged file too, because the former file with its name is
+/// put aside durably before.
+StorageStatus rename_once(port::Files& files, std::string_view from, std::string_view to) {
+  if (!files.exists(to)) {
+    if (!files.exists(from)) {
+      return StorageError{"an interrupted conversion cannot be finished, because " + std::string(from) +
+                          " is missing; give the same --wal-dir as before"};
+    }
+    if (const StorageStatus status = files.rename(from, to); !status) return status;
+  }
+  return files.sync_directory(directory_of(to));
+}
+
+}  // namespace
+
+StorageResult<std::string> read_file(port::Files& files, std::string_view path) {
+  const StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::read);
+  if (!file) return file.error();
+  const StorageResult<std::uint64_t> size = file.value()->size();
+  if (!size) return size.error();
+  std::string contents(size.value(), '\0');
+  const StorageResult<std::size_t> got = file.value()->read_at(0, contents);
+  if (!got) return got.error();
+  contents.resize(got.value());
+  return contents;
+}
+
+StorageStatus write_file(port::Files& files, std::string_view path, BytesView contents) {
+  return write_parts(files, path, {&contents, 1});
+}
+
+StorageStatus clear_directory(port::Files& files, std::string_view directory) {
+  if (!files.exists(directory)) return Done{};
+  const StorageResult<std::vector<std::string>> names = files.list(directory);
+  if (!names) return names.error();
+  for (const std::string& name : names.value()) {
+    if (const StorageStatus status = files.remove(storage::path_in(directory, name)); !status) return status;
+  }
+  return files.sync_directory(directory);
+}
+
+bool has_snap_directory(port::Files& files) { return files.list(snap_path).ok(); }
+
+void FileSwap::put_aside(std::string_view path) {
+  if (files_.exists(path)) aside_.emplace_back(path);
+}
+
+StorageStatus FileSwap::put_log_aside() {
+  const StorageResult<std::vector<std::string>> names = files_.list(storage::wal_directory);
+  if (!names) return names.error();
+  // Segments, the next one, etcd's copy of one that it has repaired, and the links of the flight recorder.
+  constexpr std::string_view suffixes[] = {".wal", ".tmp", ".broken", ".trace"};
+  for (const std::string& name : names.value()) {
+    const bool is_of_log = std::ranges::any_of(suffixes, [&](std::string_view end) { return name.ends_with(end); });
+    if (is_of_log && name.find_first_of("\t\n") == std::string::npos) {
+      aside_.push_back(storage::path_in(storage::wal_directory, name));
+    }
+  }
+  return Done{};
+}
+
+std::string FileSwap::stage(std::string_view path) {
+  return staged_.emplace_back(Staged{std::string(path).append(staged_suffix), std::string(path)}).from;
+}
+
+StorageStatus FileSwap::stage_file(std::string_view path, BytesView contents) {
+  return write_file(files_, stage(path), contents);
+}
+
+StorageStatus FileSwap::stage_log(const storage::Metadata& metadata, const raft::Mark& mark,
+                                  const std::vector<raft::Entry>& entries, const raft::HardState& hard_state) {
+  storage::FrameBuffer frames(0);
+  frames.add_crc();
+  frames.add(metadata);
+  frames.add(mark);
+  for (const raft::Entry& entry : entries) frames.add(entry);
+  frames.add(hard_state);
+  return write_parts(files_, stage(storage::path_in(storage::wal_directory, storage::file_name({}))), frames.parts());
+}
+
+StorageStatus FileSwap::stage_guard(std::string_view etcd_version) {
+  std::string text(guard_text);
+  if (!etcd_version.empty()) text.append(guard_origin).append(etcd_version).append("\n");
+  // A revert stages a directory for snap_path, which may still exist.
+  staged_.push_back({"member/guard.new", std::string(snap_path)});
+  return write_file(files_, staged_.back().from, text);
+}
+
+StorageResult<std::string> FileSwap::commit() {
+  std::vector<std::string> names;
+  for (const std::string_view directory : {directory_of(snap_path), storage::wal_directory}) {
+    if (!files_.exists(directory)) continue;
+    // This also makes the names of the staged files durable.
+    if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
+    const StorageResult<std::vector<std::string>> listed = files_.list(directory);
+    if (!listed) return listed.error();
+    names.insert(names.end(), listed.value().begin(), listed.value().end());
+  }
+  std::string suffix;
+  const auto is_taken = [&suffix](const std::string& name) { return name.ends_with(suffix); };
+  for (std::uint64_t number = 1; suffix.empty() || std::ranges::any_of(names, is_taken); ++number) {
+    suffix = "." + former_ + "-" + std::to_string(number);
+  }
+  std::string journal(journal_head);
+  for (const std::string& path : aside_) journal.append(path).append("\t").append(path).append(suffix).append("\n");
+  for (const Staged& file : staged_) journal.append(file.from).append("\t").append(file.to).append("\n");
+  if (const StorageStatus status = write_atomically(files_, journal_path, journal); !status) return status.error();
+  if (const StorageStatus status = finish_swap(files_); !status) return status.error();
+  return suffix;
+}
+
+bool is_swap_unfinished(port::Files& files) { return files.exists(journal_path); }
+
+StorageStatus finish_swap(port::Files& files) {
+  // A killed process may have left the journal's name, or its removal, only in the page cache.
+  if (const StorageStatus status = files.sync_directory(""); !status || !is_swap_unfinished(files)) return status;
+  const StorageResult<std::string> journal = read_file(files, journal_path);
+  const StorageError foreign{"the data directory has '" + std::string(journal_path) +
+                             "', which MetaStore has not written; it may belong to etcd's v2 proxy"};
+  if (!journal) return StorageError{foreign.message + " (" + journal.error().message + ")"};
+  if (!journal.value().starts_with(journal_head)) return foreign;
+  for (std::string_view rest = std::string_view(journal.value()).substr(journal_head.size()); !rest.empty();) {
+    const std::size_t tab = rest.find('\t');
+    const std::size_t end = rest.find('\n');
+    if (end == std::string_view::npos || tab > end) return foreign;
+    const StorageStatus status = rename_once(files, rest.substr(0, tab), rest.substr(tab + 1, end - tab - 1));
+    if (!status) return status;
+    rest.remove_prefix(end + 1);
+  }
+  if (const StorageStatus status = files.remove(journal_path); !status) return status;
+  return files.sync_directory("");
+}
+
+StorageResult<std::string> place_guard(port::Files& files) {
+  if (has_snap_directory(files)) {
+    FileSwap swap(files, "etcd");
+    swap.put_aside(snap_path);
+    if (const StorageStatus status = swap.stage_guard(""); !status) return status.error();
+    return swap.commit();
+  }
+  if (files.exists(snap_path)) return std::string();
+  if (const StorageStatus status = write_atomically(files, snap_path, guard_text); !status) return status.error();
+  return std::string();
+}
+
+StorageResult<std::string> converted_from(port::Files& files) {
+  if (!files.exists(snap_path) || has_snap_directory(files)) return std::string();
+  const StorageResult<std::string> guard = read_file(files, snap_path);
+  if (!guard) return guard.error();
+  const std::size_t line = guard.value().find(guard_origin);
+  if (line == std::string::npos) return std::string();
+  const std::string rest = guard.value().substr(line + guard_origin.size());
+  return rest.substr(0, rest.find('\n'));
+}
+
+}  // namespace metastore::backup

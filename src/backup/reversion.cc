@@ -1,0 +1,167 @@
+#include "backup/reversion.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "backup/etcd_entries.h"
+#include "backup/etcd_members.h"
+#include "backup/etcd_schema.h"
+#include "backup/file_swap.h"
+#include "backup/progress.h"
+#include "backup/snapshot_writer.h"
+#include "core/base/crc32c.h"
+#include "core/base/encoder.h"
+#include "storage/recovery.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+StateView view_of(Image& image) { return {*image.applier, image.members, image.cluster_version}; }
+
+void apply_entry(Image& image, const raft::Entry& entry) {
+  if (entry.type == raft::EntryType::normal) {
+    // The entry's effect is final here, so a dispute does not matter.
+    apply_undisputed(view_of(image), entry.data.view());
+  } else {
+    image.members.apply_conf_change(entry);
+  }
+  image.applied = {entry.index, entry.term, conf_state_of(image.members)};
+}
+
+std::string encode_reverted(const StoppedMember& member) {
+  std::string body;
+  Encoder out(body);
+  out.tagged(member.metadata.member_id);
+  out.tagged(member.metadata.cluster_id);
+  out.u64(member.identity.data_id);
+  out.u64(member.identity.incarnation);
+  for (const auto& [id, other] : member.image.members.all()) {
+    out.tagged(id);
+    out.u64(other.data_id);
+    out.bytes(other.version);
+  }
+  return std::string(NumberKey(crc32c_extend(0, body)).view()) + body;
+}
+
+/// Writes etcd's directory member/snap under the name `directory`.
+StorageStatus write_snap_directory(port::Files& files, const std::string& directory, const Image& image,
+                                   std::string_view etcd_version, port::Logger* progress) {
+  const std::string version = std::string(etcd_version) + ".0";
+  Buckets more;
+  more[buckets::meta][etcd_keys::applied_term] = NumberKey(image.applied.term.value()).view();
+  more[buckets::meta][etcd_keys::conf_state] = conf_state_json(image.applied.conf_state);
+  if (etcd_version != "3.5") more[buckets::meta][etcd_keys::storage_version] = version;
+  more[buckets::cluster][etcd_keys::cluster_version] = version;
+
+  if (const StorageStatus status = files.create_directory(directory); !status) return status;
+  const auto database = files.open(storage::path_in(directory, "db"), port::OpenMode::create);
+  if (!database) return database.error();
+  if (const StorageStatus status = write_database(image, more, *database.value(), progress); !status) return status;
+  if (const StorageStatus status = database.value()->sync(); !status) return status;
+  const StorageStatus status = write_file(files, storage::path_in(directory, snap_file_name(image.applied)),
+                                          encode_snap_file(image.applied, image.members, version).view());
+  return status ? files.sync_directory(directory) : status;
+}
+
+/// The entries are applied too, but only to find disputed ones.
+StorageStatus translate_for_etcd(StoppedMember& member) {
+  for (raft::Entry& entry : member.tail) {
+    const std::optional<std::string> dispute = entry.type == raft::EntryType::normal
+                                                   ? apply_undisputed(view_of(member.image), entry.data.view())
+                                                   : "it changes the members";
+    if (dispute) {
+      return StorageError{"entry " + std::to_string(entry.index.value()) +
+                          " is not applied yet, and cannot be left to etcd (" + *dispute +
+                          "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
+                          "gone back to etcd already, remove the member there and add it again"};
+    }
+    entry.data = to_etcd(entry);
+  }
+  return Done{};
+}
+
+}  // namespace
+
+StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engines& engines, port::Logger* sink) {
+  StorageResult<storage::Inspection> inspected = storage::inspect(files, engines);
+  if (!inspected) return inspected.error();
+  auto& [identity, metadata, recovered] = inspected.value();
+  StoppedMember member{
+      identity, metadata, recovered.log.hard_state, recovered.image ? *std::move(recovered.image) : Image(), {}};
+  Image& image = member.image;
+  member.hard_state.commit = std::max(member.hard_state.commit, image.applied.index);
+  Progress progress(sink, "applying the log", recovered.log.entries.size());
+  for (raft::Entry& entry : recovered.log.entries) {
+    progress.advance(1);
+    if (entry.index <= image.applied.index) continue;
+    if (entry.index > member.hard_state.commit) {
+      member.tail.push_back(std::move(entry));
+    } else {
+      apply_entry(image, entry);
+    }
+  }
+  if (image.empty()) return StorageError{"the member has no entry of its cluster yet"};
+  return member;
+}
+
+void apply_tail(StoppedMember& member) {
+  for (const raft::Entry& entry : std::exchange(member.tail, {})) apply_entry(member.image, entry);
+}
+
+bool can_revert_to(std::string_view etcd_version) {
+  return etcd_version == "3.5" || etcd_version == "3.6" || etcd_version == "3.7";
+}
+
+StorageResult<std::string> revert(port::Files& files, StoppedMember member, std::string_view etcd_version,
+                                  port::Logger* progress) {
+  if (member.image.members.find(member.metadata.member_id) == nullptr) {
+    return StorageError{"the member was removed from its cluster, or has not caught up with it yet"};
+  }
+  FileSwap swap(files, "metastore");
+  const std::string directory = swap.stage(snap_path);
+  // An interrupted revert may have left files.
+  StorageStatus status = clear_directory(files, directory);
+  if (status) status = write_snap_directory(files, directory, member.image, etcd_version, progress);
+  if (status) status = swap.stage_file(reverted_path, encode_reverted(member));
+  if (status) status = translate_for_etcd(member);
+  if (status) status = swap.stage_log(member.metadata, member.image.applied, member.tail, member.hard_state);
+  if (status) status = swap.put_log_aside();
+  if (!status) {
+    // The member may need the space.
+    const StorageStatus cleared = clear_directory(files, directory);
+    return StorageError{status.error().message + (cleared ? "" : ". Then: " + cleared.error().message)};
+  }
+  for (const std::string_view path : {storage::identity_path, storage::engine_directory,
+                                      std::string_view("member/trace"), snap_path, reverted_path}) {
+    swap.put_aside(path);
+  }
+  return swap.commit();
+}
+
+StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, const storage::Metadata& metadata) {
+  if (!files.exists(reverted_path)) return std::optional<RevertedMember>();
+  const StorageResult<std::string> bytes = read_file(files, reverted_path);
+  if (!bytes) return bytes.error();
+  const BytesView crc = BytesView(bytes.value()).substr(0, 8);
+  const BytesView body = BytesView(bytes.value()).substr(crc.size());
+  Decoder in(body);
+  const storage::Metadata written{in.tagged<MemberId>(), in.tagged<ClusterId>()};
+  RevertedMember member{{in.u64(), in.u64()}, {}};
+  while (in.ok() && !in.at_end()) {
+    member.members.restore({.id = in.tagged<MemberId>(), .data_id = in.u64(), .version = std::string(in.bytes())});
+  }
+  if (!in.ok() || decode_number(crc) != crc32c_extend(0, body)) {
+    return StorageError{std::string(reverted_path) +
+                        " is damaged; remove it, unless another member still runs MetaStore"};
+  }
+  if (written != metadata) return std::optional<RevertedMember>();
+  return std::optional(std::move(member));
+}
+
+}  // namespace metastore::backup

@@ -1,0 +1,161 @@
+#include "server/commands/stopped_member_posix.h"
+
+#include <sys/fsuid.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "backup/conversion.h"
+#include "backup/file_swap.h"
+#include "backup/reversion.h"
+#include "backup/snapshot_file.h"
+#include "backup/snapshot_writer.h"
+#include "storage/lmdb/engine_lmdb.h"
+#include "storage/recovery.h"
+
+namespace metastore::server {
+namespace {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+using storage::PosixFiles;
+
+/// While it exists, root creates files as the owner of a member's files.
+class AsOwner {
+ public:
+  explicit AsOwner(const std::string& data_dir) {
+    struct stat status{};
+    // A reverted directory has no identity.
+    const bool is_found = ::stat((data_dir + "/" + std::string(storage::identity_path)).c_str(), &status) == 0 ||
+                          ::stat((data_dir + "/member").c_str(), &status) == 0;
+    if (::geteuid() != 0 || !is_found || status.st_uid == 0) return;
+    // Unlike seteuid(2), these calls change only the access to files. Without the capability they do nothing.
+    group_ = static_cast<gid_t>(::setfsgid(status.st_gid));
+    ::setfsuid(status.st_uid);
+    is_changed_ = true;
+  }
+  ~AsOwner() {
+    if (!is_changed_) return;
+    ::setfsuid(0);
+    ::setfsgid(group_);
+  }
+  AsOwner(const AsOwner&) = delete;
+  AsOwner& operator=(const AsOwner&) = delete;
+
+ private:
+  bool is_changed_ = false;
+  gid_t group_ = 0;
+};
+
+/// Locks the directory, and creates none.
+StorageResult<std::unique_ptr<PosixFiles>> open_stopped(const Configuration& member) {
+  for (const std::string& directory : {member.data_dir + "/member", member.wal_dir}) {
+    if (directory.empty()) continue;
+    if (const auto existing = PosixFiles::open_existing(directory); !existing) return existing.error();
+  }
+  auto files = PosixFiles::open_exclusively(member.data_dir);
+  if (!files) return files;
+  const StorageResult<bool> has_moved = files.value()->keep_log_in(member.wal_dir);
+  if (!has_moved) return has_moved.error();
+  if (!has_moved.value()) {
+    return StorageError{"the log is in " + member.data_dir +
+                        ", not in --wal-dir; move it, or leave out the flag everywhere"};
+  }
+  return files;
+}
+
+StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const Configuration& member,
+                                                  ProgressLines& progress) {
+  if (const StorageStatus status = backup::check_log_is_ours(files); !status) return status.error();
+  storage::EnginesLmdb engines(files, member.data_dir,
+                               {.file_bytes_max = member.member.config.limits.engine_file_bytes_max});
+  auto read = backup::read_stopped_member(files, engines, &progress);
+  if (!read) return StorageError{member.data_dir + ": " + read.error().message};
+  return read;
+}
+
+StorageResult<backup::StoppedMember> read_for_snapshot(const Configuration& member, ProgressLines& progress) {
+  const AsOwner owner(member.data_dir);
+  const auto files = open_stopped(member);
+  if (!files) return files.error();
+  if (const StorageStatus status = backup::finish_swap(*files.value()); !status) return status.error();
+  if (backup::belongs_to_etcd(*files.value())) {
+    return StorageError{member.data_dir + " is a data directory of etcd; copy its " +
+                        std::string(storage::etcd_database)};
+  }
+  return read_stopped(*files.value(), member, progress);
+}
+
+StorageStatus write_snapshot(const Image& image, port::Files& files, const std::string& name, ProgressLines& progress) {
+  const auto file = files.open(name, port::OpenMode::create);
+  if (!file) return file.error();
+  if (const StorageStatus status = backup::write_database(image, {}, *file.value(), &progress); !status) return status;
+  if (const StorageStatus status = backup::append_hash(*file.value(), &progress); !status) return status;
+  return file.value()->sync();
+}
+
+}  // namespace
+
+StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLines& progress) {
+  const std::string& data_dir = command.member.data_dir;
+  const AsOwner owner(data_dir);
+  const auto opened = open_stopped(command.member);
+  if (!opened) return opened.error();
+  PosixFiles& files = *opened.value();
+  if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
+  if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
+  const StorageResult<std::string> version =
+      command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;
+  if (!version) return version;
+  if (!backup::can_revert_to(version.value())) {
+    return StorageError{(version.value().empty() ? data_dir + " does not say from which etcd it came"
+                                                 : "there is no way back to etcd " + version.value()) +
+                        "; give --etcd-version 3.5, 3.6 or 3.7"};
+  }
+  auto member = read_stopped(files, command.member, progress);
+  if (!member) return member.error();
+  const std::string summary =
+      "Revision " + std::to_string(member.value().image.applier->store().current_revision().value()) +
+      ", entries that are not known to be committed: " + std::to_string(member.value().tail.size());
+  const StorageResult<std::string> suffix =
+      backup::revert(files, std::move(member).value(), version.value(), &progress);
+  if (!suffix) return StorageError{"cannot revert " + data_dir + ": " + suffix.error().message};
+  return summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
+         ".\nMetaStore's files are kept as " + kept_files(files, suffix.value()) +
+         ". Delete them once etcd serves, and never put them back.\n";
+}
+
+StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines& progress) {
+  const std::filesystem::path path(command.source);
+  const std::string name = path.filename();
+  if (name.empty()) return StorageError{"'" + command.source + "' is not the name of a file"};
+  const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
+  if (!directory) return directory.error();
+  port::Files& files = *directory.value();
+  auto member = read_for_snapshot(command.member, progress);
+  if (!member) return member.error();
+  // The cluster may have acknowledged entries before this member learned of their commit.
+  backup::apply_tail(member.value());
+  const Image& image = member.value().image;
+
+  // As with etcdctl, the file gets its name when it is complete.
+  const std::string part = name + ".part";
+  StorageStatus status = files.exists(part) ? files.remove(part) : Done{};
+  if (status) status = write_snapshot(image, files, part, progress);
+  if (status) status = files.rename(part, name);
+  if (status) status = files.sync_directory("");
+  if (!status) {
+    const StorageStatus removed = files.exists(part) ? files.remove(part) : Done{};
+    return StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
+  }
+  return "Revision " + std::to_string(image.applier->store().current_revision().value()) + ". The log ends at term " +
+         std::to_string(image.applied.term.value()) + ", index " + std::to_string(image.applied.index.value()) +
+         ". Of several members, take the one with the highest term, then the highest index.\nSnapshot saved at " +
+         command.source + "\n";
+}
+
+}  // namespace metastore::server
