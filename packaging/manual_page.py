@@ -15,8 +15,11 @@ metastore \- a replicated key\-value store that replaces etcd
 .RI [ flag ...]
 .br
 .B metastore snapshot
-.RB { status | restore }
+.RB { save | status | restore }
 .I FILE
+.br
+.B metastore revert \-\-data\-dir
+.I DIR
 .br
 .B metastore migrate \-\-from
 .I ETCD_DATA_DIR
@@ -29,10 +32,13 @@ metastore \- a replicated key\-value store that replaces etcd
 .I DIR
 .SH DESCRIPTION
 Serves one member of a cluster, with etcd's v3 API and flags.
+A data directory of etcd is converted at the start.
+.B revert
+gives a stopped member back to etcd,
 .B snapshot
-checks or restores a backup, and
+saves, checks or restores a backup, and
 .B migrate
-takes over the data of a stopped etcd member; both list their flags with \-\-help.
+makes a new cluster of the data of a stopped etcd member; all list their flags with \-\-help.
 .B trace
 copies the flight recorder's trace.
 .B wal dump

@@ -1,10 +1,13 @@
-# What `meson install` adds to the two programs: the systemd unit, its settings, the manual page and the completion of
-# flags in bash.
+# What `meson install` adds to the two programs: the systemd unit, its settings, a unit that can replace etcd's, the
+# manual page and the completion of flags in bash.
 prefix = get_option('prefix')
 settings = prefix / get_option('sysconfdir') / 'default/metastore'
 configure_file(input: 'metastore.service.in', output: 'metastore.service', install: true,
   install_dir: prefix / 'lib/systemd/system',
   configuration: {'PROGRAM': prefix / get_option('bindir') / 'metastore', 'SETTINGS': settings})
+configure_file(input: 'etcd.service.in', output: 'etcd.service', install: true,
+  install_dir: get_option('datadir') / 'metastore',
+  configuration: {'PROGRAM': prefix / get_option('bindir') / 'metastore'})
 meson.add_install_script('install_settings', files('settings'), settings)
 custom_target('manual_page', output: 'metastore.1', capture: true, install: true,
   command: [python, files('manual_page.py'), metastore, settings],

@@ -73,6 +73,25 @@ class Packaging(unittest.TestCase):
             self.assertEqual(0, member.wait(timeout=READY_SECONDS))
         self.assertEqual(["metastore"], os.listdir(state))
 
+    def test_the_unit_in_place_of_etcd_reads_the_settings_of_etcd_and_serves_its_data(self):
+        self.install()
+        self.assertEqual(["metastore.service"], os.listdir(os.path.join(self.place, "usr/lib/systemd/system")))
+        unit = self.read("usr/share/metastore/etcd.service")
+        self.write("etcd.service", re.sub(r"^ExecStart=", f"ExecStart={self.place}", unit, flags=re.MULTILINE))
+        run("systemd-analyze", "verify", "--man=no", os.path.join(self.place, "etcd.service"))
+        debian = os.path.join(ROOT, "build/etcd")
+        if not os.path.isdir(debian):
+            self.skipTest("it needs build/etcd")
+        with open(os.path.join(debian, "lib/systemd/system/etcd.service"), encoding="utf-8") as file:
+            theirs = file.read().replace("%p", "etcd")
+        settings = re.compile(r"^(?:Environment|EnvironmentFile|User|Type)=.*$", re.MULTILINE)
+        self.assertEqual(sorted(settings.findall(theirs)), sorted(settings.findall(unit)))
+        with Server(os.path.join(debian, "usr/bin/etcd")) as member:
+            self.assertEqual((0, "OK\n", ""), etcdctl(member.endpoint, "put", "a", "1"))
+            member.terminate()
+            member.binary = os.path.join(self.place, re.search(r"^ExecStart=/(\S*)", unit, re.MULTILINE)[1])
+            self.assertEqual((0, "a\n1\n", ""), etcdctl(member.start().endpoint, "get", "a"))
+
     def test_a_second_installation_keeps_the_settings(self):
         self.install()
         self.write("etc/default/metastore", "ETCD_NAME=mine\n")
