@@ -95,29 +95,30 @@ struct Crowd {
   std::vector<std::unique_ptr<TestClient>> floods;
 };
 
-TEST_CASE("after a small request the others rest, but for no more than their share of the time") {
+TEST_CASE("the others rest while a small request is under way, but for no more than their share of the time") {
   const Limits limits;
-  const auto rested_of_10000_us = [&](int interval_us) {
+  const auto rested_percent = [&](int interval_us, int answered_after_us) {
     ReadScheduler scheduler(limits);
     scheduler.queue(2, ReadScheduler::Waiting::arrived);
-    scheduler.begin_turn(Instant() + Duration::seconds(1));
-    scheduler.charge(limits.turn_read_bytes);
     int rested_us = 0;
-    for (int us = 0; us < 10'000; ++us) {
+    for (int us = 0; us < 500'000; us += 10) {
       const Instant now = Instant() + Duration::seconds(1) + Duration::microseconds(us);
       if (us % interval_us == 0) REQUIRE(scheduler.admits(1, true, 100, now));
+      if (us % interval_us == answered_after_us) scheduler.on_answered(1, now);
       scheduler.begin_turn(now);
       const auto share = scheduler.share_of_front(false);
-      if (!share.has_value()) ++rested_us;
-      if (share.has_value()) REQUIRE(*share == limits.light_read_bytes);
-      if (share.has_value()) REQUIRE(scheduler.share_of_front(true) == limits.turn_read_bytes);
+      rested_us += share.has_value() ? 0 : 10;
+      if (!share.has_value()) continue;
+      REQUIRE(*share == limits.light_read_bytes);
+      REQUIRE(scheduler.share_of_front(true) == limits.turn_read_bytes);
+      scheduler.charge(*share);
     }
-    return rested_us;
+    return (rested_us + 2'500) / 5'000;
   };
-  CHECK(rested_of_10000_us(5'000) == 2 * 200);
-  // The first millisecond of rest was saved before.
-  CHECK(rested_of_10000_us(50) > 5'000);
-  CHECK(rested_of_10000_us(50) <= 6'000);
+  CHECK(rested_percent(1'000, 50) == 15);
+  CHECK(rested_percent(5'000, 400) == 10);
+  // The first 4 ms of rest were saved before.
+  CHECK(rested_percent(500, 450) == 51);
 }
 
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {

@@ -133,6 +133,7 @@ void Gateway::flush_all() {
 std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_max) {
   connection.waits_for_flush = false;
   const std::uint64_t written_bytes = connection.flush(bytes_max);
+  if (written_bytes > 0) reads_.on_answered(connection.number(), loop_.now());
   if (connection.is_gone()) {
     // A connection ends in a callback of the loop, never in its own flush, so to_flush_ does not point to it.
     ASSERT(!connection.waits_for_flush);

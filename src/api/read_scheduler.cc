@@ -9,10 +9,13 @@ namespace {
 /// After a small request its client is expected to send the next one within this time. Meanwhile other connections are
 /// read in small pieces, because the next small request waits for the last piece.
 constexpr Duration interactive_time = Duration::milliseconds(10);
-/// After a small request the others rest this long, so that it has the loop to itself.
-constexpr Duration rest_time = Duration::microseconds(200);
+/// After a small request the others rest until it is answered, so that it has the loop to itself, but no longer than
+/// this.
+constexpr Duration rest_time_max = Duration::milliseconds(2);
+/// The rest ends this long after the answer, because the next request may follow at once.
+constexpr Duration rest_after_answer = Duration::microseconds(100);
 /// Rest that small requests have not used is saved up to this much.
-constexpr Duration saved_rest_max = Duration::milliseconds(1);
+constexpr Duration saved_rest_max = Duration::milliseconds(4);
 /// The others rest only after so many bytes without a pause. So the first request of a new client does not wait.
 constexpr std::uint64_t short_burst_bytes = 32'768;
 
@@ -29,9 +32,15 @@ bool ReadScheduler::admits(std::uint64_t connection, bool has_asked, std::uint64
   const auto percent = static_cast<std::int64_t>(std::min<std::uint64_t>(limits_.light_share_percent, 90));
   saved_rest_ = std::min(saved_rest_max, saved_rest_ + std::min(passed, interactive_time) * percent / 100);
   const Instant from = std::max(now, rest_until_);
-  rest_until_ = std::min(now + rest_time, from + saved_rest_);
+  rest_until_ = std::min(now + rest_time_max, from + saved_rest_);
   saved_rest_ = saved_rest_ - (rest_until_ - from);
   return true;
+}
+
+void ReadScheduler::on_answered(std::uint64_t connection, Instant now) {
+  const Instant end = now + rest_after_answer;
+  if (connection != interactive_.connection || end >= rest_until_) return;
+  saved_rest_ = saved_rest_ + (std::exchange(rest_until_, end) - end);
 }
 
 bool ReadScheduler::yields(std::uint64_t connection, Instant now) const {

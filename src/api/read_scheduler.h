@@ -1,6 +1,6 @@
 // Decides which connections are read from, and how much, in a turn of the loop. Small requests are served before large
 // ones: bytes of a client that sends little are looked at as they arrive, everything else waits for its share of a
-// turn. The others also rest for a moment after each small request, but never for more than a share of the time. It
+// turn. The others also rest while a small request is under way, but never for more than a share of the time. It
 // sees connections as numbers and reads no bytes itself.
 #ifndef METASTORE_API_READ_SCHEDULER_H_
 #define METASTORE_API_READ_SCHEDULER_H_
@@ -28,6 +28,8 @@ class ReadScheduler {
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise the connection must be queued.
   /// `has_asked`: it has made a request before.
   bool admits(std::uint64_t connection, bool has_asked, std::uint64_t bytes, Instant now);
+  /// The connection has been sent an answer.
+  void on_answered(std::uint64_t connection, Instant now);
   /// Requires: the connection is not queued.
   void queue(std::uint64_t connection, Waiting waiting);
 
