@@ -177,11 +177,12 @@ class Attack(attacks.Attack):
 
 
     def transactions_of_lists(self):
-        """Transactions of 128 lists or 128 comparisons of all keys. Half of them also put a key."""
+        """Transactions of 128 lists or 128 comparisons of all keys. Half of them go through the log."""
         if len(self.open) >= 60:
             self.close()
-        put = field(2, field(2, field(1, b"mine")))
-        kinds = (LIST_ALL * 127, COMPARE_ALL * 128, LIST_ALL * 127 + put, COMPARE_ALL * 128 + put)
+        # Deleting a missing key adds no revision to those that the healthy client counts.
+        write = field(2, field(3, field(1, b"mine")))
+        kinds = (LIST_ALL * 127, COMPARE_ALL * 128, LIST_ALL * 127 + write, COMPARE_ALL * 128 + write)
         self.send(self.connect(4096), greeting(0x7FFFFFFF) + b"".join(
             call(2 * i + 1, b"/etcdserverpb.KV/Txn", kinds[i % 4]) for i in range(16)))
 
