@@ -29,9 +29,13 @@ constexpr Duration patience = Duration::seconds(3);
 
 /// Answers with the configured addresses, or that there are none. Questions in `silent` get no answer.
 struct NameServer {
-  explicit NameServer(LoopAsio& loop) : socket(loop.context(), {boost::asio::ip::address_v4::loopback(), 0}) {
-    tcp::endpoint same(boost::asio::ip::address_v4::loopback(), socket.local_endpoint().port());
-    stream_acceptor.emplace(loop.context(), same);
+  explicit NameServer(LoopAsio& loop) : socket(loop.context(), udp::v4()) {
+    // A port that is free for one protocol may be taken for the other.
+    for (boost::system::error_code error = boost::asio::error::address_in_use; error;) {
+      REQUIRE(error == boost::asio::error::address_in_use);
+      stream_acceptor.emplace(loop.context(), tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
+      socket.bind({boost::asio::ip::address_v4::loopback(), stream_acceptor->local_endpoint().port()}, error);
+    }
     receive();
     accept();
   }
