@@ -5,6 +5,7 @@ Scale 1 has the sizes at which users met the former limits. The default has a te
 --older runs only the test of a cluster with that released version."""
 
 import argparse
+import http.client
 import json
 import os
 import sys
@@ -142,7 +143,8 @@ class OneMember(unittest.TestCase):
         self.assertTrue(values == [b64(VALUE.decode())] * 2 * LARGE)
 
     def test_a_list_that_pins_too_much_is_ended_and_the_log_says_why(self):
-        with self.assertRaisesRegex(Exception, "IncompleteRead|reset"):
+        # A list that cannot be finished must not look complete.
+        with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
             self.read_across_a_compaction(self.start(",pinned_bytes_max=1000000"))
         wait_until(lambda: "pinned_bytes_max" in self.server.log().partition("a limit was reached")[2])
 

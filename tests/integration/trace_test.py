@@ -127,7 +127,9 @@ class OneMember(unittest.TestCase):
             if number == 27:
                 server.terminate()
                 server.start()
-            self.load(1_000)
+            self.load(300)
+            # Compacted records count toward the size too. Most of it must be left to the log.
+            self.http.put_all([f"new/{number}"], "v" * 200_000)
             self.compact()
         server.terminate()
         files, links = (sorted(self.folder.glob(name + "/*.trace")) for name in ("ring", "wal"))
