@@ -173,8 +173,8 @@ class Server {
     if (!has_moved) return has_moved.error().message;
     if (!has_moved.value()) logger_.log({{LogLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
     directory_ = std::make_unique<Directory>(std::move(files).value(), configuration_);
-    const Step taken = take_over(configuration_, !has_moved.value(),
-                                 {loop_, network_, logger_, *directory_->files, directory_->engines});
+    Step taken = take_over(configuration_, !has_moved.value(),
+                           {loop_, network_, logger_, *directory_->files, directory_->engines});
     if (!taken) return taken;
     const auto has_data = storage::holds_member(*directory_->files);
     if (!has_data) return has_data.error().message;

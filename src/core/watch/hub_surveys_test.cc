@@ -51,7 +51,8 @@ TEST_CASE("a large revision is one message for each watcher, with that watcher's
     CHECK(reader.flush().size() == 4);
   }
   auto responses = reader.read();
-  std::ranges::stable_sort(responses, {}, &etcdserverpb::WatchResponse::watch_id);
+  // Each watcher has one response, so this is a total order.
+  std::ranges::sort(responses, {}, &etcdserverpb::WatchResponse::watch_id);
   CHECK(described(responses) ==
         "0: put a@3 was v delete e@3 was v delete f@3 was v put b@3 was v header@3\n"
         "1: put a@3 put b@3 header@3\n"

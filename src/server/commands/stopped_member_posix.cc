@@ -108,7 +108,7 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   PosixFiles& files = *opened.value();
   if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
   if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
-  const StorageResult<std::string> version =
+  StorageResult<std::string> version =
       command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;
   if (!version) return version;
   if (!backup::can_revert_to(version.value())) {
