@@ -108,7 +108,7 @@ class ManySeeds(unittest.TestCase):
         result = run("swarm", "--seeds", "1..300")
         self.assertEqual(result.returncode, 0, result.stdout)
         self.assertIn("judged: O4 replies", result.stdout)
-        self.assertIn("members of two releases  <- absent", result.stdout)
+        self.assertIn("fault: downgrades  <- absent", result.stdout)
         few = run("swarm", "--seeds", "1..2")
         self.assertEqual(few.returncode, 1)
         self.assertIn("<- never", few.stdout)
