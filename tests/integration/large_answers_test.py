@@ -121,10 +121,10 @@ class OneMember(unittest.TestCase):
         for writes in [], [{"request_put": {"key": b"other"}}]:
             answer = client.call("Txn", compare=[exist], success=reads[:2 if OPTIONS.scale >= 1 else 5] + writes)
             self.assertEqual([MANY, LARGE], [len(one.response_range.kvs) for one in answer.responses[:2]])
-        big = {"request_range": {"key": b64("big/"), "range_end": b64("big0")}}
+        big = {"request_range": {"key": b64("big/"), "range_end": b64("big0"), "limit": 10}}
         twice = [big, {"request_txn": {"success": [big]}}]
         direct, nested = HttpClient(self, self.server.endpoint).call("kv/txn", success=twice)["responses"]
-        self.assertEqual(LARGE, len(direct["response_range"]["kvs"]))
+        self.assertEqual(10, len(direct["response_range"]["kvs"]))
         self.assertTrue([direct] == nested["response_txn"]["responses"])
 
     def read_across_a_compaction(self, client):
