@@ -123,8 +123,10 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
   parts_.proposals.repeat_forward(now);
-  if (auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at())) {
-    parts_.proposals.append(now, *std::move(taken), effects);
+  // A large transaction goes on when its call has timed out, and the next one must still wait for it.
+  if (!state_.applier->is_half_applied()) {
+    auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at());
+    if (taken.has_value()) parts_.proposals.append(now, *std::move(taken), effects);
   }
   parts_.compactions.propose_if_due(now, effects);
   parts_.space.raise_if_wanted(now, effects);

@@ -102,6 +102,21 @@ TEST_CASE("a transaction is unbounded once all members know that rule") {
   }
 }
 
+TEST_CASE("the next large transaction waits for one that is applied after its call has timed out") {
+  Crowded driver;
+  driver.rest_and_settle();
+  const Instant deadline = driver.now + Duration::milliseconds(1);
+  driver.turn_and_write({driver.request(1, kv::Method::txn, large("a", true, 50), deadline),
+                         driver.request(2, kv::Method::txn, large("b", true))});
+  driver.turn();
+  REQUIRE(driver.error(1) == ErrorCode::deadline_exceeded);
+  REQUIRE(driver.replica.applier().is_half_applied());
+  CHECK(driver.replica.raft().last_index() == driver.replica.status().applied_index.next());
+  driver.settle();
+  driver.rest_and_settle();
+  CHECK(driver.answered(2, 3) == 1);
+}
+
 TEST_CASE("a large transaction that timed out is not applied") {
   Crowded driver;
   const Instant deadline = driver.now + Duration::milliseconds(10);
