@@ -7,6 +7,18 @@ descriptors = custom_target('descriptors', output: 'descriptors.pb', depend_file
 schema_tables = custom_target('schema_tables', input: ['json/schema_tables.py', descriptors],
   output: 'schema_tables.cc', command: [python, '@INPUT@', '@OUTPUT@'])
 
+# A library of its own, so that a change of the page compiles nothing else.
+console_page = []
+foreach name : ['bytes.js', 'chart.js', 'client.js', 'cluster.js', 'cluster_view.js', 'console.css',
+  'difference.js', 'dom.js', 'format.js', 'icon.svg', 'index.html', 'key_view.js', 'lease_views.js',
+  'levels.js', 'load_view.js', 'main.js', 'protobuf.js', 'refresh.js', 'tree_view.js', 'treemap.js',
+  'value.js', 'watch_view.js']
+  console_page += files('console/page' / name)
+endforeach
+console_files_lib = static_library('console_files', include_directories: root_inc, dependencies: cold_dep,
+  sources: custom_target('console_files', input: ['console/embed_files.py', console_page], output: 'console_files.cc',
+    command: [python, '@INPUT@', '@OUTPUT@']))
+
 api_lib = static_library('api', schema_tables,
   'call_counts.cc', 'call_table.cc', 'client_connection.cc', 'gateway.cc', 'health.cc', 'memory_budget.cc',
   'read_scheduler.cc', 'stalled_clients.cc', 'store_messages.cc', 'grpc/grpc.cc', 'grpc/gzip.cc', 'grpc/http2_calls.cc',
@@ -15,9 +27,9 @@ api_lib = static_library('api', schema_tables,
   'http/http2_session_room.cc', 'http/http_access.cc',
   'http/http_call.cc', 'http/http_exchange.cc', 'http/http_message.cc', 'http/request_head.cc', 'http/web_socket.cc',
   'json/json_gateway.cc', 'json/json_reader.cc', 'json/json_scanner.cc', 'json/json_writer.cc', 'keys/key_call.cc',
-  'keys/key_request.cc', 'locks/lock_recipes.cc', 'locks/lock_service.cc',
+  'keys/key_request.cc', 'locks/lock_recipes.cc', 'locks/lock_service.cc', 'console/console.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep],
-  override_options: 'unity_size=48')
+  link_whole: console_files_lib, override_options: 'unity_size=48')
 api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep, absl_dep, nghttp2_dep, zlib_dep])
 
 if part == 'all' or part == 'checked'

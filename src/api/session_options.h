@@ -38,6 +38,7 @@ struct SessionOptions {
   Duration closing_timeout = Duration::seconds(5);  ///< For the client to close its side after ours.
   bool serves_json = true;                          ///< The routes under /v3/ (--enable-grpc-gateway).
   bool serves_keys = true;                          ///< The routes under /keys/ (--enable-keys-routes).
+  bool serves_console = false;                      ///< The page under /console/ (--console).
   /// Origins whose pages may use the HTTP routes (--cors). Empty or with "*": all, unless `serves_json` is off.
   std::vector<std::string> allowed_origins = {};
   /// Host names that an HTTP request without TLS may have (--host-whitelist). Empty or with "*": all.

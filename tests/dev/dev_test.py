@@ -105,7 +105,7 @@ class Dev(unittest.TestCase):
         self.assertEqual(status, 0)
         self.assertFalse([call for call in calls if call.startswith("apt-get")])
         self.assertIn("-Dpart=product", calls[0])
-        self.assertIn("member --name a\n", output)
+        self.assertIn("member --console --name a\n", output)
 
     def test_the_line_about_what_to_type_next_follows_the_address(self):
         self.stand_in("build/gcc/src/metastore", "#!/usr/bin/env bash\n")
@@ -118,6 +118,16 @@ class Dev(unittest.TestCase):
             _, output, _ = self.dev("run", *words, **environment)
             self.assertIn(f"etcdctl --endpoints={address} put greeting hello", output)
         self.assertNotIn("etcdctl", self.dev("run", "--version")[1])
+
+    def test_the_console_is_turned_on_and_its_address_printed_unless_the_words_rule_it_out(self):
+        self.stand_in("build/gcc/src/metastore", '#!/usr/bin/env bash\necho "member $*"\n')
+        self.assertIn("The console: http://127.0.0.1:2379/console/\n", self.dev("run", "--tls-min-version=TLS1.3")[1])
+        self.assertIn("https://a:5/console/\n", self.dev("run", "--listen-client-urls=https://a:5")[1])
+        self.assertIn("http://127.0.0.1:9123/console/\n", self.dev("cluster")[1])
+        for words in ["snapshot", "status"], ["--version"], ["--config-file", "a"], ["--console=false"]:
+            output = self.dev("run", *words)[1]
+            self.assertIn(f"member {' '.join(words)}\n", output)
+            self.assertNotIn("/console/", output)
 
     def test_a_directory_that_holds_the_tests_stays_as_it_is(self):
         self.stand_in("build/gcc/src/metastore", "#!/usr/bin/env bash\n")
@@ -173,7 +183,7 @@ class Dev(unittest.TestCase):
         self.assertEqual(status, 0)
         self.assertEqual(sorted(call for call in calls if call.startswith("member")),
                          [f"member --id={n} --cluster={peers} --grpc-addr=127.0.0.1:{9120 + n} "
-                          f"--data-dir=build/cluster/m{n} --log-level=debug" for n in (1, 2, 3)])
+                          f"--data-dir=build/cluster/m{n} --console --log-level=debug" for n in (1, 2, 3)])
         self.assertIn("ETCDCTL_ENDPOINTS=127.0.0.1:9121,127.0.0.1:9122,127.0.0.1:9123\n", output)
 
     def test_an_unknown_command_is_refused_with_the_usage(self):

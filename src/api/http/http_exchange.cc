@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/client_connection.h"
+#include "api/console/console.h"
 #include "api/http/http_access.h"
 #include "api/http/web_socket.h"
 
@@ -32,12 +33,16 @@ void HttpExchange::begin(HttpRequest request, Instant now) {
   if (!connection.is_encrypted()) {
     if (const auto refusal = refuse_host(request, options)) return respond(*refusal);
   }
-  cors_headers_ = cors_headers(request, options);
+  access_headers_ = access_headers(request, options);
   if (request.method == "OPTIONS") return respond({});
   const bool is_json = options.serves_json && is_json_path(request.target);
   const bool is_keys = options.serves_keys && request.target.starts_with(keys_path);
-  if (!is_json && !is_keys) return answer_page(request);
-  if (const auto refusal = refuse_origin(request, options)) return respond(*refusal);
+  const bool is_console = options.serves_console && is_console_path(request.target);
+  const bool is_accounting = request.target.starts_with(accounting_path);
+  if (!is_json && !is_keys && !is_console && !is_accounting) return answer_page(request);
+  if (const auto refusal = refuse_origin(request, options, connection.is_encrypted())) return respond(*refusal);
+  if (is_console) return respond(console_response(request));
+  if (is_accounting) return answer_page(request);
   is_json ? call_json(request, now) : call_keys(request, now);
 }
 
@@ -105,7 +110,7 @@ void HttpExchange::send_requests(Http1Session* web_socket) {
 
 ResponseParts HttpExchange::take_response(std::uint64_t bytes_max) {
   if (call_) call_->write(std::min(bytes_max, context_.options.limits.connection_write_bytes));
-  if (response_.head) response_.head->headers += std::exchange(cors_headers_, {});
+  if (response_.head) response_.head->headers += std::exchange(access_headers_, {});
   return std::exchange(response_, {.has_begun = response_.has_begun});
 }
 

@@ -73,7 +73,7 @@ class HttpExchange final : public port::CallSink {
 
   const ConnectionContext& context_;
   port::Task& on_ready_;
-  std::string cors_headers_;
+  std::string access_headers_;
   std::optional<HealthCheck> check_;
   RequestId probe_;
   std::optional<HttpCall> call_;

@@ -400,8 +400,12 @@ Verdict read_member_flags(const Flags& flags, const Limits& defaults, Configurat
                      .keepalive_timeout = flags.grpc_keepalive_timeout,
                      .serves_json = flags.enable_grpc_gateway,
                      .serves_keys = flags.enable_keys_routes,
+                     .serves_console = flags.console && flags.enable_grpc_gateway,
                      .allowed_origins = list_of(flags.cors),
                      .allowed_hosts = list_of(flags.host_whitelist)};
+  if (flags.console && !flags.enable_grpc_gateway) {
+    configuration.warnings.emplace_back("--console is ignored: the page needs --enable-grpc-gateway");
+  }
   member.logins = {flags.client_cert_auth, auth.value().token_ttl};
   if (flags.metrics == "extensive") member.metrics_detail = MetricsDetail::extensive;
   member.tuning = tuning.value();

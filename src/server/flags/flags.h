@@ -205,6 +205,7 @@ using FlagDuration = Duration;
   X(FlagText, client_cert_allowed_cn, "client-cert-allowed-cn", "",                                                  \
     "Serve only clients with one of these common names.")                                                            \
   X(FlagBoolean, enable_keys_routes, "enable-keys-routes", "true", "Serve the routes under /keys/.")                 \
+  X(FlagBoolean, console, "console", "false", "Serve the console, a web page, at /console/ on the client port.")     \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \

@@ -1,0 +1,98 @@
+// The cluster at a glance: its state, what stands out, rates and latencies, and its members.
+
+import {fromPercent, fromText} from './bytes.js';
+import {charts} from './chart.js';
+import {accounting} from './client.js';
+import {cluster} from './cluster.js';
+import {address, bar, h, name, note, panel, prefixLink, table, tag} from './dom.js';
+import {count, duration, percent, plural, rate, size} from './format.js';
+import {clientName} from './load_view.js';
+import {live, load, repeat} from './refresh.js';
+
+const tile = (title, value, ...details) =>
+  h('section.panel.tile', {'aria-label': title}, h('h2', title), h('div.figure', value), h('div.quiet', details));
+const memberName = member => member.name ? name(fromText(member.name)) : h('span.quiet', 'not started');
+
+function stateTiles(facts) {
+  const voters = facts.members.filter(member => !member.is_learner);
+  const leader = facts.members.find(member => member.id === facts.leader_id);
+  const reached = voters.filter(member => member.is_connected).length;
+  const used = facts.size_bytes / facts.quota_bytes;
+  const tone = used > 0.9 ? 'bad' : used > 0.7 ? 'warn' : '';
+  const alarms = [...new Set(facts.alarms.map(({alarm}) => alarm))];
+  return [
+    tile('Leader', leader ? memberName(leader) : facts.leader_id ?? h('span.bad', 'none'), `term ${count(facts.term)}`,
+      cluster.isRoot && [' · ', h(reached < voters.length ? 'span.bad' : 'span',
+        `${reached} of ${plural(voters.length, 'voter')} reached`)]),
+    tile('Alarms', alarms.length ? h('span.bad', alarms.join(', ')) : 'none',
+      cluster.isRoot && `${plural(facts.proposals_pending, 'write')} under way`),
+    tile('Size', [size(facts.size_bytes), facts.quota_bytes && bar(used, tone)],
+      facts.quota_bytes ? `${percent(used)} of ${size(facts.quota_bytes)}` : 'no quota',
+      ` · ${size(facts.size_in_use_bytes)} in use`),
+    cluster.isRoot && tile('Keys', count(facts.keys), 'history of ',
+      plural(facts.revision - Math.max(facts.compact_revision, 1), 'revision')),
+    cluster.isRoot && tile('Connections', count(facts.connections),
+      `${plural(facts.watchers, 'watcher')} · ${plural(facts.leases, 'lease')}`)];
+}
+
+/** The first row of each table of the load. */
+async function firstRows() {
+  const top = await accounting('top', {limit: 5});
+  const seconds = top.window_us / 1e6;
+  const traffic = row => row.received_bytes + row.sent_bytes;
+  const loadOf = row => row && `${rate(row.requests / seconds)}/s · ${size(traffic(row) / seconds)}/s · ` +
+    `${percent(traffic(row) / (traffic(top.total) || 1))} of the traffic`;
+  const prefix = row => row ? prefixLink(fromPercent(row.prefix)) : '–';
+  const [client] = top.clients, [watcher] = top.watchers;
+  const busiest = top.prefixes.find(row => row.prefix), largest = top.largest.find(row => row.prefix);
+  const toLoad = row => h('a', {href: address('load')}, clientName(row));
+  const lags = watcher?.lag_revisions > 0;
+  return [
+    tile('Heaviest client', client ? toLoad(client) : '–', loadOf(client)),
+    tile('Busiest prefix', prefix(busiest), loadOf(busiest)),
+    tile('Largest prefix', prefix(largest),
+      largest && `${size(largest.live_bytes + largest.history_bytes)} · ${plural(largest.keys, 'key')}`),
+    tile('Slowest watcher', lags ? toLoad(watcher) : '–',
+      lags ? `${plural(watcher.lag_revisions, 'revision')} behind` : 'none lags')];
+}
+
+async function graphs(element) {
+  const rates = await accounting('rates');
+  const line = (label, values, tone) => ({label, values, tone});
+  const latency = values => values.map(us => us ? us / 1e6 : null);
+  return charts(element, [
+    {title: 'Requests/s', format: rate, least: 2, series: [line('reads', rates.reads, 'color0'),
+      line('writes', rates.writes, 'color1'), line('errors', rates.errors, 'bad')]},
+    {title: 'Latency', format: duration, least: 0.001,
+      series: [line('median', latency(rates.p50_us), 'color0'), line('p99', latency(rates.p99_us), 'color2')]},
+    {title: 'Traffic/s', format: size, base: 1024, least: 2048,
+      series: [line('out', rates.sent_bytes, 'color0'), line('in', rates.received_bytes, 'color1')]},
+  ], {endMs: rates.end_ms, stepMs: rates.step_ms, points: Math.max(rates.reads.length, 60)});
+}
+
+function members(facts) {
+  const isSelf = member => member.id === facts.member_id;
+  const link = member => isSelf(member) ? h('span.quiet', 'this member')
+    : member.is_connected ? tag('connected', 'good') : tag('unreachable', 'bad');
+  // A member chooses its URLs, so only those of the web become links.
+  const url = text => /^https?:\/\//.test(text)
+    ? h('a', {href: text.replace(/\/?$/, '/console/'), rel: 'noreferrer'}, name(fromText(text))) : name(fromText(text));
+  const columns = [
+    ['Name', member => h('strong', memberName(member))],
+    ['Role', member => member.id === facts.leader_id ? tag('leader', 'good') : member.is_learner ? 'learner' : 'voter'],
+    ...cluster.isRoot ? [['Link', link],
+      ['Lag, entries', member => member.lag_entries === null ? '–' : count(member.lag_entries), 'number']] : [],
+    ['Id', member => h('span.name.quiet', member.id)],
+    ['Client URLs', member => member.client_urls.map(text => [url(text), ' ']), 'wide']];
+  const knowsLag = !cluster.isRoot || facts.leader_id === facts.member_id;
+  return panel('Members', `${knowsLag ? '' : 'Only the leader knows all lags · '}cluster ${facts.cluster_id}`,
+    table(columns, facts.members, 'A learner does not list the members.'));
+}
+
+export function clusterView(_, signal) {
+  const plots = h('div.tiles.charts');
+  if (cluster.isRoot) repeat(signal, () => load(plots, () => graphs(plots)));
+  return [live('div.tiles', signal, () => stateTiles(cluster.facts)),
+    cluster.isRoot ? [live('div.tiles.names', signal, firstRows), plots] : note('Load and graphs need the role root.'),
+    live('div', signal, () => members(cluster.facts))];
+}

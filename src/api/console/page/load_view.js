@@ -1,0 +1,80 @@
+// The tables of `metastore top`: who loads this member, where, who lags, and what was slow.
+
+import {fromPercent} from './bytes.js';
+import {accounting} from './client.js';
+import {address, bar, h, name, panel, prefixLink, table} from './dom.js';
+import {clock, count, duration, plural, rate, size} from './format.js';
+import {live} from './refresh.js';
+
+const windows = {10: '10 s', 60: '1 min', 300: '5 min'};
+const waits = ['queue', 'leader', 'disk', 'quorum', 'apply', 'answer'];
+
+export function clientName({user, certificate, address: host}) {
+  const names = [...new Set([user, certificate])].filter(Boolean).map(text => [name(fromPercent(text)), ' ']);
+  return [names, h(names.length ? 'span.name.quiet' : 'span.name', host)];
+}
+
+const prefixName = ({prefix}) => prefix ? prefixLink(fromPercent(prefix)) : h('span.quiet', '(other)');
+const alarming = (value, text) => h(value > 0 ? 'span.bad' : 'span.quiet', text);
+
+function loadColumns({total, window_us: windowUs}) {
+  const aSecond = sum => sum / (windowUs / 1e6);
+  // The order of the tables.
+  const weight = row => row.received_bytes + row.sent_bytes + 1024 * row.requests;
+  return [
+    ['Share', row => bar(weight(row) / weight(total))],
+    ['Requests/s', row => rate(aSecond(row.requests)), 'number'],
+    ['In/s', row => size(aSecond(row.received_bytes)), 'number'],
+    ['Out/s', row => size(aSecond(row.sent_bytes)), 'number'],
+    ['Errors', row => alarming(row.errors, count(row.errors)), 'number'],
+    ['Mean time', row => duration(row.time_us / (row.requests || 1) / 1e6), 'number']];
+}
+
+function clients(top) {
+  const ports = ({connections}) => connections.map(one => /:\d+$/.exec(one.address)?.[0]).filter(Boolean).join(' ');
+  const columns = [['Client', clientName, 'half'], ['Busiest ports', row => h('span.name.quiet', ports(row)), 'half']];
+  return panel('Clients', '', table([...columns, ...loadColumns(top)], top.clients, 'No requests.'));
+}
+
+function largest({largest: rows}) {
+  const bytes = row => row.live_bytes + row.history_bytes;
+  const sum = rows.reduce((before, row) => before + bytes(row), 0);
+  return panel('Largest prefixes', '', table([['Prefix', prefixName, 'wide'], ['Share', row => bar(bytes(row) / sum)],
+    ['Keys', row => count(row.keys), 'number'], ['Live', row => size(row.live_bytes), 'number'],
+    ['History', row => size(row.history_bytes), 'number']], rows, 'The store is empty.'));
+}
+
+const watchers = top => panel('Watchers', '', table([
+  ['Client', clientName, 'half'],
+  ['Furthest behind', row => row.key && prefixLink(fromPercent(row.key)), 'half'],
+  ['Watchers', row => count(row.watchers), 'number'],
+  ['Lag', row => alarming(row.lag_revisions, plural(row.lag_revisions, 'revision')), 'number'],
+  ['Unsent', row => size(row.unsent_bytes), 'number']], top.watchers, 'Nobody watches.'));
+
+function slowest({slowest: rows}) {
+  const longest = Math.max(...rows.map(row => row.time_us));
+  const stages = row => h('span.stages', waits.map((wait, at) => h(`span.color${at}`, {
+    style: `width: ${100 * row.waits_us[wait] / longest}%`, title: `${wait}: ${duration(row.waits_us[wait] / 1e6)}`})));
+  const mostly = row => waits.reduce((most, wait) => row.waits_us[wait] > row.waits_us[most] ? wait : most);
+  return panel('Slowest requests', waits.map((wait, at) => h(`span.legend.color${at}`, wait)), table([
+    ['Ended', row => clock(row.ended_ms), 'quiet'], ['Method', row => row.method],
+    ['Prefix', row => row.prefix && prefixName(row), 'half'], ['Client', clientName, 'half'],
+    ['Status', row => alarming(row.status !== 'OK', row.status)],
+    ['Time', row => duration(row.time_us / 1e6), 'number'], ['Mostly', mostly], ['Where it waited', stages]],
+  rows, 'No request was slow.'));
+}
+
+export function loadView({seconds}, signal) {
+  if (!Object.hasOwn(windows, seconds)) seconds = '60';
+  const tables = async () => {
+    const top = await accounting('top', {seconds, limit: 10});
+    return [clients(top),
+      panel('Busiest prefixes', '', table([['Prefix', prefixName, 'wide'], ...loadColumns(top)], top.prefixes,
+        'No requests.')),
+      h('div.columns', largest(top), watchers(top)), slowest(top)];
+  };
+  const choice = Object.entries(windows).map(([length, label]) =>
+    h('a.button', {href: address('load', {seconds: length}), 'aria-current': length === seconds && 'true'}, label));
+  return [h('div.title', h('h1', 'Load of this member'), h('span.choice', choice)),
+    live('div.stack', signal, tables, 'This view needs the role root.')];
+}

@@ -1,0 +1,147 @@
+// The frame around the views: addresses, the state of the member, the login and the keyboard.
+
+import {fromNotation, fromText} from './bytes.js';
+import {call, session, setSession, signIn} from './client.js';
+import {cluster, readCluster} from './cluster.js';
+import {clusterView} from './cluster_view.js';
+import {address, button, h, name, tag, update} from './dom.js';
+import {clock, count} from './format.js';
+import {keyView} from './key_view.js';
+import {leasesView, locksView} from './lease_views.js';
+import {loadView} from './load_view.js';
+import {explain, problem, refreshing, repeat} from './refresh.js';
+import {treeView} from './tree_view.js';
+import {watchView} from './watch_view.js';
+
+/** Each takes its parameters and a signal that ends it, and returns its elements. */
+const views = new Map([['cluster', clusterView], ['load', loadView], ['keys', treeView], ['key', keyView],
+  ['watch', watchView], ['leases', leasesView], ['locks', locksView]]);
+const tabs = ['cluster', 'load', 'keys', 'watch', 'leases', 'locks'];
+const alarmEffects = {NOSPACE: 'The store is over its quota, and refuses to grow.',
+  CORRUPT: 'The data of a member differs from that of the others, and all writes are refused.'};
+const tokenRenewalMs = 30000;
+
+const element = id => document.getElementById(id);
+const titleOf = tab => tab[0].toUpperCase() + tab.slice(1);
+let ending = new AbortController();
+let trouble = null, answeredAt = null;
+
+function showView() {
+  ending.abort();
+  ending = new AbortController();
+  const [, asked, query] = /^#?([^?]*)(.*)/.exec(location.hash);
+  const view = views.has(asked) ? asked : tabs[0];
+  const parameters = [...new URLSearchParams(query)].map(([key, value]) => [key, fromNotation(value)]);
+  update(element('views'), tabs.map(tab =>
+    h('a', {href: address(tab), 'aria-current': tab.startsWith(view) && 'page'}, titleOf(tab))));
+  if (!cluster.facts) return;
+  const content = views.get(view)(Object.fromEntries(parameters), ending.signal);
+  element('view').replaceChildren(h(`div.stack.${view}`, content));
+  element('view').focus({preventScroll: true});
+}
+
+function showState() {
+  const {facts} = cluster;
+  const self = facts?.members.find(member => member.id === facts.member_id);
+  const role = trouble ? tag('no answer', 'bad') : !facts?.leader_id ? tag('no leader', 'bad')
+    : tag(facts.leader_id === facts.member_id ? 'leader' : self?.is_learner ? 'learner' : 'follower', 'good');
+  const user = session.user ? [name(fromText(session.user)), button('Sign out', signOut)]
+    : facts?.is_auth_enabled && [h('span.quiet', 'by certificate'), button('Sign in', askForLogin)];
+  update(element('state'), facts && [h('strong', name(fromText(self?.name ?? facts.member_id))), role,
+    h('span.quiet', `revision ${count(facts.revision)}`),
+    button('Pause', togglePause, {'aria-pressed': String(refreshing.isPaused)}), user]);
+  const banner = (tone, title, ...text) => h(`p.banner.${tone}`, h('strong', title), ' ', text);
+  update(element('banners'),
+    trouble && banner('bad', explain(trouble), answeredAt && `What you see is from ${clock(answeredAt)}.`),
+    facts && !facts.leader_id && banner('bad', 'No quorum.',
+      'This member knows no leader. Nothing can be written here, and its keys may be out of date.'),
+    [...new Set(facts?.alarms.map(({alarm}) => alarm))].map(alarm => banner('bad', `Alarm ${alarm}.`,
+      alarmEffects[alarm], ' ', alarm === 'NOSPACE' && h('a', {href: address('keys')}, 'See what fills it'))),
+    session.basic && banner('warn', 'Signed in without a quorum.', 'Only the accounting is open to you. ',
+      facts?.leader_id && button('Sign in again', askForLogin)),
+    refreshing.isPaused && banner('warn', 'Paused.', 'Nothing refreshes by itself.'));
+  document.title = `${self ? self.name + ' · ' : ''}MetaStore`;
+}
+
+function togglePause() {
+  refreshing.isPaused = !refreshing.isPaused;
+  showState();
+}
+
+function signOut() {
+  setSession();
+  location.reload();
+}
+
+/** The view stays behind the dialog, so an expired token costs no edit. */
+function askForLogin() {
+  if (document.querySelector('dialog')) return;
+  const user = h('input', {name: 'user', autocomplete: 'username', required: true, value: session.user});
+  const password = h('input', {name: 'password', type: 'password', autocomplete: 'current-password'});
+  const submit = h('button.primary', 'Sign in');
+  const message = h('div');
+  const former = session.basic ? null : session.user;
+  const onsubmit = async event => {
+    event.preventDefault();
+    submit.disabled = true;
+    update(message, h('p.note', 'Signing in…'));
+    try {
+      await signIn(user.value, password.value);
+      if (user.value !== former) cluster.facts = null;
+      cluster.isRoot = true;
+      await poll();
+      dialog.close();
+    } catch (failure) {
+      update(message, problem(failure, 'Without a quorum, only a user with the role root can sign in.'));
+    }
+    submit.disabled = false;
+  };
+  const dialog = h('dialog', {'aria-label': 'Sign in'}, h('form.stack', {onsubmit}, h('h1', 'Sign in'),
+    h('label', 'User', user), h('label', 'Password', password), submit, message));
+  dialog.addEventListener('close', () => dialog.remove());
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+async function poll() {
+  const isFirst = !cluster.facts;
+  try {
+    await readCluster();
+    [trouble, answeredAt] = [null, Date.now()];
+    if (isFirst) showView();
+  } catch (failure) {
+    if (failure.needsLogin) askForLogin();
+    else trouble = failure;
+  }
+  showState();
+}
+
+/** Moves the focus to the next or the previous row that has a link or a button. */
+function stepRow(step) {
+  const rows = [...document.querySelectorAll('main tbody tr:has(a, button)')];
+  const at = rows.indexOf(document.activeElement.closest('tr'));
+  const row = rows[at < 0 ? 0 : at + step];
+  (row?.querySelector('a') ?? row?.querySelector('button'))?.focus();
+}
+
+const shortcuts = new Map([...tabs.map((tab, at) => [String(at + 1), () => location.hash = address(tab)]),
+  ['/', () => document.querySelector('.search input')?.select()],
+  ['j', () => stepRow(1)], ['k', () => stepRow(-1)], ['p', togglePause]]);
+
+function onKey(event) {
+  if (event.target.closest('input, textarea, select, dialog')) {
+    if (event.key === 'Escape') element('view').focus({preventScroll: true});
+    return;
+  }
+  const action = shortcuts.get(event.key);
+  if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  action();
+}
+
+addEventListener('hashchange', showView);
+addEventListener('keydown', onKey);
+showView();
+repeat(new AbortController().signal, async () => document.querySelector('dialog') || await poll());
+// The accounting does not prolong a token, and a call of the gateway does. The next poll reports a failure.
+setInterval(() => session.token && Promise.allSettled([call('maintenance/status')]), tokenRenewalMs);
