@@ -85,6 +85,8 @@ TEST_CASE("each call reaches the inbox with the credentials of its own caller") 
   member.exchange(member.connect(), "GET /health HTTP/1.0\r\n\r\n");
   CHECK(member.inbox.callers ==
         std::vector<port::Credentials>{{"a", "ann"}, {"c", "ann"}, {"d", "ann"}, {"", "ann"}, {.is_member = true}});
+  CHECK(member.inbox.addresses ==
+        std::vector<std::string>{"127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1", ""});
 }
 
 }  // namespace

@@ -44,6 +44,7 @@ ClientConnection::ClientConnection(Gateway& gateway, port::Loop& loop, const Ses
       number_(number),
       admission_(admission),
       connection_(std::move(connection)),
+      address_(Bytes::copy_of(connection_->remote_address())),
       account_(gateway.budget(), number, connection_->remote_address()),
       heard_at_(loop.now()) {
   connection_->set_user(*this);

@@ -59,6 +59,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Admission admission() const { return admission_; }
   bool is_encrypted() const { return connection_->is_encrypted(); }
   std::string_view common_name() const { return connection_->common_name(); }
+  /// The client's. All calls of the connection share these bytes.
+  const Bytes& address() const { return address_; }
 
   /// There is something to write.
   void flush_soon();
@@ -153,6 +155,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   const std::uint64_t number_;
   const Admission admission_;
   std::unique_ptr<port::Connection> connection_;
+  const Bytes address_;
   Account account_;
   Variant<Opening, Http2Calls, Http1Exchanges> protocol_;
   UnreadBytes unread_;

@@ -23,6 +23,12 @@ auth::Caller named(BytesView user, std::uint64_t revision) {
 std::string token_digest(const port::Hashes& hashes, BytesView secret) { return encode_base64(hashes.sha256(secret)); }
 
 auth::Caller Callers::of(const port::Credentials& credentials) {
+  auth::Caller caller = proven_by(credentials);
+  caller.address = credentials.address;
+  return caller;
+}
+
+auth::Caller Callers::proven_by(const port::Credentials& credentials) {
   if (credentials.is_member) return auth::Caller::member();
   if (credentials.auth_revision != 0) return named(credentials.user, credentials.auth_revision);
   if (credentials.token.empty())

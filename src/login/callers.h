@@ -30,6 +30,7 @@ class Callers {
   auth::Caller of(const port::Credentials& credentials);
 
  private:
+  auth::Caller proven_by(const port::Credentials& credentials);
   auth::Caller of_simple_token(BytesView token) const;
   auth::Caller of_signed_token(BytesView token);
 

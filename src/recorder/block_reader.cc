@@ -48,7 +48,14 @@ class BlockReader : public Decoder {
   void get(Instant* instant) { *instant = boolean() ? now_ + Duration::nanoseconds(i64()) : Instant::never(); }
   void get(Bytes* value) { *value = boolean() ? payload() : Bytes::copy_of(bytes()); }
   void get(auth::Caller* caller) {
-    if (boolean()) get_fields(*caller);
+    const std::uint64_t bits = u64();
+    if (bits > (caller_is_known | caller_has_other_address)) fail();
+    if ((bits & caller_has_other_address) != 0) {
+      address_ = Bytes::copy_of(bytes());
+      if (redaction_ != nullptr) redaction_->in_address(address_);
+    }
+    if ((bits & caller_is_known) != 0) get_fields(*caller);
+    caller->address = address_;
   }
   void get(mvcc::Record* record) {
     const BytesView key = bytes();
@@ -136,6 +143,7 @@ class BlockReader : public Decoder {
   const mvcc::Store* const store_;  ///< Has the records of an anchor.
   Instant now_;
   LogIndex index_;
+  Bytes address_;
   std::vector<std::string_view> names_;
   std::string failure_ = "this build cannot decode it";
 };

@@ -28,7 +28,9 @@ void BlockWriter::put(const Bytes* value) {
 
 void BlockWriter::put(const auth::Caller* caller) {
   const bool is_known = *caller != auth::Caller();
-  u64(is_known);
+  const bool has_other_address = caller->address != address_;
+  u64((is_known ? caller_is_known : 0) | (has_other_address ? caller_has_other_address : 0));
+  if (has_other_address) bytes((address_ = caller->address).view());
   if (is_known) put_without(*caller, nullptr);
 }
 
@@ -88,6 +90,7 @@ void BlockWriter::add_unfinished_turn(std::span<const Input> inputs, std::uint32
 
 Block BlockWriter::take_turns() {
   now_ = Instant();
+  address_ = {};
   return {BlockKind::turns, take(), payloads_.take(raft_)};
 }
 
@@ -98,6 +101,7 @@ Block BlockWriter::anchor(const Replica& replica) {
   write_value(*this, replica);
   is_anchor_ = false;
   names_.clear();
+  address_ = {};
   return {BlockKind::anchor, take(), payloads_.take(raft_)};
 }
 

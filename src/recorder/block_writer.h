@@ -47,6 +47,7 @@ class BlockWriter : public Buffer {
   const raft::Raft* raft_;
   Payloads payloads_;
   Instant now_;
+  Bytes address_;  ///< Of the block's last caller.
   const Bytes* apart_ = nullptr;
   bool is_anchor_ = false;
   std::vector<std::string_view> names_;

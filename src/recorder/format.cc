@@ -8,7 +8,9 @@
 namespace metastore::recorder {
 namespace {
 
-constexpr std::string_view signature = "metastore-trace 2\n";
+constexpr std::string_view signature = "metastore-trace 3\n";
+/// Its callers have no addresses. All else is the same.
+constexpr std::string_view former_signature = "metastore-trace 2\n";
 constexpr std::size_t name_digits = 16;
 constexpr std::size_t frame_bytes = 13;
 
@@ -81,7 +83,8 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
   reader.size_ = size.value();
   std::string first_line;
   if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
-  if (first_line != signature) return reader.damage("it is not of the format 'metastore-trace 2'");
+  if (first_line != signature && first_line != former_signature)
+    return reader.damage("it is not of the format 'metastore-trace 3' or 2");
   return reader;
 }
 

@@ -28,6 +28,10 @@ std::optional<std::uint64_t> number_in(std::string_view name, std::string_view s
 /// A hash of the core's sources.
 std::string_view build_id();
 
+/// The bits of the number with which a caller begins.
+inline constexpr std::uint64_t caller_is_known = 1;
+inline constexpr std::uint64_t caller_has_other_address = 2;
+
 enum class BlockKind : std::uint8_t { head = 1, anchor, turns, note, rows };
 
 struct Block {

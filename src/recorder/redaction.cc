@@ -67,6 +67,13 @@ void Redaction::in_request(kv::Method method, Bytes& message) {
 
 Bytes Redaction::in_record(BytesView row) { return replaced(Message::key_value, row, 1); }
 
+void Redaction::in_address(Bytes& address) {
+  if (address.empty()) return;
+  const BytesView host = address.view().substr(0, address.view().rfind(':'));
+  const std::size_t number = hosts_.try_emplace(std::string(host), hosts_.size() + 1).first->second;
+  address = Bytes::copy_of("host" + std::to_string(number) + std::string(address.view().substr(host.size())));
+}
+
 void Redaction::in_hash(std::uint64_t& hash) {
   if (is_decided_) hash = hashes_.try_emplace(hash, hashes_.size() + 1).first->second;
 }

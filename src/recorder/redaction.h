@@ -1,6 +1,6 @@
 // Replaces the values in a trace by others of the same length. A first pass over the trace collects them. The
 // replacements keep their order and equality and nothing else, so that comparisons and sorted lists come out as they
-// did.
+// did. The hosts of clients get numbers in place of their addresses.
 #ifndef METASTORE_RECORDER_REDACTION_H_
 #define METASTORE_RECORDER_REDACTION_H_
 
@@ -20,6 +20,7 @@ class Redaction {
   void decide();
   bool is_decided() const { return is_decided_; }
   std::size_t values() const { return values_.size(); }
+  std::size_t hosts() const { return hosts_.size(); }
 
   /// These collect in the first pass, and replace in the second.
   void apply(Config& config) const { config.is_redacted = config.is_redacted || is_decided_; }
@@ -38,6 +39,8 @@ class Redaction {
   void apply(mvcc::HashOfKeys& keys) const { keys.hash = is_decided_ ? 0 : keys.hash; }
   /// For the value of a row of Table::records.
   Bytes in_record(BytesView row);
+  /// "10.0.0.5:4312" becomes "host1:4312". Hosts are numbered in the order in which they appear.
+  void in_address(Bytes& address);
 
  private:
   enum class Message : std::uint8_t { value, command, put, txn, compare, operation, key_value };
@@ -52,6 +55,7 @@ class Redaction {
   bool is_decided_ = false;
   std::map<std::string, std::string, std::less<>> values_;
   std::map<std::uint64_t, std::uint64_t> hashes_;
+  std::map<std::string, std::size_t> hosts_;
 };
 
 }  // namespace metastore::recorder

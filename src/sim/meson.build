@@ -36,6 +36,7 @@ if part != 'threads'
     'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc', 'judging/answer_judge.cc',
     'judging/lease_judge.cc', 'judging/promptness.cc',
     'judging/member_judge.cc', 'judging/raft_judge.cc', 'judging/service_judge.cc', 'recordings/origin.cc',
+    'recordings/dialogue.cc', 'recordings/texts.cc', 'recordings/turn_text.cc',
     'recordings/twin.cc', 'tools/options.cc', 'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc',
     'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, cold_dep],
@@ -45,7 +46,7 @@ if part != 'threads'
     'main.cc', 'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc',
     'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
     'tools/run_posix.cc', 'tools/scenario_posix.cc', 'tools/shrink_posix.cc', 'tools/speed_posix.cc',
-    'tools/swarm_posix.cc',
+    'tools/side_by_side_posix.cc', 'tools/swarm_posix.cc',
     dependencies: [sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
     dependencies: [sim_dep, playback_dep], install: true)

@@ -108,7 +108,7 @@ class OneMember(unittest.TestCase):
         saved = self.save()
         shutil.rmtree(server.data_directory)
         printed = replay(saved, "--print")
-        moment, event = re.findall(r"^(\S+) m1 > event (\d+): request #\d+: put, 8 bytes, key k$", printed, re.M)[0]
+        moment, event = re.findall(r"(\S+) m1 > event (\d+): request #\d+: put key=k value=two, from 127", printed)[0]
         self.assertEqual(keys_in(saved), {"k": "two"})
         for until, keys in (event, {"k": "one"}), (moment, {"k": "one"}), ("0s", {}):
             self.assertEqual(keys_in(saved, "--until", until), keys)

@@ -102,6 +102,7 @@ void Http2Calls::submit(CallEvent& event) {
       },
       [this](CallOpened& call) {
         call.context.credentials.common_name = connection_.common_name();
+        call.context.credentials.address = connection_.address();
         calls_.open_stream(call.id, call.context.credentials);
       },
       [this](StreamRequest& request) { calls_.send_request(std::move(request)); },
@@ -113,6 +114,7 @@ void Http2Calls::submit(CallEvent& event) {
 
 void Http2Calls::submit_call(CallReceived call) {
   call.context.credentials.common_name = connection_.common_name();
+  call.context.credentials.address = connection_.address();
   // A refused call is answered when the connection is flushed.
   if (!calls_.submit(call.id, std::move(call.message), call.context.credentials)) connection_.flush_soon();
 }

@@ -25,7 +25,8 @@ HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& acc
       method_(visit([](const auto& one) { return one.method(); }, format_)),
       rpc_(rpc_type(method_)) {}
 
-void HttpCall::begin(const HttpRequest& request, std::string_view common_name, Instant now) {
+void HttpCall::begin(const HttpRequest& request, std::string_view common_name, const Bytes& address, Instant now) {
+  context_.credentials.address = address;
   if (const auto header = request.header("grpc-timeout")) {
     const auto timeout = parse_timeout(*header);
     if (!timeout) return fail({StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*header)});

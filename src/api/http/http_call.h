@@ -39,7 +39,7 @@ class HttpCall final : public port::CallSink {
   HttpCall& operator=(const HttpCall&) = delete;
 
   /// Takes deadline and credentials from the headers. A password is first exchanged for a token.
-  void begin(const HttpRequest& request, std::string_view common_name, Instant now);
+  void begin(const HttpRequest& request, std::string_view common_name, const Bytes& address, Instant now);
   /// Sends a turn's share of the requests that wait. On a WebSocket, each message is a request.
   void send_requests(Http1Session* web_socket);
   /// Converts about `bytes_max` of the answer, into `out`.

@@ -65,7 +65,7 @@ void HttpExchange::call_keys(const HttpRequest& request, Instant now) {
 
 void HttpExchange::call(HttpCall::Format format, const HttpRequest& request, Instant now) {
   call_.emplace(context_.options, context_.calls, context_.account, response_, on_ready_, std::move(format));
-  call_->begin(request, context_.connection.common_name(), now);
+  call_->begin(request, context_.connection.common_name(), context_.connection.address(), now);
 }
 
 void HttpExchange::answer_page(const HttpRequest& request) {

@@ -121,12 +121,14 @@ class FakeInbox final : public port::Inbox {
   }
   void post_call(Event event, const port::Credentials& credentials) override {
     callers.push_back(credentials);
+    addresses.emplace_back(std::exchange(callers.back().address, {}).view());
     post(std::move(event));
   }
   void storage_failed(const port::StorageError&) override { UNREACHABLE(); }
   std::vector<ClientRequest> requests;
   std::vector<Event> stream_events;
-  std::vector<port::Credentials> callers;
+  std::vector<port::Credentials> callers;  ///< Without their addresses.
+  std::vector<std::string> addresses;
 };
 
 struct FakeLog final : port::Logger {

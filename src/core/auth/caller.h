@@ -29,12 +29,17 @@ struct Caller {
   /// A user: the auth revision at which it was proven. A token: the index of the entry that issued it.
   std::uint64_t proven_at = 0;
   Instant expires_at = Instant::never();
+  Bytes address = {};  ///< Of the client's connection, for people: "127.0.0.1:52812". Empty if it is not known.
 
   static Caller member() { return {.kind = Kind::member}; }
   static Caller user(BytesView name, std::uint64_t revision = ageless) {
     return {Kind::user, Bytes::copy_of(name), revision};
   }
-  bool operator==(const Caller&) const = default;
+  /// Whether both have the same proof, from whichever address.
+  bool operator==(const Caller& other) const {
+    return kind == other.kind && name == other.name && proven_at == other.proven_at && expires_at == other.expires_at;
+  }
+  // No decision depends on address. The recorder saves it apart.
   METASTORE_FIELDS(kind, name, proven_at, expires_at);
 };
 

@@ -15,6 +15,11 @@ std::optional<Bytes> Tokens::use(BytesView digest, Instant now) {
   return found->second->user;
 }
 
+BytesView Tokens::user_of(BytesView digest) const {
+  const auto found = by_digest_.find(digest);
+  return found == by_digest_.end() ? BytesView() : found->second->user.view();
+}
+
 void Tokens::expire(Instant since, std::size_t count_max) {
   while (!by_use_.empty() && (by_use_.front().used_at < since || by_use_.size() > count_max)) {
     by_digest_.erase(by_use_.front().digest);

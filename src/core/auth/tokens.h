@@ -21,6 +21,8 @@ class Tokens {
   void issue(BytesView digest, BytesView user, Instant now);
   /// The token's user. Its time to live starts again.
   std::optional<Bytes> use(BytesView digest, Instant now);
+  /// The same without a use. Empty for an unknown token.
+  BytesView user_of(BytesView digest) const;
   /// Forgets tokens that were last used before `since`, and the least recently used ones beyond `count_max`.
   void expire(Instant since, std::size_t count_max);
   void revoke(BytesView user);

@@ -57,6 +57,7 @@ class Applier {
   auth::Accounts& accounts() { return accounts_; }
   const auth::Accounts& accounts() const { return accounts_; }
   auth::Tokens& tokens() { return tokens_; }
+  const auth::Tokens& tokens() const { return tokens_; }
   const Counts& counts() const { return counts_; }
 
   /// Answers from the current state. request.consistency() has decided whether that state may be stale.

@@ -167,6 +167,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leader_calls.reply_to_peers(effects);
   if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
   effects.wake_at = wake_at(now);
+  if (keeps_trail_) last_trail_ = std::exchange(trail_, {});
 }
 
 Instant Replica::wake_at(Instant now) const {
@@ -228,12 +229,14 @@ void Replica::apply_committed(Instant now, Effects& effects) {
 
 bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effects) {
   const std::uint64_t in_use_bytes = kv::size_in_use(*state_.applier);
+  const Revision revision = state_.store().current_revision();
   std::optional<kv::Applied> result =
       state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
   if (!result.has_value()) return false;
   kv::Applied& applied = *result;
   state_.applied_index = entry.index;
   const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
+  if (keeps_trail_) trail_.on_applied(entry, key, applied, state_.store(), revision);
   parts_.space.on_size();
   calls_.watches.on_applied(state_.store());
   if (applied.member_attributes.has_value()) {

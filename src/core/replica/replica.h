@@ -31,6 +31,7 @@
 #include "core/replica/requests/proposal_router.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
+#include "core/replica/trail.h"
 
 namespace metastore {
 
@@ -79,6 +80,7 @@ class Replica {
   const mvcc::Store& store() const { return state_.store(); }
   const lease::Lessor& lessor() const { return state_.lessor(); }
   const auth::Accounts& accounts() const { return state_.accounts(); }
+  const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
   std::uint64_t hash() const { return state_.hash(); }
@@ -94,6 +96,10 @@ class Replica {
   /// Prepares to continue with another host, whose storage has everything that was written. Returns the inputs that
   /// the former host owed. None, and nothing changes, while a snapshot or a backup is under way.
   std::optional<std::vector<Event>> change_host();
+  /// From now on, each turn leaves a trail.
+  void keep_trail() { keeps_trail_ = true; }
+  /// That of the last whole turn.
+  const Trail& trail() const { return last_trail_; }
 
  private:
   /// Each part has wake_at(now), which returns when the part next has something to do, or `now` if it has work left.
@@ -165,6 +171,10 @@ class Replica {
   bool watches_have_more_ = false;
   bool is_stopping_ = false;
   bool reads_are_behind_ = false;  ///< The last step has left ready reads.
+  bool keeps_trail_ = false;
+  Trail trail_;
+  Trail last_trail_;
+  // No decision depends on keeps_trail_, trail_ and last_trail_.
   METASTORE_FIELDS(state_, calls_, parts_, admitted_, watches_have_more_, is_stopping_, reads_are_behind_);
 };
 

@@ -125,6 +125,7 @@ void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnReq
                                      is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
   Proposal proposal{.key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline),
                     .command = std::move(command)};
+  if (keeps_trail_) trail_.proposed.emplace_back(proposal.key, client.id);
   if (is_large(txn)) return parts_.large_transactions.add(std::move(proposal));
   parts_.proposals.on_client_proposal(now);
   parts_.proposals.append(now, std::move(proposal), effects);

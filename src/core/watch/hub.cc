@@ -49,6 +49,13 @@ void Hub::drained(RequestId id, std::uint64_t bytes) {
   resume(stream);
 }
 
+const Watcher* Hub::find(RequestId stream, std::int64_t id) const {
+  const auto found = streams_.find(stream);
+  if (found == streams_.end()) return nullptr;
+  const auto watcher = found->second.watchers.find(id);
+  return watcher == found->second.watchers.end() ? nullptr : watcher->second.get();
+}
+
 void Hub::resume(Stream& stream) {
   if (stream.is_free()) {
     for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);

@@ -88,6 +88,24 @@ class Hub {
   std::uint64_t events_sent() const { return events_sent_; }
   /// The number of watchers that watchers_bytes_max has refused.
   std::uint64_t refusals() const { return refusals_; }
+  /// Calls `visit(const Watcher&)` for each, by stream and id.
+  template <typename Visit>
+  void visit_watchers(Visit&& visit) const {
+    for (const auto& [id, stream] : streams_) {
+      for (const auto& [watch_id, watcher] : stream.watchers) visit(std::as_const(*watcher));
+    }
+  }
+  /// Null if there is no such watcher.
+  const Watcher* find(RequestId stream, std::int64_t id) const;
+  /// Between turns: the watcher has been sent all its events before this revision, or they wait in an outbox.
+  Revision first_unsent(const Watcher& watcher) const {
+    return watcher.state == WatcherState::live ? std::max(watcher.next, live_revision_.next()) : watcher.next;
+  }
+  /// What was sent on the stream and not yet drained.   Requires: it is open.
+  std::uint64_t undrained_bytes(RequestId stream) const {
+    return limits_.stream_credit_bytes - static_cast<std::uint64_t>(streams_.find(stream)->second.credit);
+  }
+  bool has_outbox(RequestId stream) const { return outboxes_.contains(stream); }
   void check_invariants() const;
 
  private:

@@ -25,7 +25,7 @@ constexpr std::string_view trace_usage =
     "usage: metastore trace save DIR [--data-dir FROM | --trace-dir FROM]\n"
     "         Copy the trace of a stopped member into the new directory DIR. FROM is default.metastore by default.\n"
     "       metastore trace redact FROM DIR\n"
-    "         Copy the trace in FROM, with other values of the same length. Keys stay.\n";
+    "         Copy the trace in FROM, with other values of the same length and other client addresses. Keys stay.\n";
 
 /// Replays a trace twice: to collect its values, and to write it with their replacements.
 class Redactor {
@@ -38,7 +38,9 @@ class Redactor {
     if (const auto status = pass(from); !status) return status.error();
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
     return "Replaced " + std::to_string(redaction_.values()) +
-           " different values; their lengths and their order stay.\n"
+           " different values; their lengths and their order stay.\nReplaced the addresses of " +
+           std::to_string(redaction_.hosts()) +
+           " hosts of clients; their ports stay.\n"
            "Keys are not replaced. Neither are names, URLs, permissions and the hashes of passwords.\n";
   }
 
@@ -129,7 +131,8 @@ StorageResult<std::string> save_trace(const std::string& from, storage::PosixFil
   if (!trace) return trace.error();
   if (const auto status = trace.value().copy_turns(to); !status) return status.error();
   if (const auto status = trace.value().copy_records(to); !status) return status.error();
-  return std::string("The copy has all keys and values. 'metastore trace redact' replaces the values.\n");
+  return std::string(
+      "The copy has all keys, values and client addresses. 'metastore trace redact' replaces the last two.\n");
 }
 
 StorageResult<std::string> copy_trace(const std::string& from, const std::string& to, bool redacts) {

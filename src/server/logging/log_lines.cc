@@ -61,21 +61,6 @@ void append_date(std::string& out, std::int64_t days) {
   append_number(out, day, 2);
 }
 
-void append_time(std::string& out, WallTime time) {
-  const std::int64_t microseconds = time.unix_nanoseconds / 1'000;
-  const std::int64_t seconds = microseconds / 1'000'000;
-  append_date(out, seconds / 86'400);
-  out += 'T';
-  append_number(out, seconds / 3'600 % 24, 2);
-  out += ':';
-  append_number(out, seconds / 60 % 60, 2);
-  out += ':';
-  append_number(out, seconds % 60, 2);
-  out += '.';
-  append_number(out, microseconds % 1'000'000, 6);
-  out += 'Z';
-}
-
 /// The last folder and the file name of a path, as in zap's short caller.
 std::string_view short_path(std::string_view path) {
   const std::size_t name = path.rfind('/');
@@ -121,6 +106,21 @@ void append_console_line(std::string& out, WallTime time, const LogLine& line) {
 }
 
 }  // namespace
+
+void append_time(std::string& out, WallTime time) {
+  const std::int64_t microseconds = time.unix_nanoseconds / 1'000;
+  const std::int64_t seconds = microseconds / 1'000'000;
+  append_date(out, seconds / 86'400);
+  out += 'T';
+  append_number(out, seconds / 3'600 % 24, 2);
+  out += ':';
+  append_number(out, seconds / 60 % 60, 2);
+  out += ':';
+  append_number(out, seconds % 60, 2);
+  out += '.';
+  append_number(out, microseconds % 1'000'000, 6);
+  out += 'Z';
+}
 
 void append_log_line(std::string& out, WallTime time, const LogLine& line, LogFormat format) {
   if (format == LogFormat::console) return append_console_line(out, time, line);

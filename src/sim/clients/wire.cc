@@ -202,38 +202,67 @@ std::optional<Response> decode(BytesView bytes) {
   return Response{message.header().revision(), read(message)};
 }
 
-// Steps of the Lock and Election services, with the options that they use.
+// Requests that others have encoded.
 
-Delete read(const pb::DeleteRangeRequest& message) { return {{message.key(), message.range_end()}}; }
+Get read(const pb::RangeRequest& range) {
+  return {.keys = {range.key(), range.range_end()},
+          .limit = range.limit(),
+          .revision = range.revision(),
+          .is_serializable = range.serializable(),
+          .is_count_only = range.count_only(),
+          .is_keys_only = range.keys_only(),
+          .sorted_by = static_cast<SortBy>(range.sort_target()),
+          .is_descending = range.sort_order() == pb::RangeRequest::DESCEND,
+          .create_revision_min = range.min_create_revision(),
+          .create_revision_max = range.max_create_revision(),
+          .mod_revision_min = range.min_mod_revision(),
+          .mod_revision_max = range.max_mod_revision()};
+}
+
+Put read(const pb::PutRequest& put) {
+  return {put.key(), put.value(), put.prev_kv(), put.lease(), put.ignore_value(), put.ignore_lease()};
+}
+
+Delete read(const pb::DeleteRangeRequest& message) { return {{message.key(), message.range_end()}, message.prev_kv()}; }
 
 Txn read(const pb::TxnRequest& message);
 
 TxnOp read(const pb::RequestOp& op) {
   if (op.has_request_txn()) return std::vector<Txn>{read(op.request_txn())};
   if (op.has_request_delete_range()) return read(op.request_delete_range());
-  if (const pb::PutRequest& put = op.request_put(); op.has_request_put()) {
-    return Put{put.key(), put.value(), put.prev_kv(), put.lease(), put.ignore_value(), put.ignore_lease()};
-  }
-  const pb::RangeRequest& range = op.request_range();
-  return Get{.keys = {range.key(), range.range_end()},
-             .limit = range.limit(),
-             .is_keys_only = range.keys_only(),
-             .sorted_by = static_cast<SortBy>(range.sort_target()),
-             .is_descending = range.sort_order() == pb::RangeRequest::DESCEND,
-             .create_revision_max = range.max_create_revision()};
+  if (op.has_request_put()) return read(op.request_put());
+  return read(op.request_range());
 }
 
 Txn read(const pb::TxnRequest& message) {
   Txn txn;
   for (const pb::Compare& one : message.compare()) {
+    const std::int64_t number = one.target() == pb::Compare::VERSION  ? one.version()
+                                : one.target() == pb::Compare::CREATE ? one.create_revision()
+                                : one.target() == pb::Compare::MOD    ? one.mod_revision()
+                                                                      : one.lease();
     txn.comparisons.push_back({{one.key(), one.range_end()},
                                static_cast<CompareTarget>(one.target()),
                                static_cast<CompareResult>(one.result()),
-                               one.has_mod_revision() ? one.mod_revision() : one.create_revision()});
+                               number,
+                               one.value()});
   }
   for (const pb::RequestOp& op : message.success()) txn.success.push_back(read(op));
   for (const pb::RequestOp& op : message.failure()) txn.failure.push_back(read(op));
   return txn;
+}
+
+Compact read(const pb::CompactionRequest& message) { return {message.revision(), message.physical()}; }
+Grant read(const pb::LeaseGrantRequest& message) { return {message.id(), message.ttl()}; }
+Revoke read(const pb::LeaseRevokeRequest& message) { return {message.id()}; }
+TimeToLive read(const pb::LeaseTimeToLiveRequest& message) { return {message.id(), message.keys()}; }
+Leases read(const pb::LeaseLeasesRequest&) { return {}; }
+
+template <typename Message>
+std::optional<Request> decode_asked(BytesView bytes) {
+  Message message;
+  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
+  return Request(read(message));
 }
 
 template <typename Message>
@@ -256,6 +285,20 @@ kv::Method method_of(const Request& request) {
 }
 
 std::string encode_request(const Request& request) { return visit(Encoding{}, request); }
+
+std::optional<Request> decode_request(kv::Method method, BytesView message) {
+  if (method == kv::Method::range || method == kv::Method::range_stream)
+    return decode_asked<pb::RangeRequest>(message);
+  if (method == kv::Method::put) return decode_asked<pb::PutRequest>(message);
+  if (method == kv::Method::delete_range) return decode_asked<pb::DeleteRangeRequest>(message);
+  if (method == kv::Method::txn) return decode_asked<pb::TxnRequest>(message);
+  if (method == kv::Method::compact) return decode_asked<pb::CompactionRequest>(message);
+  if (method == kv::Method::lease_grant) return decode_asked<pb::LeaseGrantRequest>(message);
+  if (method == kv::Method::lease_revoke) return decode_asked<pb::LeaseRevokeRequest>(message);
+  if (method == kv::Method::lease_time_to_live) return decode_asked<pb::LeaseTimeToLiveRequest>(message);
+  if (method == kv::Method::lease_leases) return decode_asked<pb::LeaseLeasesRequest>(message);
+  return std::nullopt;
+}
 
 std::optional<Response> decode_response(const Request& request, BytesView message) {
   switch (method_of(request)) {

@@ -17,6 +17,8 @@ namespace metastore::sim {
 
 kv::Method method_of(const Request& request);
 std::string encode_request(const Request& request);
+/// For the unary methods of KV and Lease. None for others, and for a damaged message.
+std::optional<Request> decode_request(kv::Method method, BytesView message);
 /// Decodes `message` as the response to `request`. Returns none if it is not one.
 std::optional<Response> decode_response(const Request& request, BytesView message);
 

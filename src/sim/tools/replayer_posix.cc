@@ -1,36 +1,17 @@
 #include "sim/tools/replayer_posix.h"
 
 #include <csignal>
-#include <ctime>
 
-#include "core/kv/fields.h"
 #include "recorder/digest.h"
+#include "sim/recordings/texts.h"
+#include "sim/recordings/turn_text.h"
 #include "sim/words.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {
 namespace {
 
-constexpr std::int64_t nanoseconds_a_second = 1'000'000'000;
 constexpr std::uint64_t events_between_progress = 1'000'000;
-
-/// As in a member's log.
-std::string wall_text(WallTime time) {
-  const std::time_t seconds = time.unix_nanoseconds / nanoseconds_a_second;
-  char text[40];
-  std::strftime(text, sizeof text, "%FT%T", std::gmtime(&seconds));
-  return text + seconds_text(Instant::from_nanoseconds(time.unix_nanoseconds % nanoseconds_a_second)).substr(1, 7) +
-         "Z";
-}
-
-std::optional<WallTime> parse_wall_time(const std::string& text) {
-  std::tm parts{};
-  const char* const rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr || !text.ends_with('Z') || parts.tm_year < 70 || parts.tm_year > 300) return std::nullopt;
-  const auto fraction = parse_duration("0" + std::string(rest, &text.back()) + "s");
-  if (!fraction) return std::nullopt;
-  return WallTime{::timegm(&parts) * nanoseconds_a_second + fraction->nanoseconds()};
-}
 
 }  // namespace
 
@@ -41,19 +22,6 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (const auto time = parse_wall_time(text)) return StopAt{.wall_time = *time};
   std::fprintf(stderr, "%s is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'\n", text.c_str());
   return std::nullopt;
-}
-
-std::string input_text(const Input& input) {
-  std::string text = describe(input);
-  text.erase(0, text.find("] ") + 2);
-  const auto* request = get_if<ClientRequest>(&input.event);
-  BytesView key;
-  // The methods up to delete_range begin with a key.
-  if (request != nullptr && request->method <= kv::Method::delete_range &&
-      kv::read_fields(request->message.view(), kv::field(1, key))) {
-    text += ", key " + quoted_word(key.substr(0, 200));
-  }
-  return text;
 }
 
 std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out) {
@@ -71,7 +39,10 @@ std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options&
 
 Replayer::Found Replayer::next() {
   const Found found = differs_ ? Found::end : playback_->next();
-  if (found == Found::anchor) say_anchor();
+  if (found == Found::anchor) {
+    say_anchor();
+    dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
+  }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
   if (found == Found::skipped) say("skipped " + playback_->text());
@@ -96,27 +67,27 @@ void Replayer::say_anchor() {
 Effects Replayer::step(std::uint64_t last_event) {
   const recorder::Turn& turn = playback_->turn();
   const bool prints = options_.is_trace_wanted && out_ != nullptr;
+  Replica& replica = *playback_->replica();
   Effects effects;
   event_ = playback_->first_event() - 1;
   for (const Input& input : turn.inputs) {
     if (event_ >= last_event) return effects;
     if (++event_ % events_between_progress == 0)
       std::fprintf(stderr, "%s, %s\n", place().c_str(), playback_->progress().c_str());
-    if (prints) print("event " + std::to_string(event_) + ": " + input_text(input));
+    if (prints) print("event " + std::to_string(event_) + ": " + input_text(input, replica));
     if (event_ == options_.break_event) std::raise(SIGTRAP);
-    playback_->replica()->step(input, effects);
+    replica.step(input, effects);
   }
   ++turns_;
+  dialogue_.on_turn(replica, turn.inputs, effects, {wall_now(), playback_->now(), playback_->first_event()});
   differs_ = turn.is_finished && recorder::digest_of(effects) != turn.digest;
   if (differs_) {
     say("turn " + std::to_string(turns_) + " is the first whose effects differ from the recorded ones. Here it was:");
     std::uint64_t number = playback_->first_event();
-    for (const Input& input : turn.inputs) print("event " + std::to_string(number++) + ": " + input_text(input));
+    for (const Input& input : turn.inputs)
+      print("event " + std::to_string(number++) + ": " + input_text(input, replica));
   }
-  if (prints || differs_) {
-    print(describe(effects));
-    for (const LogLine& line : effects.log_lines) print("log: " + line_text(line));
-  }
+  if (prints || differs_) print(effects_text(effects, dialogue_));
   if (!turn.is_finished) say("the member failed in turn " + std::to_string(turns_) + ", and this build completes it");
   return effects;
 }
@@ -139,7 +110,7 @@ void Replayer::say(const std::string& line) const {
 }
 
 void Replayer::print(std::string_view lines) const {
-  const std::string prefix = wall_text(playback_->wall_now()) + " " + playback_->head().name + " > ";
+  const std::string prefix = wall_text(wall_now()) + " " + playback_->head().name + " > ";
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "recorder/playback_posix.h"
+#include "sim/recordings/dialogue.h"
 #include "sim/tools/options.h"
 
 namespace metastore::sim {
@@ -34,6 +35,12 @@ class Replayer {
   Effects step(std::uint64_t last_event = UINT64_MAX);
 
   recorder::Playback& playback() { return *playback_; }
+  /// What clients asked and got at the last anchor, or in the last whole turn.
+  const Dialogue& dialogue() const { return dialogue_; }
+  /// Moves the member's wall clock, to line it up with those of others.
+  void shift_clock(Duration shift) { shift_ = shift; }
+  Duration shift() const { return shift_; }
+  WallTime wall_now() const { return {playback_->wall_now().unix_nanoseconds + shift_.nanoseconds()}; }
   /// The input that is being stepped, or was stepped last.
   std::uint64_t event() const { return event_; }
   bool is_past_time(const StopAt& stop) const {
@@ -53,6 +60,8 @@ class Replayer {
   void print(std::string_view lines) const;
 
   std::unique_ptr<recorder::Playback> playback_;
+  Dialogue dialogue_;
+  Duration shift_;
   Options options_;
   std::FILE* out_ = nullptr;
   std::optional<WallTime> began_;
@@ -61,9 +70,6 @@ class Replayer {
   std::uint64_t damages_ = 0;
   bool differs_ = false;
 };
-
-/// An input without its time. A request has its key.
-std::string input_text(const Input& input);
 
 }  // namespace metastore::sim
 

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/bytes.h"
+
 namespace metastore::port {
 
 struct Credentials {
@@ -16,6 +18,7 @@ struct Credentials {
   /// token it returns the revision of the accounts at which the password was right.
   std::string user;
   std::uint64_t auth_revision = 0;  ///< 0 until Authenticate has returned it.
+  Bytes address = {};               ///< Of the connection. It proves nothing, and reaches the replica with the caller.
   bool operator==(const Credentials&) const = default;
 };
 

@@ -90,6 +90,7 @@ struct RecorderCounts {
   std::uint64_t bytes = 0;  ///< Of all blocks.
   std::uint64_t drops = 0;
   Duration anchors_took;
+  Duration replayable;  ///< Of this run.
 };
 
 /// The flight recorder. It gets whole turns, so that the steps do not wait for it.

@@ -29,6 +29,8 @@ class Admissions {
   bool holds(RequestId id) const { return calls_.contains(id); }
   /// Requires: holds(id).
   void add(RequestId id, Event event);
+  /// Requires: holds(id).
+  const std::vector<Event>& events(RequestId id) const { return calls_.find(id)->second.events; }
   /// Ends the wait of the call, if it waits.
   std::optional<Held> take(RequestId id);
   /// The memory that requests of streams take. The gateway bounds unary requests.

@@ -52,6 +52,16 @@ class Reads {
     }
   }
 
+  /// Calls `visit(const Read&)` for each read that waits for the leader's confirmation.
+  template <typename Visit>
+  void visit_unconfirmed(Visit&& visit) const {
+    for (const Read& read : gathered_) visit(read);
+    for (const Round& round : rounds_) {
+      if (round.index.has_value()) continue;
+      for (const Read& read : round.reads) visit(read);
+    }
+  }
+
   void serve_later(Read read) { ready_.push_back(std::move(read)); }
   bool has_ready() const { return !ready_.empty(); }
   /// Takes out the next ready read. Requires: has_ready().

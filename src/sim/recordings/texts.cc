@@ -1,0 +1,229 @@
+#include "sim/recordings/texts.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "api/grpc/rpc.h"
+#include "core/base/utf8.h"
+#include "core/kv/fields.h"
+#include "server/logging/log_lines.h"
+#include "sim/words.h"
+
+namespace metastore::sim {
+namespace {
+
+constexpr std::int64_t second_nanoseconds = 1'000'000'000;
+constexpr std::int64_t day_seconds = 86'400;
+
+std::string padded(std::uint64_t number, std::size_t width, int base = 10) {
+  char digits[20];
+  const std::string text(digits, std::to_chars(std::begin(digits), std::end(digits), number, base).ptr);
+  return std::string(width - std::min(width, text.size()), '0') + text;
+}
+
+struct Character {
+  std::uint32_t code = 0;
+  std::size_t size = 1;
+  bool is_valid = true;
+
+  /// Not a control, a line break, a mark of direction or a character without width.
+  bool is_visible() const {
+    const auto is_in = [this](std::uint32_t first, std::uint32_t last) { return code >= first && code <= last; };
+    return is_valid && code >= ' ' && !is_in(0x7f, 0xa0) && code != 0xad && code != 0x61c && !is_in(0x2000, 0x200f) &&
+           !is_in(0x2028, 0x202f) && !is_in(0x205f, 0x206f) && code != 0xfeff && !is_in(0xe0000, 0xe007f);
+  }
+};
+
+Character first_character(BytesView bytes) {
+  const std::size_t size = utf8_length(bytes);
+  std::uint32_t code = static_cast<unsigned char>(bytes[0]);
+  if (size <= 1) return {code, 1, size == 1};
+  code &= 0x7fU >> size;
+  for (const char byte : bytes.substr(1, size - 1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
+  return {code, size};
+}
+
+std::int64_t days_of_month(std::int64_t year, std::int64_t month) {
+  constexpr std::int64_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+  return days[month - 1] + (month == 2 && year % 4 == 0 && (year % 100 != 0 || year % 400 == 0));
+}
+
+std::string value_text(const api::FieldType& field, const kv::WireReader& reader, Extent extent) {
+  if (field.name == "hashedPassword") return "(hidden)";
+  if (field.name == "value") return shown(reader.bytes(), extent.value_bytes);
+  if (field.has_length()) return shown(reader.bytes());
+  for (const api::EnumValue& value : field.values) {
+    if (value.number == reader.i32()) return std::string(value.name);
+  }
+  if (field.kind == api::FieldKind::boolean) return reader.boolean() ? "true" : "false";
+  if (field.name == "lease" || field.name.ends_with("ID")) return padded(reader.u64(), 0, 16);
+  return field.kind == api::FieldKind::uint64 ? std::to_string(reader.u64()) : std::to_string(reader.i64());
+}
+
+std::string fields_text(const api::MessageType& type, BytesView message, Extent extent, int depth) {
+  constexpr int depth_max = 16;
+  if (depth == depth_max) return "...";
+  std::string text;
+  const auto add = [&text](const std::string& word) { text += (text.empty() ? "" : " ") + word; };
+  std::map<std::string_view, std::size_t> counts;
+  kv::WireReader reader(message);
+  while (reader.next()) {
+    const auto field = std::ranges::find(type.fields, reader.tag() >> 3, &api::FieldType::number);
+    const bool has_length = reader.tag() == kv::bytes_tag(reader.tag() >> 3);
+    if (field == type.fields.end() || (field->has_length() && !has_length)) continue;
+    if (++counts[field->name] > extent.items) continue;
+    const std::string name(field->name);
+    std::int64_t revision = 0;
+    if (name == "header") {
+      // Its other fields are the same in each response.
+      if (depth == 0 && kv::read_fields(reader.bytes(), kv::field(3, revision)) && revision != 0)
+        add("revision=" + std::to_string(revision));
+    } else if (field->kind == api::FieldKind::message) {
+      add(name + "={" + fields_text(*field->message, reader.bytes(), extent, depth + 1) + "}");
+    } else {
+      // A packed list of numbers shows as its bytes.
+      add(name + "=" +
+          (has_length && !field->has_length() ? shown(reader.bytes()) : value_text(*field, reader, extent)));
+    }
+  }
+  for (const auto& [name, count] : counts) {
+    if (count > extent.items) add("(" + std::to_string(count - extent.items) + " more " + std::string(name) + ")");
+  }
+  if (!reader.ok()) add("(damaged)");
+  return text;
+}
+
+}  // namespace
+
+std::string visible(BytesView bytes) {
+  std::string text;
+  while (!bytes.empty()) {
+    const Character character = first_character(bytes);
+    for (const char byte : bytes.substr(0, character.size))
+      text += character.is_visible() ? std::string(1, byte) : "\\x" + padded(static_cast<unsigned char>(byte), 2, 16);
+    bytes.remove_prefix(character.size);
+  }
+  return text;
+}
+
+std::string shown(BytesView bytes, std::size_t bytes_max) {
+  std::string text;
+  for (const char byte : bytes.substr(0, bytes_max)) {
+    if (byte == '"' || byte == '\\') text += '\\';
+    text += byte;
+  }
+  text = visible(text);
+  if (bytes.size() > bytes_max) return '"' + text + "\"...(" + count_text(bytes.size(), "byte") + ")";
+  return text.empty() || text.find_first_of(" \\{}") != std::string::npos ? '"' + text + '"' : text;
+}
+
+std::string json_string(BytesView text) {
+  std::string out = "\"";
+  while (!text.empty()) {
+    const Character character = first_character(text);
+    const std::uint32_t code = character.code;
+    if (code == '"' || code == '\\') out += '\\';
+    if (character.is_visible() && code != '<') {
+      out += text.substr(0, character.size);
+    } else if (code <= 0xffff) {
+      out += "\\u" + padded(code, 4, 16);
+    } else {
+      out += "\\u" + padded(0xd7c0 + (code >> 10), 4, 16) + "\\u" + padded(0xdc00 + (code & 0x3ff), 4, 16);
+    }
+    text.remove_prefix(character.size);
+  }
+  return out + '"';
+}
+
+std::string wall_text(WallTime time) {
+  std::string text;
+  server::append_time(text, time);
+  return text;
+}
+
+std::optional<WallTime> parse_wall_time(std::string_view text) {
+  bool is_valid = true;
+  // Takes a number, and one of the characters that may follow it.
+  const auto take = [&](std::size_t digits, std::uint64_t first, std::uint64_t last, std::string_view then = "") {
+    const std::size_t size = digits + (then.empty() ? 0 : 1);
+    const auto number = text.size() < size ? std::nullopt : parse_count(text.substr(0, digits));
+    is_valid = is_valid && number && *number >= first && *number <= last &&
+               (then.empty() || then.find(text[digits]) != std::string_view::npos);
+    if (is_valid) text.remove_prefix(size);
+    return static_cast<std::int64_t>(is_valid ? *number : first);
+  };
+  const std::int64_t year = take(4, 1970, 2200, "-");
+  const std::int64_t month = take(2, 1, 12, "-");
+  std::int64_t days = take(2, 1, static_cast<std::uint64_t>(days_of_month(year, month)), "T ") - 1;
+  for (std::int64_t before = 0; before < (year - 1970) * 12 + month - 1; ++before)
+    days += days_of_month(1970 + before / 12, before % 12 + 1);
+  std::int64_t seconds = days * day_seconds + take(2, 0, 23, ":") * 3'600;
+  seconds += take(2, 0, 59, ":") * 60;
+  seconds += take(2, 0, 59);
+  const std::size_t zone = text.find_first_of("Z+-");
+  if (zone == std::string_view::npos || (zone > 0 && text[0] != '.')) return std::nullopt;
+  const auto fraction = parse_duration("0" + std::string(text.substr(0, zone)) + "s");
+  const char sign = text[zone];
+  text.remove_prefix(zone + 1);
+  if (sign != 'Z') {
+    const std::int64_t hours = take(2, 0, 23);
+    if (text.starts_with(':')) text.remove_prefix(1);
+    seconds += (hours * 3'600 + take(2, 0, 59) * 60) * (sign == '+' ? -1 : 1);
+  }
+  if (!is_valid || !text.empty() || !fraction || *fraction >= Duration::seconds(1)) return std::nullopt;
+  return WallTime{seconds * second_nanoseconds + fraction->nanoseconds()};
+}
+
+std::string span_text(Duration duration) {
+  if (duration < Duration()) return "-" + span_text(Duration() - duration);
+  const auto us = static_cast<std::uint64_t>(duration.microseconds());
+  if (us < 1'000) return std::to_string(us) + "us";
+  if (us < 1'000'000) return std::to_string(us / 1'000) + "." + padded(us / 100 % 10, 1) + "ms";
+  return std::to_string(us / 1'000'000) + "." + padded(us / 10'000 % 100, 2) + "s";
+}
+
+std::string count_text(std::uint64_t count, std::string_view noun) {
+  return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
+}
+
+std::string lease_text(std::int64_t id) { return padded(static_cast<std::uint64_t>(id), 16, 16); }
+
+std::string range_text(BytesView key, BytesView end) {
+  const mvcc::KeyRange range{key, end};
+  if (range.is_single()) return "key " + shown(key);
+  if (range.is_open()) return key <= mvcc::KeyRange::all().key ? "all keys" : "keys from " + shown(key);
+  const bool is_prefix = key.size() == end.size() && key.starts_with(end.substr(0, end.size() - 1)) &&
+                         static_cast<char>(key.back() + 1) == end.back();
+  return is_prefix ? "prefix " + shown(key) : "keys from " + shown(key) + " to " + shown(end);
+}
+
+std::string client_text(std::string_view user, const auth::Caller& caller) {
+  if (caller.kind == auth::Caller::Kind::member) return "the member itself";
+  const BytesView known = caller.address.view();
+  const std::string address = known.empty() ? "an unknown address" : visible(known);
+  return user.empty() ? address : shown(user) + " at " + address;
+}
+
+std::string watch_text(const Dialogue::Call& call, const Dialogue::Watch& watch) {
+  const std::string name = call.is_lock_step() ? "the Lock or Election service's watcher"
+                           : watch.id < 0
+                               ? "a watcher"
+                               : "watcher " + std::to_string(call.id.value()) + "." + std::to_string(watch.id);
+  return name + " (" + range_text(watch.request.range().key, watch.request.range_end) + ") of " + client_text(call);
+}
+
+std::string request_text(kv::Method method, BytesView message, Extent extent) {
+  const std::string fields = fields_text(api::rpc_type(method).request, message, extent, 0);
+  return std::string(kv::name(method)) + (fields.empty() ? "" : " ") + fields;
+}
+
+std::string response_text(const Dialogue::Line& line, Extent extent) {
+  if (line.error) return "error: " + std::string(text(*line.error));
+  // The bytes of a backup mean nothing to a reader.
+  if (line.call->method == kv::Method::snapshot) return count_text(line.message.size(), "byte");
+  const std::string fields = fields_text(api::rpc_type(line.call->method).response, line.message.view(), extent, 0);
+  return fields.empty() ? "ok" : fields;
+}
+
+}  // namespace metastore::sim
