@@ -37,6 +37,9 @@ constexpr std::string_view replay_help =
 constexpr std::string_view merge_help =
 #include "sim/tools/help/merge.txt"
     ;
+constexpr std::string_view explain_help =
+#include "sim/tools/help/explain.txt"
+    ;
 constexpr std::string_view fork_help =
 #include "sim/tools/help/fork.txt"
     ;
@@ -56,6 +59,7 @@ constexpr Command commands[] = {
     {"compare", compare_help, true, metastore::sim::compare_runs},
     {"replay", replay_help, true, metastore::sim::replay_trace},
     {"merge", merge_help, true, metastore::sim::merge_traces},
+    {"explain", explain_help, true, metastore::sim::explain_traces},
     {"fork", fork_help, true, metastore::sim::fork_trace},
 };
 

@@ -42,12 +42,16 @@ if part != 'threads'
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, cold_dep],
     override_options: 'unity_size=64')
   sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, recorder_dep])
+  explain_lib = static_library('sim_explain',
+    'explain/election_question.cc', 'explain/fact.cc', 'explain/key_question.cc', 'explain/lease_question.cc',
+    'explain/painter.cc', 'explain/slow_question.cc', 'explain/watch_question.cc',
+    dependencies: [sim_dep, cold_dep])
   sim_program_lib = static_library('sim_program',
     'main.cc', 'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc',
     'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
     'tools/run_posix.cc', 'tools/scenario_posix.cc', 'tools/shrink_posix.cc', 'tools/speed_posix.cc',
-    'tools/side_by_side_posix.cc', 'tools/swarm_posix.cc',
-    dependencies: [sim_dep, playback_dep, cold_dep])
+    'tools/side_by_side_posix.cc', 'tools/swarm_posix.cc', 'tools/explain_posix.cc', 'tools/scenes_posix.cc',
+    link_with: explain_lib, dependencies: [sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
     dependencies: [sim_dep, playback_dep], install: true)
 endif

@@ -54,8 +54,20 @@ std::string describe(std::uint64_t number, const MemberState& state) {
 
 void Timeline::add(std::string lane, MarkKind kind, std::string text) {
   has_something_ = true;
-  const bool is_landmark = kind == MarkKind::fault || kind == MarkKind::network || kind == MarkKind::violation;
+  const bool is_landmark = kind == MarkKind::fault || kind == MarkKind::network || kind >= MarkKind::violation;
   happenings_.push_back({next_moment(), std::move(lane), kind, std::move(text), std::nullopt, is_landmark});
+}
+
+void Timeline::answer(const std::string& lane, std::size_t asked, std::string text) {
+  arrows_.push_back({asked, next_moment(), lane, lane, text});
+  add(lane, MarkKind::answer, std::move(text));
+}
+
+void Timeline::insert(Instant at, std::string lane, MarkKind kind, std::string text) {
+  const std::size_t moment =
+      std::ranges::lower_bound(moments_.begin(), moments_.end() - 1, at, {}, &Moment::at)->number;
+  happenings_.insert(std::ranges::upper_bound(happenings_, moment, {}, &Happening::moment),
+                     {moment, std::move(lane), kind, std::move(text), std::nullopt, true});
 }
 
 void Timeline::on_input(std::uint64_t member, const Input& input) {
@@ -137,7 +149,7 @@ void Timeline::after_step(const Simulation& simulation) {
 
 void Timeline::end_moment(Instant at, std::uint64_t event) {
   if (std::exchange(has_something_, false)) moments_.push_back({at, event, next_moment_++});
-  if (moments_.size() > 3 * moments_kept) thin_out();
+  if (moments_.size() > 3 * moments_kept || marks() > thins_out_at_marks_) thin_out();
 }
 
 std::size_t Timeline::place_of(std::size_t moment) const {
@@ -146,7 +158,7 @@ std::size_t Timeline::place_of(std::size_t moment) const {
 
 bool Timeline::is_kept(std::size_t moment) const { return moments_[place_of(moment)].number == moment; }
 
-void Timeline::thin_out_moments() {
+void Timeline::thin_out_moments(std::size_t kept) {
   std::set<std::size_t> landmarks = {0, moments_.back().number};
   for (const Happening& happening : happenings_) {
     if (happening.is_landmark) landmarks.insert(happening.moment);
@@ -160,12 +172,13 @@ void Timeline::thin_out_moments() {
   std::vector<std::size_t> distances;
   for (const Moment& moment : moments_) distances.push_back(distance(moment));
   std::sort(distances.begin(), distances.end());
-  const std::size_t too_far = std::max<std::size_t>(distances[moments_kept], 1);
+  const std::size_t too_far = std::max<std::size_t>(distances[kept], 1);
   std::erase_if(moments_, [&](const Moment& moment) { return distance(moment) >= too_far; });
 }
 
 void Timeline::thin_out() {
-  if (moments_.size() > moments_kept) thin_out_moments();
+  const std::size_t kept = std::min(moments_kept, moments_.size() * marks_kept / std::max<std::size_t>(marks(), 1));
+  if (moments_.size() > kept) thin_out_moments(kept);
   // The last state of each member in a gap moves to the moment after it.
   for (Happening& happening : std::exchange(happenings_, {})) {
     const std::size_t moment = moments_[place_of(happening.moment)].number;
@@ -191,6 +204,7 @@ void Timeline::thin_out() {
       if (pending_places.contains(former)) under_way_[way].push_back(pending_places[former]);
     }
   }
+  thins_out_at_marks_ = 3 * std::max(marks(), marks_kept);
 }
 
 void Timeline::set_state(std::uint64_t member, MemberState state) {
@@ -198,7 +212,7 @@ void Timeline::set_state(std::uint64_t member, MemberState state) {
   MemberState& before = states_[member - 1];
   if (state == before) return;
   std::string text;
-  if (before.is_up != state.is_up) {
+  if (before.is_up != state.is_up || (!state.is_up && origin_)) {
     text = state.is_up ? "is up" : state.role;
   } else if (before.role != state.role && state.is_up) {
     text = state.role + " in term " + std::to_string(state.term);
@@ -230,9 +244,7 @@ void Timeline::look_at_clients(const Simulation& simulation) {
     text += operation.ending == Ending::done      ? describe(operation.response)
             : operation.ending == Ending::refused ? "refused: " + operation.error
                                                   : "unknown: " + operation.error;
-    const std::string lane = client_lane(operation.client);
-    arrows_.push_back({next->second, next_moment(), lane, lane, text});
-    add(lane, MarkKind::answer, std::move(text));
+    answer(client_lane(operation.client), next->second, std::move(text));
     next = pending_.erase(next);
   }
 }

@@ -44,7 +44,20 @@ MemberState state_of(const Simulation& simulation, std::uint64_t number);
 std::string describe(std::uint64_t number, const MemberState& state);
 
 /// The kinds of marks on a lane. The page draws each kind differently.
-enum class MarkKind : std::uint8_t { state, fault, disk, ask, answer, watch, network, note, violation };
+enum class MarkKind : std::uint8_t {
+  state,
+  fault,
+  disk,
+  ask,
+  answer,
+  watch,
+  network,
+  note,
+  violation,
+  frozen,
+  election,
+  unplanned_election
+};
 
 /// An event on one lane.
 struct Happening {
@@ -65,8 +78,16 @@ struct Arrow {
   std::string text;
 };
 
-/// A page shows about this many moments, because browsers draw them without delay.
+/// A stretch of time on a lane: a member is frozen, or a watcher exists.
+struct Band {
+  std::string lane;
+  Instant from;
+  Instant to;
+};
+
+/// A page shows about this many moments, and this many happenings and arrows, because browsers draw them without delay.
 inline constexpr std::size_t moments_kept = 50'000;
+inline constexpr std::size_t marks_kept = 250'000;
 
 /// Moments are named by their numbers. Of a long run, only those near a landmark or near the end are kept.
 class Timeline {
@@ -95,12 +116,22 @@ class Timeline {
   void add(std::string lane, MarkKind kind, std::string text);
   void set_state(std::uint64_t member, MemberState state);
   void end_moment(Instant at, std::uint64_t event);
+  /// Adds the answer to a request of that moment, and joins the two.
+  void answer(const std::string& lane, std::size_t asked, std::string text);
+  std::size_t next_moment() const { return next_moment_; }
+
+  /// For recordings: the wall time of Instant(), and what the page calls a lane.
+  void set_origin(WallTime origin) { origin_ = origin; }
+  void label(const std::string& lane, std::string text) { labels_[lane] = std::move(text); }
+  void add_band(Band band) { bands_.push_back(std::move(band)); }
+  /// Adds a landmark to a past moment.   Requires: there is a moment.
+  void insert(Instant at, std::string lane, MarkKind kind, std::string text);
   /// Returns 0 for a member that never ran.
   std::uint64_t number_of(MemberId id) const {
     const auto found = numbers_.find(id);
     return found == numbers_.end() ? 0 : found->second;
   }
-  /// Drops moments beyond moments_kept.
+  /// Drops moments beyond moments_kept and marks_kept.
   void thin_out();
   /// The position in moments() of the first one that has at least this number.
   std::size_t place_of(std::size_t moment) const;
@@ -108,13 +139,16 @@ class Timeline {
   const std::deque<Moment>& moments() const { return moments_; }
   const std::deque<Happening>& happenings() const { return happenings_; }
   const std::deque<Arrow>& arrows() const { return arrows_; }
+  const std::vector<Band>& bands() const { return bands_; }
+  const std::map<std::string, std::string>& labels() const { return labels_; }
+  const std::optional<WallTime>& origin() const { return origin_; }
 
  private:
   using Way = std::tuple<std::uint64_t, std::uint64_t, std::string>;
 
-  std::size_t next_moment() const { return next_moment_; }
+  std::size_t marks() const { return happenings_.size() + arrows_.size(); }
   bool is_kept(std::size_t moment) const;
-  void thin_out_moments();
+  void thin_out_moments(std::size_t kept);
   void look_at_clients(const Simulation& simulation);
   void look_at_watches(const Simulation& simulation);
 
@@ -122,6 +156,10 @@ class Timeline {
   std::deque<Moment> moments_;
   std::deque<Happening> happenings_;
   std::deque<Arrow> arrows_;
+  std::vector<Band> bands_;
+  std::map<std::string, std::string> labels_;
+  std::optional<WallTime> origin_;
+  std::size_t thins_out_at_marks_ = 3 * marks_kept;
   std::map<Way, std::deque<std::size_t>> under_way_;  ///< Arrows of messages that have not arrived.
   std::map<MemberId, std::uint64_t> numbers_;
   std::vector<MemberState> states_;

@@ -24,12 +24,15 @@ def find():
 class Browser:
     """A browser with one empty page. The caller must close it."""
 
-    def __init__(self, path, profile):
+    def __init__(self, path, profile, flags=()):
         # The browser reads descriptor 3 and writes 4; ours lie above both.
         (read_asked, write_asked), (read_told, write_told) = ([self._high(end) for end in os.pipe()] for _ in range(2))
         self._asked, self._told = write_asked, read_told
-        command = [path, "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
-                   "--remote-debugging-pipe", f"--user-data-dir={profile}", "about:blank"]
+        command = [path, "--headless", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-quic",
+                   "--disable-background-networking", "--disable-component-update", "--disable-sync",
+                   "--remote-debugging-pipe", f"--user-data-dir={profile}", *flags, "about:blank"]
+        if os.geteuid() == 0:  # Chromium's sandbox refuses root.
+            command.append("--no-sandbox")
         self._process = subprocess.Popen(
             ["bash", "-c", f'exec "$@" 3<&{read_asked} 4>&{write_told}', "browser", *command],
             pass_fds=(read_asked, write_told), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -69,6 +72,7 @@ class Browser:
 
     def open(self, address):
         """Open the page and wait until it is loaded."""
+        self.events = [event for event in self.events if event.get("method") != "Page.loadEventFired"]
         self.call("Page.navigate", url=address)
         if not self._heard("Page.loadEventFired"):
             self._wait(lambda told: told.get("method") == "Page.loadEventFired")

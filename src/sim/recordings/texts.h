@@ -43,7 +43,7 @@ struct Extent {
 };
 inline constexpr Extent brief{2, 40};
 /// A transaction has at most 128 operations by default.
-inline constexpr Extent full{128, 256};
+inline constexpr Extent in_full{128, 256};
 
 /// The method, then the fields of the message: "put key=a value=b".
 std::string request_text(kv::Method method, BytesView message, Extent extent);

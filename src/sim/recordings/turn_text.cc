@@ -14,10 +14,10 @@ std::string applied_text(const Trail::Command& command) {
   if (command.error) return line + ": error: " + std::string(text(*command.error));
   if (command.changes.empty()) return line;
   line += " as revision " + std::to_string(command.revision.value());
-  for (std::size_t i = 0; i < std::min(command.changes.size(), full.items); ++i)
+  for (std::size_t i = 0; i < std::min(command.changes.size(), in_full.items); ++i)
     line += (i == 0 ? ": " : ", ") + change_text(command.changes[i]);
-  if (command.changes.size() <= full.items) return line;
-  return line + " (" + std::to_string(command.changes.size() - full.items) + " more)";
+  if (command.changes.size() <= in_full.items) return line;
+  return line + " (" + std::to_string(command.changes.size() - in_full.items) + " more)";
 }
 
 }  // namespace
@@ -36,11 +36,11 @@ std::string input_text(const Input& input, const Replica& replica) {
   };
   const std::string name = text.substr(0, text.find(':')) + ": ";
   if (const auto* request = get_if<ClientRequest>(&input.event))
-    return name + request_text(request->method, request->message.view(), full) + from(request->caller);
+    return name + request_text(request->method, request->message.view(), in_full) + from(request->caller);
   if (const auto* opened = get_if<StreamOpened>(&input.event)) return text + from(opened->caller);
   const auto* message = get_if<StreamRequest>(&input.event);
   const auto method = message != nullptr ? replica.calls().streams.find(message->id) : std::nullopt;
-  return method ? name + request_text(*method, message->message.view(), full) : text;
+  return method ? name + request_text(*method, message->message.view(), in_full) : text;
 }
 
 std::string effects_text(Effects effects, const Dialogue& dialogue) {
@@ -51,7 +51,7 @@ std::string effects_text(Effects effects, const Dialogue& dialogue) {
     if (line.kind != Dialogue::Line::Kind::answered && line.kind != Dialogue::Line::Kind::told) continue;
     decoded.insert(line.call->id);
     lines += (line.call->is_stream() ? "stream #" : "reply #") + std::to_string(line.call->id.value()) + " to " +
-             std::string(kv::name(line.call->method)) + ": " + response_text(line, full) + "\n";
+             std::string(kv::name(line.call->method)) + ": " + response_text(line, in_full) + "\n";
   }
   // What is left shows its size: a part of a message, or the reply to a request from before the anchor.
   const auto is_decoded = [&decoded](const auto& effect) { return decoded.contains(effect.id); };

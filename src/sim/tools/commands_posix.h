@@ -22,6 +22,7 @@ int report_run(const Options& options);
 int compare_runs(const Options& options);
 int replay_trace(const Options& options);
 int merge_traces(const Options& options);
+int explain_traces(const Options& options);
 int fork_trace(const Options& options);
 
 struct WrittenRun;

@@ -47,6 +47,18 @@ bool take_flag(Options& options, std::string_view name) {
   return false;
 }
 
+/// Keeps the option at `i` as typed, if it is one of Options::asked, and moves to its last word.
+bool take_asked(Options& options, const std::vector<std::string_view>& words, std::size_t& i) {
+  constexpr std::string_view flags[] = {"--elections", "--prefix", "--json", "--watch"};
+  constexpr std::string_view with_values[] = {"--key", "--lease", "--slower-than", "--client", "--from", "--to"};
+  const std::string_view name = words[i];
+  const bool has_value = i + 1 < words.size() && (std::ranges::count(with_values, name) > 0 ||
+                                                  (name == "--watch" && !words[i + 1].starts_with("--")));
+  if ((!has_value && std::ranges::count(flags, name) == 0) || options.asked.contains(name)) return false;
+  options.asked.emplace(name, has_value ? words[++i] : "");
+  return true;
+}
+
 /// Sets an option that has a value. Returns false if there is no such option, or if the value is invalid.
 bool take_value(Options& options, std::string_view name, std::string_view value) {
   if (name == "--plan") return !(options.plan_path = value).empty();
@@ -93,7 +105,7 @@ std::optional<Options> parse_options(const std::vector<std::string_view>& words,
       continue;
     }
     if (!is_described(words[i], help)) return std::nullopt;
-    if (take_flag(options, words[i])) continue;
+    if (take_flag(options, words[i]) || take_asked(options, words, i)) continue;
     if (i + 1 == words.size()) return std::nullopt;
     const std::string_view name = words[i];
     const std::string_view value = words[++i];

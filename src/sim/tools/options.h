@@ -4,6 +4,7 @@
 #define METASTORE_SIM_TOOLS_OPTIONS_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -45,6 +46,7 @@ struct Options {
   std::uint64_t break_event = 0;
   bool is_dump_wanted = false;
   std::string faults_path;
+  std::map<std::string, std::string, std::less<>> asked;  ///< The question of `explain`, --from and --to, as typed.
 
   // For commands with several runs.
   bool is_twice = false;

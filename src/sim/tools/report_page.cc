@@ -4,16 +4,14 @@
 #include <map>
 #include <vector>
 
-#include "recorder/state_json.h"
+#include "sim/recordings/texts.h"
 #include "sim/tools/report_script.h"
 
 namespace metastore::sim {
 namespace {
 
-using recorder::json_text;
-
 std::string json_state(const MemberState& state) {
-  return "[" + std::string(state.is_up ? "1" : "0") + "," + json_text(state.role) + "," + std::to_string(state.term) +
+  return "[" + std::string(state.is_up ? "1" : "0") + "," + json_string(state.role) + "," + std::to_string(state.term) +
          "," + std::to_string(state.leader) + "," + std::to_string(state.commit) + "," + std::to_string(state.applied) +
          "," + std::to_string(state.revision) + "]";
 }
@@ -42,20 +40,21 @@ class Data {
       lanes_.emplace(arrow.from, 0);
       lanes_.emplace(arrow.to, 0);
     }
+    for (const Band& band : timeline.bands()) lanes_.emplace(band.lane, 0);
     std::size_t number = 0;
     for (auto& [lane, place] : lanes_) place = number++;
   }
 
   std::string json() const {
     std::string out = "{\"lanes\":[";
-    for (const auto& [lane, number] : lanes_) out += (number > 0 ? "," : "") + json_text(lane);
+    for (const auto& [lane, number] : lanes_) out += (number > 0 ? "," : "") + json_string(lane);
     out += "],\n\"moments\":[";
     for (std::size_t i = 0; i < timeline_.moments().size(); ++i) {
       const Timeline::Moment& moment = timeline_.moments()[i];
       out += (i > 0 ? ",\n[" : "\n[") + std::to_string(moment.at.nanoseconds()) + "," + std::to_string(moment.event) +
              "," + std::to_string(moment.number) + "]";
     }
-    return out + "],\n" + happenings() + arrows() + "}";
+    return out + "],\n" + happenings() + arrows() + recording() + "}";
   }
 
  private:
@@ -69,7 +68,7 @@ class Data {
     std::size_t number = 0;
     for (const Happening& happening : timeline_.happenings()) {
       all += (all.empty() ? "\n[" : ",\n[") + place(happening.moment) + "," + lane(happening.lane) + "," +
-             std::to_string(static_cast<int>(happening.kind)) + "," + json_text(happening.text);
+             std::to_string(static_cast<int>(happening.kind)) + "," + json_string(happening.text);
       all += happening.state ? "," + json_state(*happening.state) + "]" : "]";
       if (happening.is_landmark) landmarks += (landmarks.empty() ? "" : ",") + std::to_string(number);
       ++number;
@@ -82,9 +81,24 @@ class Data {
     for (const Arrow& arrow : timeline_.arrows()) {
       out += (out.empty() ? "\n[" : ",\n[") + place(arrow.from_moment) + "," +
              (arrow.to_moment ? place(*arrow.to_moment) : "-1") + "," + lane(arrow.from) + "," + lane(arrow.to) + "," +
-             json_text(arrow.text) + "]";
+             json_string(arrow.text) + "]";
     }
     return "\"arrows\":[" + out + "]";
+  }
+
+  /// What only the page of recordings has. The origin is in microseconds, which a script's numbers hold exactly.
+  std::string recording() const {
+    if (!timeline_.origin()) return "";
+    std::string labels;
+    for (const auto& [name, label] : timeline_.labels())
+      labels += (labels.empty() ? "\n" : ",\n") + json_string(name) + ":" + json_string(label);
+    std::string bands;
+    for (const Band& band : timeline_.bands()) {
+      bands += (bands.empty() ? "\n[" : ",\n[") + lane(band.lane) + "," + std::to_string(band.from.nanoseconds()) +
+               "," + std::to_string(band.to.nanoseconds()) + "]";
+    }
+    return ",\n\"origin\":" + std::to_string(timeline_.origin()->unix_nanoseconds / 1'000) + ",\"labels\":{" + labels +
+           "},\n\"bands\":[" + bands + "]";
   }
 
   const Timeline& timeline_;
@@ -96,8 +110,8 @@ class Data {
 std::string report_page(Timeline& timeline, std::string_view title, std::string_view verdict, std::string_view plan) {
   timeline.thin_out();
   std::string page(report_head);
-  page += "<script>const run = {\"title\":" + json_text(title) + ",\"verdict\":" + json_text(verdict) +
-          ",\"plan\":" + json_text(plan) + "};\nconst data = " + Data(timeline).json() + ";\n</script>\n";
+  page += "<script>const run = {\"title\":" + json_string(title) + ",\"verdict\":" + json_string(verdict) +
+          ",\"plan\":" + json_string(plan) + "};\nconst data = " + Data(timeline).json() + ";\n</script>\n";
   page += report_model;
   page += report_view;
   return page;

@@ -1,6 +1,6 @@
 // Writes a run as one self-contained HTML page, without network access or other files. It shows a lane for each member,
 // client and watcher, the messages between them, and the state of each member at every moment. It judges nothing, and
-// leaves out only quiet stretches of very long runs.
+// leaves out only quiet stretches of very long runs, and marks them.
 #ifndef METASTORE_SIM_TOOLS_REPORT_PAGE_H_
 #define METASTORE_SIM_TOOLS_REPORT_PAGE_H_
 

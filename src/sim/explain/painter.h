@@ -1,0 +1,72 @@
+// Draws recordings on a timeline: a lane for each member and each watcher, and lanes in which requests are joined to
+// their replies. Where there are too many for lanes of their own, they share one, so that none is left out silently.
+#ifndef METASTORE_SIM_EXPLAIN_PAINTER_H_
+#define METASTORE_SIM_EXPLAIN_PAINTER_H_
+
+#include <map>
+#include <set>
+
+#include "sim/explain/election_question.h"
+#include "sim/timeline.h"
+
+namespace metastore::sim {
+
+class Painter {
+ public:
+  /// What an oracle has found in a scene.
+  struct Violation {
+    std::string text;
+    RequestId call;
+    std::int64_t watch_id = -1;
+  };
+
+  Painter(Timeline& timeline, Window window) : timeline_(timeline), window_(window), elections_(window) {}
+  /// Requires: for each trace, before the first scene.
+  void introduce(std::uint64_t trace, MemberId id, const std::string& name);
+  void see(const Scene& scene, const std::optional<Violation>& violation);
+  /// Adds what only the end shows: the causes of elections.
+  void finish();
+
+ private:
+  struct Watcher {
+    std::string label;
+    Instant since;
+    std::string lane = {};  ///< Empty until it is drawn.
+  };
+  struct Request {
+    std::size_t row = 0;  ///< 0: the shared lane.
+    std::size_t moment = 0;
+    Instant since;
+  };
+  struct Recording {
+    std::string name;
+    MemberState state = {.role = "is not recorded"};
+    std::map<std::pair<RequestId, std::int64_t>, Watcher> watchers = {};
+    std::multimap<RequestId, Request> requests = {};  ///< The keep-alives of a stream are in their order.
+    std::set<std::size_t> busy_rows = {};
+  };
+
+  void begin(const Scene& scene);
+  void draw_turn(const Scene& scene);
+  void draw_requests(const Scene& scene, Recording& recording);
+  void answer(const Scene& scene, RequestId id, const std::string& text);
+  void follow_watchers(const Scene& scene, Recording& recording, bool is_shown);
+  void draw_end(const Scene& scene, Recording& recording);
+  void draw_violation(const Scene& scene, const Violation& violation);
+  const std::string& lane_of(Watcher& watcher, bool needs_own = false);
+  void end_watcher(Watcher& watcher);
+  std::uint64_t number_of(const Scene& scene, MemberId id);
+
+  Timeline& timeline_;
+  const Window window_;
+  ElectionQuestion elections_;
+  std::map<std::uint64_t, Recording> recordings_;
+  std::map<MemberId, std::uint64_t> numbers_;  ///< Members without a trace come last.
+  std::optional<WallTime> origin_;
+  Instant now_;
+  std::size_t watcher_lanes_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_EXPLAIN_PAINTER_H_

@@ -1,0 +1,194 @@
+#include "sim/explain/slow_question.h"
+
+#include <algorithm>
+
+#include "core/kv/origin.h"
+#include "sim/recordings/texts.h"
+
+namespace metastore::sim {
+
+void SlowQuestion::Wait::enter(Stage next, const Clock& clock) {
+  if (clock.now > since.now) {
+    const auto add = [this](Stage to, Duration span) {
+      Duration& sum = spent[static_cast<std::size_t>(to)];
+      sum = sum + span;
+    };
+    const Duration frozen = clock.frozen - since.frozen;
+    const Duration leaderless = stage == Stage::quorum ? clock.leaderless - since.leaderless : Duration();
+    add(Stage::frozen, frozen);
+    add(Stage::election, leaderless);
+    add(stage, clock.now - since.now - frozen - leaderless);
+    since = clock;
+  }
+  stage = next;
+}
+
+void SlowQuestion::Wait::follow(const EntryTimes& entry) {
+  has_outrun_disk = entry.committed && (!entry.durable || entry.durable->now > entry.committed->now);
+  enter(has_outrun_disk ? Stage::quorum : Stage::disk, entry.appended);
+  if (entry.durable && !has_outrun_disk) enter(Stage::quorum, *entry.durable);
+  if (entry.committed) enter(Stage::apply, *entry.committed);
+  likely_entry = LogIndex();
+}
+
+SlowQuestion::Wait* SlowQuestion::Recording::find(RequestId id) {
+  const auto found = waits.find(id);
+  return found == waits.end() ? nullptr : &found->second;
+}
+
+void SlowQuestion::see(const Scene& scene) {
+  Recording& recording = recordings_[scene.trace];
+  if (scene.kind == Scene::Kind::end) {
+    for (auto& [id, wait] : recording.waits)
+      end(scene, recording, wait, "no answer: " + scene.name + " " + scene.ending_text);
+    recording = {};
+    return;
+  }
+  if (scene.kind == Scene::Kind::turn) see_turn(scene, recording);
+  const raft::Raft& raft = scene.replica->raft();
+  recording.clock.now = scene.at.now;
+  recording.has_leader = raft.leader() != MemberId();
+  recording.durable = raft.persisted_index();
+  recording.committed = raft.commit_index();
+}
+
+void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
+  using enum Dialogue::Line::Kind;
+  Clock& clock = recording.clock;
+  if (!recording.has_leader) clock.leaderless = clock.leaderless + (scene.at.now - clock.now - scene.frozen);
+  clock.frozen = clock.frozen + scene.frozen;
+  clock.now = scene.at.now;
+  if (scene.frozen > limit_ && window_.overlaps(scene.at.wall - scene.frozen, scene.at.wall)) {
+    facts_.push_back({scene.at.wall - scene.frozen, scene.name, "frozen",
+                      "does not run for " + span_text(scene.frozen) + "; requests that arrive meanwhile wait unseen",
+                      JsonFields().span("duration", scene.frozen)});
+  }
+  const bool is_leader = scene.replica->progress().is_leader;
+  for (const Dialogue::Line& line : scene.dialogue->lines()) {
+    if (line.kind != asked || line.call->is_stream()) continue;
+    const kv::Method method = line.call->method;
+    const bool needs_peers = (method >= kv::Method::member_add && method <= kv::Method::member_promote) ||
+                             method == kv::Method::move_leader ||
+                             (method == kv::Method::lease_time_to_live && !is_leader);
+    const Stage stage = method == kv::Method::defragment ? Stage::disk : needs_peers ? Stage::quorum : Stage::apply;
+    recording.waits.emplace(line.call->id, Wait{*line.call, clock, stage});
+  }
+  follow_reads(scene, recording);
+  follow_log(scene, recording);
+  follow_answers(scene, recording);
+  for (const Dialogue::Line& line : scene.dialogue->lines()) {
+    Wait* const wait = line.kind == answered || line.kind == left ? recording.find(line.call->id) : nullptr;
+    if (wait == nullptr) continue;
+    wait->call.user = line.call->user;
+    end(scene, recording, *wait,
+        line.kind == left ? "its client left"
+        : line.error      ? "error: " + std::string(text(*line.error))
+                          : "ok");
+    recording.waits.erase(line.call->id);
+    recording.sending.erase(line.call->id);
+  }
+}
+
+void SlowQuestion::follow_reads(const Scene& scene, Recording& recording) {
+  const auto enter = [&recording](RequestId id, Stage stage) {
+    if (Wait* const wait = recording.find(id)) wait->enter(stage, recording.clock);
+  };
+  const Calls& calls = scene.replica->calls();
+  for (const RequestId id : std::exchange(recording.unconfirmed, {})) enter(id, Stage::apply);
+  calls.reads.visit_unconfirmed([&](const Read& read) {
+    if (const auto id = calls.waiting.find(read.key)) recording.unconfirmed.insert(*id);
+  });
+  for (const RequestId id : recording.unconfirmed) enter(id, Stage::quorum);
+  // The entry that issues the token counts too.
+  for (const PasswordCheck& check : scene.effects->password_checks) enter(check.id, Stage::password);
+}
+
+void SlowQuestion::follow_log(const Scene& scene, Recording& recording) {
+  const raft::Raft& raft = scene.replica->raft();
+  auto& entries = recording.entries;
+  for (const raft::LogWrite& write : scene.effects->log_writes) {
+    if (write.append.empty()) continue;
+    entries.erase(entries.lower_bound(write.append.front().index), entries.end());
+    for (const raft::Entry& entry : write.append) entries.emplace(entry.index, EntryTimes{recording.clock});
+  }
+  const auto mark = [&](LogIndex after, LogIndex last, std::optional<Clock> EntryTimes::* time) {
+    for (auto next = entries.upper_bound(after); next != entries.end() && next->first <= last; ++next)
+      next->second.*time = recording.clock;
+  };
+  mark(recording.durable, raft.persisted_index(), &EntryTimes::durable);
+  mark(recording.committed, raft.commit_index(), &EntryTimes::committed);
+  for (const auto& [key, id] : scene.replica->trail().proposed) {
+    Wait* const wait = recording.find(id);
+    if (wait == nullptr) continue;
+    // A leader appends it at once, unless it is a large transaction that waits for its turn.
+    wait->enter(raft.accepts_proposals() ? Stage::apply : Stage::quorum, recording.clock);
+    if (raft.accepts_proposals()) wait->likely_entry = raft.last_index();
+  }
+  for (const Dialogue::Applied& applied : scene.dialogue->applied()) {
+    Wait* const wait = applied.call != nullptr ? recording.find(applied.call->id) : nullptr;
+    const auto entry = entries.find(applied.command->entry.index);
+    if (wait == nullptr || entry == entries.end()) continue;
+    // Another leader has replaced the entry that this member appended for it.
+    if (wait->likely_entry != LogIndex() && kv::origin_of(applied.command->entry.data.view()))
+      wait->stage = Stage::quorum;
+    wait->follow(entry->second);
+  }
+  entries.erase(entries.begin(), entries.upper_bound(scene.replica->progress().applied));
+}
+
+void SlowQuestion::follow_answers(const Scene& scene, Recording& recording) {
+  for (const Input& input : scene.inputs) {
+    const auto* drained = get_if<StreamDrained>(&input.event);
+    if (Wait* const wait = drained != nullptr ? recording.find(drained->id) : nullptr)
+      wait->undrained_bytes -= drained->bytes;
+  }
+  for (const Chunk& chunk : scene.effects->chunks) {
+    Wait* const wait = recording.find(chunk.id);
+    if (wait == nullptr) continue;
+    recording.sending.insert(chunk.id);
+    for (const Bytes& part : chunk.parts) wait->undrained_bytes += part.size();
+  }
+  const Limits& limits = scene.replica->config().limits;
+  for (const RequestId id : recording.sending) {
+    Wait& wait = *recording.find(id);
+    // A replica that could send more would not sleep.
+    const bool lacks_credit = scene.effects->wake_at > scene.at.now ||
+                              wait.undrained_bytes + limits.range_chunk_bytes > limits.stream_credit_bytes;
+    wait.enter(lacks_credit ? Stage::client : Stage::apply, recording.clock);
+  }
+}
+
+void SlowQuestion::end(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome) {
+  const Dialogue::Call& call = wait.call;
+  const Duration took = recording.clock.now - call.began.now;
+  if (took <= limit_ || !window_.overlaps(call.began.wall, scene.at.wall)) return;
+  if (!client_.empty() && !is_client(client_, call)) return;
+  if (wait.likely_entry != LogIndex()) {
+    const auto entry = recording.entries.find(wait.likely_entry);
+    entry != recording.entries.end() ? wait.follow(entry->second) : void(wait.stage = Stage::quorum);
+  }
+  wait.enter(Stage::apply, recording.clock);
+  constexpr std::string_view names[] = {"disk", "quorum", "apply", "client", "password", "election", "frozen"};
+  const std::string request = request_text(call.method, call.request.view(), brief);
+  Fact fact{call.began.wall, scene.name, "request", span_text(took) + " ("};
+  fact.fields.text("method", kv::name(call.method)).text("request", request).client(call.user, call.caller);
+  fact.fields.text("outcome", outcome).span("duration", took);
+  std::multimap<Duration, std::string_view, std::greater<>> longest_first;
+  for (std::size_t i = 0; i < wait.spent.size(); ++i) {
+    fact.fields.span(names[i], wait.spent[i]);
+    if (wait.spent[i] > took / 100) longest_first.emplace(wait.spent[i], names[i]);
+  }
+  for (const auto& [spent, name] : longest_first) {
+    fact.text += (fact.text.ends_with('(') ? "" : ", ") + std::string(name) + " " + span_text(spent);
+    if (name == "quorum" && wait.has_outrun_disk) fact.text += " while its own disk was not done either";
+  }
+  fact.text += "): " + request + ", by " + client_text(call) + (outcome == "ok" ? "" : "; " + outcome);
+  facts_.push_back(std::move(fact));
+}
+
+std::vector<Fact> SlowQuestion::answer() {
+  sort_by_time(facts_);
+  return std::move(facts_);
+}
+
+}  // namespace metastore::sim

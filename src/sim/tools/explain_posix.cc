@@ -1,0 +1,177 @@
+// `explain`: answers one question from the traces of one or more members, as text or as JSON.
+#include <charconv>
+#include <map>
+
+#include "sim/explain/key_question.h"
+#include "sim/explain/lease_question.h"
+#include "sim/explain/slow_question.h"
+#include "sim/explain/watch_question.h"
+#include "sim/recordings/texts.h"
+#include "sim/tools/commands_posix.h"
+#include "sim/tools/scenes_posix.h"
+#include "sim/words.h"
+
+namespace metastore::sim {
+namespace {
+
+/// The options of the question.
+class Asked {
+ public:
+  explicit Asked(const Options& options) : asked_(options.asked), key_end_(value("--key")) {
+    if (!has("--key")) key_end_ = value("--watch");
+    // As in etcdctl: the first key behind all with the prefix.
+    key_end_.erase(key_end_.find_last_not_of('\xff') + 1);
+    key_end_.empty() ? void(key_end_.push_back('\0')) : void(++key_end_.back());
+  }
+
+  bool has(std::string_view name) const { return asked_.contains(name); }
+  std::string_view value(std::string_view name) const {
+    return has(name) ? asked_.find(name)->second : std::string_view();
+  }
+  std::optional<mvcc::KeyRange> keys(std::string_view name) const {
+    if (value(name).empty()) return has(name) && has("--prefix") ? std::optional(mvcc::KeyRange::all()) : std::nullopt;
+    return mvcc::KeyRange{value(name), has("--prefix") ? key_end_ : BytesView()};
+  }
+  /// etcdctl prints ids in hexadecimal, JSON in decimal. Some texts are both.
+  std::vector<LeaseId> leases() const {
+    std::vector<LeaseId> ids;
+    const std::string_view text = value("--lease");
+    std::uint64_t id = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
+    if (error == std::errc() && end == text.data() + text.size()) ids.emplace_back(static_cast<std::int64_t>(id));
+    if (const auto decimal = parse_integer(text)) ids.emplace_back(*decimal);
+    std::erase(ids, LeaseId());
+    return ids;
+  }
+
+  /// Empty if the options make one question.
+  std::string mistake() const {
+    const bool asks_key = has("--key") && !has("--watch");
+    const int questions = asks_key + has("--lease") + has("--watch") + has("--slower-than") + has("--elections");
+    if (questions != 1) return "explain takes one question: --key, --lease, --watch, --slower-than or --elections";
+    if (has("--key") && !value("--watch").empty()) return "give the key after --watch or after --key, not after both";
+    if (has("--key") && !keys("--key")) return "--key is empty; with --prefix, that means all keys";
+    if (has("--prefix") && !has("--key") && !has("--watch")) return "--prefix goes with --key or --watch";
+    if (has("--client") && !has("--watch") && !has("--slower-than"))
+      return "--client goes with --watch or --slower-than";
+    if (has("--lease") && leases().empty())
+      return "--lease " + shown(value("--lease")) + " is not the id of a lease, such as 694d77aa9e38260f";
+    if (has("--slower-than") && !parse_duration(value("--slower-than")))
+      return "--slower-than " + shown(value("--slower-than")) + " is not a duration, such as 100ms or 1.5s";
+    return "";
+  }
+
+ private:
+  const std::map<std::string, std::string, std::less<>>& asked_;
+  std::string key_end_;
+};
+
+/// Shows all scenes to questions, and notes which times they cover.
+class Hearing {
+ public:
+  struct Recorded {
+    std::string member;
+    WallTime from;
+    WallTime to = {};
+    std::string ending = {};
+  };
+
+  explicit Hearing(Scenes& scenes) : scenes_(scenes) {}
+
+  /// The answer of the first question that has one.
+  template <typename Question>
+  std::vector<Fact> ask(std::vector<Question> questions) {
+    while (const std::optional<Scene> scene = scenes_.next()) {
+      note(*scene);
+      for (Question& question : questions) question.see(*scene);
+    }
+    std::vector<Fact> facts;
+    for (Question& question : questions) {
+      if (facts.empty()) facts = question.answer();
+    }
+    return facts;
+  }
+  const std::map<std::uint64_t, std::vector<Recorded>>& recorded() const { return recorded_; }
+
+ private:
+  void note(const Scene& scene) {
+    if (scene.kind == Scene::Kind::anchor) recorded_[scene.trace].push_back({scene.name, scene.at.wall});
+    if (scene.kind != Scene::Kind::end) return;
+    recorded_[scene.trace].back().to = scene.at.wall;
+    recorded_[scene.trace].back().ending = scene.ending_text;
+  }
+
+  Scenes& scenes_;
+  std::map<std::uint64_t, std::vector<Recorded>> recorded_;
+};
+
+std::vector<Fact> answer(const Asked& asked, Window window, Hearing& hearing) {
+  if (asked.has("--elections")) return hearing.ask<ElectionQuestion>({ElectionQuestion(window)});
+  if (asked.has("--watch")) {
+    const WatchQuestion::Subject subject{asked.keys("--key"), asked.value("--client"), asked.keys("--watch")};
+    return hearing.ask<WatchQuestion>({WatchQuestion(subject, window)});
+  }
+  if (asked.has("--key")) return hearing.ask<KeyQuestion>({KeyQuestion(*asked.keys("--key"), window)});
+  if (const auto limit = parse_duration(asked.value("--slower-than")))
+    return hearing.ask<SlowQuestion>({SlowQuestion(*limit, asked.value("--client"), window)});
+  std::vector<LeaseQuestion> questions;
+  for (const LeaseId id : asked.leases()) questions.emplace_back(id, window);
+  return hearing.ask(std::move(questions));
+}
+
+void print_text(const SideBySide& traces, const Hearing& hearing, const std::vector<Fact>& facts) {
+  for (const Fact& fact : facts) std::fputs(lines_of(fact).c_str(), stdout);
+  std::puts(facts.empty() ? "Nothing in these recordings answers that.\n" : "");
+  for (const auto& [trace, runs] : hearing.recorded()) {
+    const Duration shift = traces.tracks()[trace - 1].replayer->shift();
+    const std::string moved = shift > Duration() ? " (its clock is moved by +" + span_text(shift) + ")" : "";
+    for (const Hearing::Recorded& run : runs) {
+      std::printf("%s is recorded from %s to %s%s, and then %s\n", run.member.c_str(), wall_text(run.from).c_str(),
+                  wall_text(run.to).c_str(), moved.c_str(), run.ending.c_str());
+    }
+  }
+}
+
+/// One fact in each line.
+void print_json(const SideBySide& traces, const Hearing& hearing, const std::vector<Fact>& facts) {
+  std::fputs("{\"facts\":[", stdout);
+  for (const Fact& fact : facts) std::printf("%s\n%s", &fact == facts.data() ? "" : ",", json_of(fact).c_str());
+  std::vector<std::string> recordings;
+  for (const auto& [trace, runs] : hearing.recorded()) {
+    for (const Hearing::Recorded& run : runs) {
+      JsonFields fields;
+      fields.text("member", run.member).instant("from", run.from).instant("to", run.to).text("ending", run.ending);
+      recordings.push_back(fields.span("clock_shift", traces.tracks()[trace - 1].replayer->shift()).object());
+    }
+  }
+  std::printf("],\n%s\n", JsonFields().list("recordings", recordings).object().substr(1).c_str());
+}
+
+}  // namespace
+
+int explain_traces(const Options& options) {
+  const Asked asked(options);
+  if (const std::string mistake = asked.mistake(); !mistake.empty()) {
+    std::fprintf(stderr, "%s\n", mistake.c_str());
+    return 2;
+  }
+  std::optional<SideBySide> traces = SideBySide::open(options, nullptr);
+  if (!traces) return 2;
+  Scenes scenes(*traces);
+  const std::optional<Window> window = scenes.window(options);
+  if (!window) return 2;
+  Hearing hearing(scenes);
+  const std::vector<Fact> facts = answer(asked, *window, hearing);
+  asked.has("--json") ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);
+  int status = 0;
+  for (const SideBySide::Track& track : traces->tracks()) {
+    if (track.replayer->is_exact()) continue;
+    std::fprintf(stderr, "%s: %s, so the answer may lack something. `replay` says more; the build %s recorded it\n",
+                 options.traces[track.number - 1].c_str(), track.replayer->verdict().c_str(),
+                 visible(track.replayer->playback().head().build).c_str());
+    status = 1;
+  }
+  return status;
+}
+
+}  // namespace metastore::sim

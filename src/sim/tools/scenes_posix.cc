@@ -1,0 +1,107 @@
+#include "sim/tools/scenes_posix.h"
+
+#include "sim/recordings/texts.h"
+
+namespace metastore::sim {
+namespace {
+
+/// A turn that is later than this shows that the member did not run. Less is the usual noise of a busy machine.
+constexpr Duration frozen_min = Duration::milliseconds(50);
+
+/// A time of day means the one that is nearest to `near`.
+std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
+  if (const auto time = parse_wall_time(text)) return time;
+  const auto time = parse_wall_time(wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
+  if (!time) return std::nullopt;
+  const Duration day = Duration::seconds(86'400);
+  return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);
+}
+
+}  // namespace
+
+std::optional<Window> Scenes::window(const Options& options) const {
+  Window window;
+  for (const auto& [name, end] : {std::pair("--from", &window.from), std::pair("--to", &window.to)}) {
+    const auto given = options.asked.find(name);
+    if (given == options.asked.end()) continue;
+    const auto time = parse_time_near(given->second, traces_.tracks().front().replayer->wall_now());
+    if (!time) {
+      std::fprintf(stderr,
+                   "%s %s is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00 or 10:00:00 (UTC)\n",
+                   name, shown(given->second).c_str());
+      return std::nullopt;
+    }
+    *end = *time;
+  }
+  if (window.from <= window.to) return window;
+  std::fputs("--from is later than --to\n", stderr);
+  return std::nullopt;
+}
+
+std::optional<Scene> Scenes::next() {
+  while (ready_.empty()) {
+    SideBySide::Track* const track = traces_.next();
+    for (const SideBySide::Track& other : traces_.tracks()) {
+      if (other.found == Replayer::Found::end)
+        end_run(runs_[other.number - 1], Scene::Ending::unrecorded, "is no longer recorded");
+    }
+    if (track == nullptr) break;
+    take(*track);
+  }
+  if (ready_.empty()) return std::nullopt;
+  Scene scene = std::move(ready_.front());
+  ready_.pop_front();
+  return scene;
+}
+
+void Scenes::take(SideBySide::Track& track) {
+  using enum Replayer::Found;
+  Replayer& replayer = *track.replayer;
+  recorder::Playback& playback = replayer.playback();
+  Run& run = runs_[track.number - 1];
+  const std::string& text = playback.text();
+  if (track.found == cut) return end_run(run, Scene::Ending::cut, "is killed, or its trace has a gap");
+  if (track.found == damage) return end_run(run, Scene::Ending::unrecorded, "has a damaged trace: " + visible(text));
+  if (track.found == note && text == "stop") return end_run(run, Scene::Ending::stopped, "stops");
+  if (track.found == note && (text == "assertion" || text == "crash" || text == "error"))
+    return end_run(run, Scene::Ending::failed, "fails (" + text + ")");
+  if (track.found == note) run.note = visible(text);
+  // An unfinished turn would end this process too.
+  if (track.found != anchor && (track.found != turn || !playback.turn().is_finished)) return;
+  Scene scene{.kind = track.found == anchor ? Scene::Kind::anchor : Scene::Kind::turn,
+              .trace = track.number,
+              .member = playback.head().member,
+              .name = shown(playback.head().name),
+              .at = {replayer.wall_now(), playback.now(), playback.events()},
+              .replica = playback.replica().get(),
+              .dialogue = &replayer.dialogue()};
+  if (track.found == anchor) {
+    end_run(run, Scene::Ending::unrecorded, "is no longer recorded");
+    run.wake_at = Instant::never();
+  } else {
+    effects_ = replayer.step();
+    if (replayer.verdict() == "DIFFERS") return end_run(run, Scene::Ending::differs, "replays with other effects");
+    scene.inputs = playback.turn().inputs;
+    scene.effects = &effects_;
+    const Instant due = std::max(std::exchange(run.wake_at, effects_.wake_at), run.last.at.now);
+    if (scene.at.now > due + frozen_min) scene.frozen = scene.at.now - due;
+  }
+  scene.note = std::exchange(run.note, {});
+  run.is_running = true;
+  run.last = scene;
+  ready_.push_back(std::move(scene));
+}
+
+void Scenes::end_run(Run& run, Scene::Ending ending, std::string text) {
+  if (!std::exchange(run.is_running, false)) return;
+  ready_.push_back({.kind = Scene::Kind::end,
+                    .trace = run.last.trace,
+                    .member = run.last.member,
+                    .name = run.last.name,
+                    .at = run.last.at,
+                    .note = std::exchange(run.note, {}),
+                    .ending = ending,
+                    .ending_text = std::move(text)});
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,289 @@
+"""`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members.
+
+Usage: explain_test.py METASTORE SIMULATOR"""
+
+import http.client
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from http_client import HttpClient, b64, wait_until
+from servers import Cluster, Server, etcdctl, eventually
+
+sys.path.append(str(Path(__file__).parents[1] / "sim"))
+import browser
+
+METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+# It would color a terminal, end the page's script and reverse a line.
+MARKUP = "\x1b[31m</script><script>document.title='run'</script>\u202eключ"
+
+
+def run(*words, status=0):
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert done.returncode == status, f"{words}: {done.returncode}\n{done.stdout[-3000:]}{done.stderr[-3000:]}"
+    return done.stdout if status == 0 else done.stderr
+
+
+def explain(*words):
+    return json.loads(run(SIMULATOR, "explain", *words, "--json"))["facts"]
+
+
+def picked(facts, *names):
+    return [tuple(fact.get(name) for name in names) for fact in facts]
+
+
+def ctl(server, *words, **more):
+    code, out, err = etcdctl(server.endpoint, *words, **more)
+    assert code == 0, err
+    return out
+
+
+def address_of(connection):
+    return "{}:{}".format(*connection.sock.getsockname())
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-explain-")))
+
+    def ask_without_reading(self, server, route, body, headers=None):
+        """The connection takes little of the answer until the test reads it."""
+        connection = http.client.HTTPConnection(server.endpoint, timeout=60)
+        self.addCleanup(connection.close)
+        connection.connect()
+        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+        connection.request("POST", "/v3/" + route, json.dumps(body), headers or {})
+        return address_of(connection), connection.getresponse()
+
+    def watch(self, server, key, headers=None, **request):
+        body = {"create_request": {"key": b64(key)} | request}
+        address, stream = self.ask_without_reading(server, "watch", body, headers)
+        self.assertTrue(json.loads(stream.readline())["result"]["created"])
+        return address, stream
+
+
+class OneMember(Case):
+    def start(self, *flags, **more):
+        self.server = self.enterContext(Server(METASTORE, ["--bcrypt-cost=4", *flags], **more))
+        self.http = HttpClient(self, self.server.endpoint)
+        self.trace = self.server.data_directory
+        return self.server
+
+    def test_a_key_has_its_changes_with_their_authors_and_watchers(self):
+        server = self.start()
+        token = self.http.enable_auth("app/")
+        ann, root = "--user=ann:pass:word", "--user=root:pass:word"
+        watcher, _ = self.watch(server, "app/", token, range_end=b64("app0"), filters=["NODELETE"])
+        writer, _ = self.ask_without_reading(server, "kv/put", {"key": b64("app/k"), "value": b64("one")}, token)
+        ctl(server, root, "txn", stdin='value("app/k") = "other"\n\nput app/k two\n\n\n')
+        ctl(server, ann, "txn", stdin='value("app/k") = "one"\n\nput app/k two\nput app/l x\n\n\n')
+        ctl(server, root, "del", "--prefix", "app/")
+        lease = ctl(server, ann, "lease", "grant", "600").split()[1]
+        ctl(server, ann, "put", "app/k", "three", "--lease", lease)
+        ctl(server, root, "lease", "revoke", lease)
+        server.terminate()
+        facts = explain(self.trace, "--key", "app/k")
+        self.assertEqual(picked(facts, "revision", "kind", "value", "cause", "user", "lease"), [
+            (2, "put", "one", "request", "ann", None), (3, "put", "two", "txn", "ann", None),
+            (4, "delete", None, "range", "root", None), (5, "put", "three", "request", "ann", lease),
+            (6, "delete", None, "lease_revoked", "root", lease)])
+        self.assertEqual(facts[0]["address"], writer)
+        sent = [("sent", "ann", watcher)]
+        self.assertEqual([picked(fact["details"], "kind", "user", "address") for fact in facts],
+                         [sent, sent, [], sent, []])
+        self.assertEqual(len(explain(self.trace, "--key", "app/", "--prefix")), 7)
+        later = facts[3]["time"][:-1] + "999Z"
+        for first in facts[1]["time"], facts[1]["time"][11:-1]:
+            self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[1:4])
+        self.assertIn(f"revision 2: put app/k=one, by ann at {writer} through m1\n",
+                      run(SIMULATOR, "explain", self.trace, "--key", "app/k"))
+        self.assertEqual(picked(explain(self.trace, "--lease", lease), "kind", "user"),
+                         [("granted", "ann"), ("revoked", "root")])
+        printed = run(SIMULATOR, "replay", self.trace, "--print")
+        for line in (f": put key=app/k value=one, from ann at {writer}\n", " to delete_range: revision=4 deleted=2\n",
+                     " to watch: revision=2 events={kv={key=app/k create_revision=2 mod_revision=2 "):
+            self.assertIn(line, printed)
+
+    def test_a_lease_has_its_keep_alives_its_gap_and_its_keys(self):
+        server = self.start()
+        self.http.call("lease/grant", ID=7587, TTL=5)
+        self.http.call("lease/keepalive", ID=7587)
+        self.http.call("kv/put", key=b64("k"), lease=7587)
+        self.http.call("lease/keepalive", ID=7587)
+        wait_until(lambda: not self.http.keys("k"))
+        self.http.call("lease/keepalive", ID=7587)
+        server.terminate()
+        facts = explain(self.trace, "--lease", f"{7587:016x}")
+        self.assertEqual(explain(self.trace, "--lease", "7587"), facts)
+        *_, gap, end, late = facts
+        self.assertEqual([fact["kind"] for fact in (facts[0], gap, end, late)],
+                         ["granted", "gap", "expired", "too_late"])
+        self.assertEqual(sum(fact.get("count", 0) for fact in facts), 2)
+        self.assertGreaterEqual(gap["duration_us"], 5_000_000)
+        self.assertEqual(picked(end["details"], "key", "revision"), [("k", 3)])
+        self.assertEqual(explain(self.trace, "--key", "k")[-1]["cause"], "lease_expired")
+
+    def test_a_watcher_that_is_not_read_lags_and_loses_events_to_a_compaction(self):
+        server = self.start("--limits=stream_credit_bytes=65536")
+        address, stream = self.watch(server, "k")
+        self.watch(server, "other")
+        self.watch(server, "b", range_end=b64("a"))
+        for _ in range(10):
+            revision = self.http.put_all(["k"], "v" * 300_000)
+        self.http.call("kv/compaction", revision=revision)
+        events = 0
+        while "canceled" not in (response := json.loads(stream.readline())["result"]):
+            events += len(response["events"])
+        server.terminate()
+        [watcher] = explain(self.trace, "--watch", "k")
+        for words in [address], ["--client", address], ["--key", "k"]:
+            self.assertEqual(explain(self.trace, "--watch", *words), [watcher])
+        self.assertEqual(sum(detail.get("events", 0) for detail in watcher["details"]), events)
+        self.assertTrue(any("its client has not taken" in detail["text"] for detail in watcher["details"]))
+        self.assertIn(f"compaction at revision {revision}", watcher["details"][-1]["reason"])
+        self.assertEqual([fact["details"][0]["kind"] for fact in explain(self.trace, "--key", "k")],
+                         ["sent"] * events + ["not_sent"] * (10 - events))
+        _, other, refused = explain(self.trace, "--watch")
+        self.assertIn("server stopped", other["details"][-1]["reason"])
+        self.assertIn("range is empty", refused["details"][-1]["reason"])
+
+    def test_slow_requests_wait_for_the_disk_or_their_client(self):
+        slow_disk = ["strace", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e",
+                     "inject=fdatasync:delay_enter=150000"]
+        server = self.start("--limits=stream_credit_bytes=65536", wrapper=slow_disk)
+        self.http.put_all([f"k{number}" for number in range(100)], "v" * 14_000)
+        address, answer = self.ask_without_reading(server, "kv/range", {"key": b64("k"), "range_end": b64("l")})
+        time.sleep(0.5)
+        answer.read()
+        server.terminate()
+        write, = (fact for fact in explain(self.trace, "--slower-than", "100ms") if fact.get("method") == "txn")
+        # On a busy machine, the member may not run for a part of the time.
+        self.assertGreaterEqual(write["disk_us"] + write["frozen_us"], 150_000)
+        self.assertEqual(write["client_us"] + write["quorum_us"], 0)
+        read, = (fact for fact in explain(self.trace, "--slower-than", "1us", "--client", address)
+                 if fact["kind"] == "request")
+        self.assertGreater(read["client_us"], 0)
+        self.assertEqual(read["disk_us"] + read["quorum_us"], 0)
+        self.assertEqual(explain(self.trace, "--slower-than", "3600s"), [])
+
+    def test_an_anchor_keeps_addresses_and_redaction_replaces_them(self):
+        server = self.start("--trace-size=1000000", "--limits=wal_segment_bytes=65536")
+        self.http.put_all(["k"], "old")
+        address, _ = self.watch(server, "k")
+        while Path(self.trace, f"member/trace/{1:016x}.trace").exists():
+            self.http.put_all(["filler"], "v" * 30_000)
+            time.sleep(0.02)
+        self.http.put_all(["k"], "new")
+        server.terminate()
+        host, port = address.split(":")
+        run(METASTORE, "trace", "redact", self.trace, self.folder / "redacted")
+        for trace, shown in (self.trace, address), (self.folder / "redacted", "host1:" + port):
+            older, change = explain(trace, "--key", "k")
+            self.assertEqual((older["kind"], older["revision"]), ("older", 2))
+            self.assertEqual(picked(change["details"], "kind", "address"), [("sent", shown)])
+            self.assertEqual(picked(explain(trace, "--watch"), "older", "address"), [(True, shown)])
+        for path in (self.folder / "redacted").iterdir():
+            self.assertNotIn(host.encode() + b":", path.read_bytes())
+
+    def test_keys_stay_text_and_mistakes_are_named(self):
+        server = self.start()
+        self.watch(server, MARKUP)
+        self.http.put_all([MARKUP, b"\xff\x00"], MARKUP)
+        server.terminate()
+        for words in (("explain", self.trace, "--key", "", "--prefix"), ("explain", self.trace, "--watch", "--json"),
+                      ("explain", self.trace, "--watch"), ("replay", self.trace, "--print")):
+            output = run(SIMULATOR, *words)
+            self.assertIn("ключ", output)
+            self.assertNotRegex(output, "[\x00-\x09\x0b-\x1f\u202e]")
+        self.assertEqual(picked(explain(self.trace, "--key", "", "--prefix"), "key", "key_base64"),
+                         [(MARKUP, None), (None, b64(b"\xff\x00"))])
+        run(SIMULATOR, "merge", self.trace, "-o", self.folder / "page.html")
+        self.assertEqual((self.folder / "page.html").read_text().count("</script>"), 3)
+        for words, complaint in (([], "one question"), (["--elections", "--key", "k"], "one question"),
+                                 (["--lease", "xyz"], "not the id"), (["--slower-than", "5"], "not a duration"),
+                                 (["--elections", "--from", "2026-02-30T00:00:00Z"], "not a time"),
+                                 (["--elections", "--from", "2026-01-01T01:00:00Z",
+                                   "--to", "2026-01-01T01:30:00+01:00"], "later than")):
+            self.assertIn(complaint, run(SIMULATOR, "explain", self.trace, *words, status=2))
+        path, = Path(self.trace, "member/trace").glob("*.trace")
+        path.write_bytes(path.read_bytes()[:-1])
+        self.assertIn("DAMAGED", run(SIMULATOR, "explain", self.trace, "--elections", status=1))
+
+
+class ThreeMembers(Case):
+    def test_elections_have_their_causes_and_the_page_opens_at_the_first_unplanned_one(self):
+        cluster = self.enterContext(Cluster(METASTORE))
+        traces = [member.data_directory for member in cluster.members]
+        causes = {}
+
+        def others(member):
+            return [other for other in cluster.members if other is not member]
+
+        def succeed(former, cause):
+            leader = cluster.leader(others(former))
+            causes[cluster.status(leader)["raftTerm"]] = leader.name, former.name, cause
+            return leader
+
+        first = cluster.leader()
+        follower, _ = others(first)
+        self.watch(follower, MARKUP)
+        lease = ctl(follower, "lease", "grant", "600").split()[1]
+        ctl(follower, "lease", "keep-alive", "--once", lease)
+        writer, _ = self.ask_without_reading(follower, "kv/put", {"key": b64(MARKUP)})
+        ctl(first, "move-leader", f"{cluster.status(follower)['header']['member_id']:x}")
+        second = succeed(first, "moved")
+        second.signal(signal.SIGSTOP)
+        # The leader never confirms it.
+        reader, _ = self.ask_without_reading(first, "kv/range", {"key": b64("k")})
+        third = succeed(second, "frozen")
+        second.signal(signal.SIGCONT)
+        self.assertEqual(eventually(lambda: etcdctl(second.endpoint, "put", "k", "v"))[0], 0)
+        # A kill loses the end of a trace.
+        time.sleep(0.5)
+        third.kill()
+        succeed(third, "killed")
+        for member in others(third):
+            member.terminate()
+
+        elections = {fact["term"]: fact for fact in explain(*traces, "--elections") if fact["kind"] == "election"}
+        self.assertEqual(picked([elections[term] for term in causes], "leader", "former_leader", "cause"),
+                         list(causes.values()))
+        self.assertEqual([elections[term]["planned"] for term in causes], [True, False, False])
+        self.assertLessEqual(set(causes), {fact.get("term") for fact in explain(*traces, "--lease", lease)})
+        self.assertIn((follower.name, 1), picked(explain(traces[cluster.members.index(first)], "--lease", lease),
+                                                 "through", "count"))
+        [change] = explain(*traces, "--key", MARKUP)
+        self.assertEqual((change["address"], change["through"]), (writer, follower.name))
+        self.assertEqual(picked(change["details"], "kind", "member"), [("sent", follower.name)])
+        read, = (fact for fact in explain(*traces, "--slower-than", "1us", "--client", reader) if "method" in fact)
+        self.assertGreater(read["quorum_us"], read["disk_us"] + read["client_us"])
+
+        page = self.folder / "page.html"
+        run(SIMULATOR, "merge", *traces, "-o", page)
+        if browser.find() is None:
+            self.skipTest("there is no Chromium to open the page with")
+        chromium = browser.Browser(browser.find(), self.folder / "profile")
+        self.addCleanup(chromium.close)
+        chromium.open(page.as_uri())
+        unplanned = next(fact for fact in elections.values() if not fact["planned"])
+        self.assertIn(unplanned["time"], chromium.evaluate("element('place').textContent"))
+        self.assertIn(unplanned["text"], chromium.evaluate("element('now').textContent"))
+        self.assertIn(second.name, chromium.evaluate("model.bands.map(band => laneName(band[0]))"))
+        chromium.evaluate("paint(); paintOverview()")
+        told = chromium.evaluate("go(model.find('is sent', 0, 1)); element('now').textContent")
+        self.assertRegex(told, r"watcher \d+\.0 .*is sent put .*" + re.escape("</script><script>"))
+        joined = chromium.evaluate("data.arrows.filter(arrow => arrow[2] === arrow[3]).map(arrow => arrow[4])")
+        self.assertTrue(any(f"ID={lease.lstrip('0')} TTL=600" in text for text in joined))
+        self.assertEqual((chromium.evaluate("document.title"), chromium.complaints()), ("metastore-sim report", []))
+
+
+if __name__ == "__main__":
+    unittest.main()
