@@ -211,12 +211,13 @@ class Server {
   }
 
   Step start_recorder() {
+    storage::PosixFiles* const data = directory_ != nullptr ? directory_->files.get() : nullptr;
     const port::StorageStatus status =
-        directory_ == nullptr
-            ? port::StorageError{"--engine=memory records nothing"}
-            : recorder_.start(*member_, *directory_->files, configuration_.trace_dir, configuration_.trace_bytes);
+        data == nullptr && configuration_.trace_dir.empty()
+            ? port::StorageError{"--engine=memory records only with --trace-dir"}
+            : recorder_.start(*member_, data, configuration_.trace_dir, configuration_.trace_bytes);
     if (status) return Done{};
-    if (directory_ != nullptr && !configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message;
+    if (!configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message;
     logger_.log({{directory_ == nullptr ? LogLevel::info : LogLevel::warn,
                   "the flight recorder is off",
                   {{"reason", status.error().message}}}});

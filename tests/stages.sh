@@ -167,7 +167,10 @@ stage_fresh_seeds() {
 }
 
 stage_long_runs() { tests_in gcc deep; }
-stage_production_bug() { check 'a production bug' python3 tests/mutants/production_bug.py; }
+stage_production_bug() {
+  check 'a production bug' python3 tests/mutants/production_bug.py
+  check 'bugs without an assertion' python3 tests/mutants/silent_bugs.py
+}
 
 stage_mutants() {
   local turn

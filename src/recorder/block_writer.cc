@@ -73,7 +73,7 @@ void BlockWriter::add_turn(std::span<const Input> inputs, const Effects& effects
   add_inputs(inputs);
   u64(true);
   u64(digest_of(effects));
-  if (raft_ == nullptr) return;
+  if (raft_ == nullptr) return payloads_.write_all(nullptr);
   for (const raft::LogWrite& write : effects.log_writes) {
     for (const raft::Entry& entry : write.append) payloads_.on_appended(entry);
   }

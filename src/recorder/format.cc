@@ -46,6 +46,16 @@ std::optional<std::uint64_t> number_in(std::string_view name, std::string_view s
   return name == numbered_name(number, suffix) ? std::optional(number) : std::nullopt;
 }
 
+std::string build_text(std::string_view id) {
+  constexpr std::pair<std::string_view, std::string_view> releases[] = {{"0092fb013fb518ad", "7a16fd9"}};
+  std::string text = "the build ";
+  for (const char letter : id.substr(0, 64)) text += letter >= ' ' && letter <= '~' ? letter : '?';
+  for (const auto& [build, release] : releases) {
+    if (build == id) text.append(" (release ").append(release) += ")";
+  }
+  return text;
+}
+
 Block head_block(const Head& head) {
   Block block{BlockKind::head};
   Encoder out(block.fields);
@@ -83,9 +93,13 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
   reader.size_ = size.value();
   std::string first_line;
   if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
-  if (first_line != signature && first_line != former_signature)
-    return reader.damage("it is not of the format 'metastore-trace 3' or 2");
-  return reader;
+  if (first_line == signature || first_line == former_signature) return reader;
+  // Every format begins with a head, whose first field is the build.
+  const bool is_trace = first_line.starts_with(signature.substr(0, signature.size() - 2));
+  const port::StorageResult<std::optional<Block>> head = is_trace ? reader.next() : std::optional<Block>();
+  if (!head || !head.value()) return reader.damage("it is not of the format 'metastore-trace 3' or 2");
+  return reader.damage("this build cannot read its format; replay it with " +
+                       build_text(Decoder(head.value()->fields).bytes()));
 }
 
 port::StorageStatus FileReader::read(std::string& bytes, std::uint64_t size) {

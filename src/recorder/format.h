@@ -27,6 +27,8 @@ std::optional<std::uint64_t> number_in(std::string_view name, std::string_view s
 
 /// A hash of the core's sources.
 std::string_view build_id();
+/// "the build 0123456789abcdef", with its release if it is one.
+std::string build_text(std::string_view id);
 
 /// The bits of the number with which a caller begins.
 inline constexpr std::uint64_t caller_is_known = 1;

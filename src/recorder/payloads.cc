@@ -48,8 +48,12 @@ void Payloads::end_turn(const raft::Raft& raft) {
   }
 }
 
-std::string Payloads::take(const raft::Raft* raft) {
+void Payloads::write_all(const raft::Raft* raft) {
   while (!waiting_.empty()) write_first(raft);
+}
+
+std::string Payloads::take(const raft::Raft* raft) {
+  write_all(raft);
   last_index_ = LogIndex();
   return out_.take();
 }

@@ -20,8 +20,10 @@ class Payloads {
   void on_appended(const raft::Entry& entry);
   /// Writes the payloads whose fate is known.
   void end_turn(const raft::Raft& raft);
+  /// Writes all others too.
+  void write_all(const raft::Raft* raft);
   std::size_t size() const { return out_.size(); }
-  /// Writes all others too, and returns the bytes.
+  /// The same, and returns the bytes.
   std::string take(const raft::Raft* raft);
 
  private:

@@ -3,6 +3,13 @@
 #include <utility>
 
 namespace metastore::recorder {
+namespace {
+
+std::string other_build(const Head& head) {
+  return head.build == build_id() ? "" : "; try " + build_text(head.build) + ", which has recorded it";
+}
+
+}  // namespace
 
 port::StorageResult<std::unique_ptr<Playback>> Playback::open(const std::string& path, Redaction* redaction) {
   auto directory = TraceDirectory::open(path);
@@ -59,7 +66,7 @@ void Playback::read_block() {
   if (ends_with_note_) {
     findings_.emplace_back(Found::note, block.value()->fields);
   } else if (const auto status = read_turns(*block.value(), log_, redaction_, turns_); !status) {
-    fail(file_->damage(status.error() + log_damage_));
+    fail(file_->damage(status.error() + log_damage_ + other_build(head_)));
   }
 }
 
@@ -87,10 +94,13 @@ void Playback::open_file() {
 void Playback::load(const Head& head, const Block& anchor) {
   const std::uint64_t number = numbers_[opened_ - 1];
   AnchorLoader loader(head, redaction_);
-  if (const auto status = directory_.read_records(number, loader); !status) return fail(status.error());
+  // An empty store needs no file, and a member without an engine has none.
+  const port::StorageStatus status = head.revision > Revision(1) ? directory_.read_records(number, loader) : Done{};
+  if (!status) return fail(status.error());
   auto loaded = loader.load(anchor, log_);
   if (!loaded) {
-    findings_.emplace_back(Found::skipped, numbered_name(number, turns_suffix) + ": " + loaded.error() + log_damage_);
+    findings_.emplace_back(
+        Found::skipped, numbered_name(number, turns_suffix) + ": " + loaded.error() + log_damage_ + other_build(head));
     return file_.reset();
   }
   replica_ = std::move(loaded).value();

@@ -1,5 +1,6 @@
 #include "recorder/recorder.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::recorder {
@@ -29,8 +30,8 @@ Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const Record
       bytes_max_(bytes_max),
       ports_(ports),
       ring_(ports.files, ports.data, bytes_max, spared_segments * replica.config().limits.wal_segment_bytes),
-      writer_(&replica.raft()) {
-  ASSERT(replica.config().erases_wait);
+      writer_(replica.config().has_engine ? &replica.raft() : nullptr) {
+  ASSERT(replica.config().erases_wait == replica.config().has_engine);
 }
 
 port::StorageStatus Recorder::start() {
@@ -46,6 +47,7 @@ void Recorder::end_turn(Effects& effects) {
   const Instant now = inputs.front().now;
   ++turns_;
   if (is_recording_) record(inputs, effects);
+  if (!replica_.config().has_engine) return stop_if_full();
   keep_records(effects);
   if (!wants_anchor(now)) return;
   if (bytes_max_ == 0) {
@@ -64,7 +66,13 @@ void Recorder::record(std::span<const Input> inputs, const Effects& effects) {
   if (writer_.size() == 0) ports_.loop.run_at(*this, inputs.front().now + block_age_max);
   writer_.add_turn(inputs, effects);
   counts_.events += inputs.size();
+  const Duration passed = inputs.front().now - std::exchange(recorded_until_, inputs.front().now);
+  if (!stretches_.empty()) {
+    stretches_.back().length = stretches_.back().length + passed;
+    counts_.replayable = counts_.replayable + passed;
+  }
   for (const raft::LogWrite& log_write : effects.log_writes) {
+    if (!replica_.config().has_engine) break;
     for (const raft::Entry& entry : log_write.append) file_bytes_ += entry.data.size() + entry_frame_bytes;
   }
   if (writer_.block_bytes() >= block_bytes_max) run();
@@ -78,13 +86,40 @@ void Recorder::keep_records(Effects& effects) {
                               : erases_.weight() > bytes_max_ / 8 * 5 ? newest_compaction_
                                                                       : oldest_compaction_;
     erases_.exchange(*effects.checkpoint, store, unneeded);
+    // A replay needs only its first anchor.
+    const auto usable =
+        std::ranges::find_if(stretches_, [&](const Stretch& one) { return one.compacted >= erases_.released(); });
+    const std::uint64_t first = usable == stretches_.end() ? number_ + 1 : usable->number;
+    lose(0, first, "a compaction has freed more than the trace can hold; raise --trace-size");
   }
   for (const ImageStep& step : effects.image_steps) {
     // Not only when it is installed, because the next start may do that.
     if (step.kind == ImageStep::Kind::last_rows)
       ports_.engine_worker.submit(engine_links_.emplace_back(*this, number_));
-    if (step.kind == ImageStep::Kind::install) erases_.clear();
+    if (step.kind != ImageStep::Kind::install) continue;
+    erases_.clear();
+    for (Stretch& stretch : stretches_) stretch.compacted = mvcc::unpinned;
   }
+}
+
+void Recorder::lose(std::uint64_t begin, std::uint64_t end, std::string_view reason) {
+  const auto lost =
+      std::erase_if(stretches_, [&](const Stretch& one) { return one.number >= begin && one.number < end; });
+  if (lost == 0) return;
+  counts_.replayable = Duration();
+  for (const Stretch& stretch : stretches_) counts_.replayable = counts_.replayable + stretch.length;
+  if (!stretches_.empty()) return;
+  counts_.drops += is_recording_;
+  ports_.log.log({{LogLevel::warn, "the trace has nothing to replay", {{"reason", std::string(reason)}}}});
+}
+
+void Recorder::stop_if_full() {
+  if (!is_recording_ || file_bytes_ + writer_.block_bytes() + anchor_bytes_ < bytes_max_) return;
+  flush("full");
+  is_recording_ = false;
+  ports_.log.log({{LogLevel::warn,
+                   "the flight recorder stops",
+                   {{"reason", std::string("--engine=memory is recorded only until --trace-size is reached")}}}});
 }
 
 bool Recorder::wants_anchor(Instant now) const {
@@ -106,6 +141,8 @@ void Recorder::take_anchor(Instant now) {
   head.wall_now = {ports_.loop.wall_now().unix_nanoseconds - (began - now).nanoseconds()};
   Block anchor = writer_.anchor(replica_);
   ++number_;
+  stretches_.push_back({number_, head.compacted});
+  recorded_until_ = now;
   ring_needs_anchor_ = false;
   newest_compaction_ = head.compacted;
   anchor_bytes_ = anchor.size();
@@ -159,6 +196,7 @@ void Recorder::Write::run() {
   bytes_max = ring.bytes_max();
   needs_anchor = ring.needs_anchor();
   oldest_compaction = ring.oldest_compaction();
+  oldest_number = ring.oldest_number().value_or(number + 1);
   has_run = true;
 }
 
@@ -169,6 +207,8 @@ void Recorder::on_written() {
   oldest_compaction_ = job.oldest_compaction;
   ring_needs_anchor_ = job.needs_anchor && job.number == number_;
   resize(job.bytes_max);
+  if (!job.written && job.head) lose(job.number, job.number + 1, job.written.error().message);
+  lose(0, job.oldest_number, "the ring has no room");
   unwritten_bytes_ -= job.block.size();
   writes_.pop_front();
 }

@@ -1,6 +1,8 @@
 // The flight recorder on the loop: it encodes each turn, decides when to take an anchor, and hands blocks to the ring
 // on a worker. It never waits for the disk. If the disk is slow or fails, it drops the rest of the file, logs that, and
 // begins again at a later anchor. If the disk runs short, it shrinks and at last stops, so that the member can go on.
+// A member without an engine has no records for a second anchor. It is recorded from its start until the size is
+// reached.
 #ifndef METASTORE_RECORDER_RECORDER_H_
 #define METASTORE_RECORDER_RECORDER_H_
 
@@ -17,7 +19,7 @@ namespace metastore::recorder {
 struct RecorderPorts {
   port::Loop& loop;
   port::Files& files;  ///< The trace's directory.
-  port::Files& data;
+  port::Files& data;   ///< Empty if the member has no engine.
   port::Worker& worker;
   port::Worker& engine_worker;
   port::Logger& log;
@@ -26,7 +28,7 @@ struct RecorderPorts {
 /// Must outlive the last jobs of both workers: destroy them first.
 class Recorder final : public port::Recorder, private port::Task {
  public:
-  /// Requires: the replica's configuration has erases_wait.
+  /// Requires: the replica's configuration has erases_wait, or no engine.
   Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports);
   ~Recorder() override { ports_.loop.cancel(*this); }
 
@@ -54,6 +56,7 @@ class Recorder final : public port::Recorder, private port::Task {
     port::StorageStatus written = Done{};
     port::StorageStatus kept_up = Done{};
     Revision oldest_compaction;
+    std::uint64_t oldest_number = 0;
     std::uint64_t bytes_max = 0;
     bool needs_anchor = false;
   };
@@ -67,10 +70,20 @@ class Recorder final : public port::Recorder, private port::Task {
     port::StorageStatus status = Done{};
   };
 
+  /// A file of this run that can be replayed.
+  struct Stretch {
+    std::uint64_t number = 0;
+    Revision compacted;  ///< Its anchor needs what later compactions free.
+    Duration length = {};
+  };
+
   /// Ends the block.
   void run() override;
   void record(std::span<const Input> inputs, const Effects& effects);
   void keep_records(Effects& effects);
+  /// The files from `begin` to before `end` can no longer be replayed. Warns if none is left.
+  void lose(std::uint64_t begin, std::uint64_t end, std::string_view reason);
+  void stop_if_full();
   bool wants_anchor(Instant now) const;
   void take_anchor(Instant now);
   void write(Block block, std::optional<Head> head = {});
@@ -89,6 +102,8 @@ class Recorder final : public port::Recorder, private port::Task {
   WaitingErases erases_;
   std::deque<Write> writes_;
   std::deque<EngineLink> engine_links_;
+  std::deque<Stretch> stretches_;
+  Instant recorded_until_;
   std::span<const Input> inputs_;  ///< Empty between turns.
   std::uint64_t turns_ = 0;
   std::uint64_t number_ = 0;      ///< Of the newest file.

@@ -121,8 +121,11 @@ TEST_CASE("the recorder stops before the disk is full, and begins again when the
     return member.files.contents.size();
   };
   CHECK(files_with(200 << 20) == 0);
-  CHECK(member.logged == std::vector<std::string>{"the disk is nearly full; the trace is removed"});
+  CHECK(member.logged ==
+        std::vector<std::string>{"the disk is nearly full; the trace is removed", "the ring has no room"});
+  CHECK(member.recorder.counts().replayable == Duration());
   CHECK(files_with(2'000 << 20) == 1);
+  CHECK(member.recorder.counts().replayable > Duration());
 }
 
 TEST_CASE("a flipped bit is found in every byte of a file") {

@@ -33,6 +33,9 @@ class Ring {
   /// Whether the ring is too large because of a replaced engine's file. The next anchor lets it go.
   bool needs_anchor() const { return engine_bytes_ > 0 && bytes_ > bytes_max_; }
   std::uint64_t last_number() const { return held_.empty() ? 0 : held_.back().number; }
+  std::optional<std::uint64_t> oldest_number() const {
+    return held_.empty() ? std::nullopt : std::optional(held_.front().number);
+  }
   /// No anchor needs what compactions up to this revision have freed.
   Revision oldest_compaction() const { return held_.empty() ? mvcc::never_compacted : held_.front().compacted; }
 

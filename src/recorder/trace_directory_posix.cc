@@ -96,15 +96,16 @@ StorageResult<Segment> read_segment(port::Files& files, const std::string& name,
 
 }  // namespace
 
-StorageStatus write_sources(PosixFiles& ring, const PosixFiles& data) {
+StorageStatus write_sources(PosixFiles& ring, const PosixFiles* data) {
+  if (const auto status = ring.exists(sources_name) ? ring.remove(sources_name) : Done{}; !status) return status;
+  if (data == nullptr) return Done{};
   // Relative, so that the directories can be moved together.
   std::string lines;
   for (const std::string_view directory : {storage::wal_directory, engine_directory}) {
     std::error_code error;
-    lines += fs::relative(data.full_path(directory), ring.full_path(""), error).string() + "\n";
-    if (error) return status_of(error, "find " + data.full_path(directory));
+    lines += fs::relative(data->full_path(directory), ring.full_path(""), error).string() + "\n";
+    if (error) return status_of(error, "find " + data->full_path(directory));
   }
-  if (const auto status = ring.exists(sources_name) ? ring.remove(sources_name) : Done{}; !status) return status;
   const auto file = ring.open(sources_name, port::OpenMode::create);
   const BytesView parts[] = {lines};
   return file ? file.value()->write_at(0, parts) : file.error();

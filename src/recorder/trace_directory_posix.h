@@ -17,8 +17,8 @@ namespace metastore::recorder {
 /// Within a data directory.
 inline constexpr std::string_view default_trace_directory = "member/trace";
 
-/// Tells readers of the ring in `ring` where its member's log and engine are.
-port::StorageStatus write_sources(storage::PosixFiles& ring, const storage::PosixFiles& data);
+/// Tells readers of the ring in `ring` where its member's log and engine are. `data` is null if it has none.
+port::StorageStatus write_sources(storage::PosixFiles& ring, const storage::PosixFiles* data);
 
 /// Writes the rows that it is given into a file of rows.
 class RowsFile final : public port::RowVisitor {

@@ -34,9 +34,10 @@ void break_connections() {
 
 }  // namespace
 
-port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles& data, std::string path,
+port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles* directory, std::string path,
                                           std::uint64_t bytes_max) {
-  if (path.empty()) path = data.full_path(recorder::default_trace_directory);
+  port::Files& data = directory != nullptr ? *directory : static_cast<port::Files&>(no_data_);
+  if (path.empty()) path = directory->full_path(recorder::default_trace_directory);
   std::error_code error;
   // Links may be left even if the ring is gone.
   if (bytes_max == 0 && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open(0);
@@ -50,11 +51,11 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
     if (is_interrupted_copy) std::filesystem::remove_all(entry, error);
     if (error) return port::StorageError{"cannot remove " + entry.path().string() + ": " + error.message()};
   }
-  if (const auto status = recorder::write_sources(*files_, data); !status) return status;
+  if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
   worker_ = std::make_unique<net::WorkerAsio>(loop_);
+  engine_worker_ = directory != nullptr ? &member.engine_worker() : worker_.get();
   recorder_ = std::make_unique<recorder::Recorder>(
-      member.replica(), bytes_max,
-      recorder::RecorderPorts{loop_, *files_, data, *worker_, member.engine_worker(), log_});
+      member.replica(), bytes_max, recorder::RecorderPorts{loop_, *files_, data, *worker_, *engine_worker_, log_});
   if (const auto status = recorder_->start(); !status) return status;
   member_ = &member;
   member.record_with(*this);
@@ -124,7 +125,7 @@ void FlightRecorder::keep_next() {
     recorder_->flush(copy_->cause);
     // On these workers, the ring and the engine stand still.
     worker_->submit(turns_);
-    member_->engine_worker().submit(records_);
+    engine_worker_->submit(records_);
   }
 }
 

@@ -13,6 +13,7 @@
 #include "recorder/recorder.h"
 #include "recorder/trace_directory_posix.h"
 #include "server/member.h"
+#include "storage/files_memory.h"
 
 namespace metastore::server {
 
@@ -22,8 +23,9 @@ class FlightRecorder final : private port::Recorder {
   FlightRecorder(net::LoopAsio& loop, port::Logger& log) : loop_(loop), log_(log), signals_(loop.context()) {}
   ~FlightRecorder() override { worker_.reset(); }
 
-  /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `path` may be empty.
-  port::StorageStatus start(LocalMember& member, storage::PosixFiles& data, std::string path, std::uint64_t bytes_max);
+  /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `data` is null with
+  /// --engine=memory. Otherwise `path` may be empty.
+  port::StorageStatus start(LocalMember& member, storage::PosixFiles* data, std::string path, std::uint64_t bytes_max);
   /// Call it after the loop has stopped.
   void stop(bool has_failed);
 
@@ -63,6 +65,8 @@ class FlightRecorder final : private port::Recorder {
   const std::thread::id loop_thread_ = std::this_thread::get_id();
   boost::asio::signal_set signals_;
   LocalMember* member_ = nullptr;  ///< Null unless it is recorded.
+  storage::MemoryFiles no_data_;
+  port::Worker* engine_worker_ = nullptr;  ///< The recorder's own, if there is no engine.
   std::unique_ptr<storage::PosixFiles> files_;
   std::unique_ptr<recorder::Recorder> recorder_;
   std::unique_ptr<net::WorkerAsio> worker_;

@@ -32,6 +32,7 @@
 #include "sim/history/watches.h"
 #include "sim/judging/promptness.h"
 #include "sim/plan.h"
+#include "sim/recordings/cluster_judge.h"
 #include "sim/world/counts.h"
 
 namespace metastore::sim {
@@ -116,6 +117,8 @@ class Judge {
   ServiceChecker& service() { return service_; }
   PromptnessChecker& promptness() { return promptness_; }
   AccessChecker& access() { return access_; }
+  /// Null unless the plan asks for these oracles.
+  ClusterJudge* recordings() { return plan_.tuning.judges_recordings ? &recordings_ : nullptr; }
   void on_crash(MemberId member) {
     replies_of(member).on_crash();
     elections_.on_crash(member);
@@ -170,6 +173,7 @@ class Judge {
   ServiceChecker service_;
   PromptnessChecker promptness_;
   AccessChecker access_;
+  ClusterJudge recordings_;
   LeaseCounts leases_;
   HashCounts hashes_;
   LockCounts locks_;

@@ -41,7 +41,12 @@ if part != 'threads'
     'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, cold_dep],
     override_options: 'unity_size=64')
-  sim_dep = declare_dependency(link_with: sim_lib, dependencies: [sim_checkers_dep, member_dep, recorder_dep])
+  sim_oracles_lib = static_library('sim_oracles',
+    'judging/countdown.cc', 'recordings/cluster_judge.cc', 'recordings/ledger.cc', 'recordings/recording_judge.cc',
+    'recordings/reply_judge.cc', 'recordings/watch_judge.cc',
+    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, cold_dep])
+  sim_dep = declare_dependency(link_with: [sim_lib, sim_oracles_lib],
+    dependencies: [sim_checkers_dep, member_dep, recorder_dep])
   explain_lib = static_library('sim_explain',
     'explain/election_question.cc', 'explain/fact.cc', 'explain/key_question.cc', 'explain/lease_question.cc',
     'explain/painter.cc', 'explain/slow_question.cc', 'explain/watch_question.cc',
@@ -56,3 +61,4 @@ if part != 'threads'
     dependencies: [sim_dep, playback_dep], install: true)
 endif
 message_faults_test_source = files('faults/message_faults_test.cc')
+recording_judge_test_source = files('recordings/recording_judge_test.cc')

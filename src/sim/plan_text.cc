@@ -73,6 +73,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("check_interval", plan.tuning.check_interval);
   field("compaction_check_interval", plan.tuning.compaction_check_interval);
   field("trace_bytes", plan.tuning.trace_bytes);
+  field("judges_recordings", plan.tuning.judges_recordings);
   field("is_unhealthy_in_defragment", plan.tuning.is_unhealthy_in_defragment);
   field("prefers_revocations", plan.tuning.prefers_revocations);
   field("has_fast_keep_alives", plan.tuning.has_fast_keep_alives);

@@ -32,7 +32,6 @@ Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_
     const Replica& recorded = *plan_.origin->replica;
     const raft::Mark committed = recorded.raft().mark_at(recorded.raft().commit_index());
     judge_.commits().begin_at(committed.index, committed.term);
-    judge_.replay().begin_at(recorded.status().applied_index);
     history_.saw_revision(recorded.store().current_revision().value());
   }
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {

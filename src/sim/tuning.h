@@ -16,7 +16,8 @@ struct Tuning {
   bool checks_at_start = false;
   Duration check_interval;
   Duration compaction_check_interval;
-  std::uint64_t trace_bytes = 0;  ///< --trace-size.
+  std::uint64_t trace_bytes = 0;   ///< --trace-size.
+  bool judges_recordings = false;  ///< Each member is also judged as a replay of its recording is. No seed draws it.
   bool is_unhealthy_in_defragment = false;
   bool prefers_revocations = false;
   bool has_fast_keep_alives = false;

@@ -130,6 +130,14 @@ class Released(unittest.TestCase):
             done = subprocess.run([SIMULATOR, "replay", os.path.join(self.folder, "clean/member/trace")],
                                   capture_output=True, text=True)
             self.assertRegex(done.stdout, r"(?m)^(BIT-EXACT|DIFFERS) .*event=[1-9]", done.stderr)
+            self.assertIn(f"(release {RELEASE})", done.stdout)
+
+        def test_a_member_goes_on_with_its_ring(self):
+            ring = os.path.join(self.folder, "killed/member/trace")
+            before = set(os.listdir(ring))
+            with self.member("killed") as member:
+                member.terminate()
+            self.assertLess(before, set(os.listdir(ring)))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import base64
 import contextlib
 import ctypes
 import http.client
+import itertools
 import json
 import os
 import random
@@ -64,7 +65,7 @@ def ctl(server, *words):
 
 def metric(test, server, name):
     page = HttpClient(test, server.endpoint).request("GET", "/metrics")[1].decode()
-    return float(re.findall(rf"^metastore_trace_{name}_total (\S+)", page, re.M)[0])
+    return float(re.findall(rf"^metastore_trace_{name} (\S+)", page, re.M)[0])
 
 
 def abort_between_turns(pid):
@@ -147,7 +148,7 @@ class OneMember(unittest.TestCase):
     def test_payloads_stay_in_the_log(self):
         server = self.start()
         self.load(5_000)
-        events = metric(self, server, "events")
+        events = metric(self, server, "events_total")
         server.terminate()
         self.assertLess(len(contents(ring_of(server))), 64 * events)
 
@@ -244,11 +245,71 @@ class OneMember(unittest.TestCase):
         for secret in lines[1], bytes.fromhex(scalar.replace(":", "")), token.split(".")[2].encode(), b"pass:word":
             self.assertNotIn(secret, contents(saved))
 
-    def test_the_memory_engine_records_nothing(self):
+    def test_the_memory_engine_is_recorded_from_its_start_until_the_size_is_reached(self):
+        size, ring = 200_000, self.folder / "ring"
+        server = self.start("--engine=memory", f"--trace-dir={ring}", f"--trace-size={size}")
+        self.http.put_all(["first"], "v")
+        ctl(server, "snapshot", "save", str(self.folder / "backup"))
+        server.signal(signal.SIGUSR1)
+        wait_until(lambda: "kept the trace" in server.log())
+        self.assertEqual(keys_in(ring / "kept-signal"), {"first": "v"})
+        self.load(2_000)
+        self.assertIn("the flight recorder stops", server.log())
+        self.assertGreater(metric(self, server, "replayable_seconds"), 0)
+        server.terminate()
+        self.assertAlmostEqual(sum(path.stat().st_size for path in ring.glob("*.trace")), size, delta=size / 10)
+        output = replay(ring)
+        self.assertIn("noted 'full'", output)
+        run(SIMULATOR, "fork", ring, "--at", str(last_event(output) // 2), "--seed", "1")
+
+    def test_a_metric_says_how_much_can_be_replayed_and_a_warning_that_it_is_nothing(self):
+        # No anchor can be taken while a compaction frees records, and this one is slow.
+        server = self.start("--trace-size=1048576", "--compaction-batch-limit=10", "--compaction-sleep-interval=1h")
+        for _ in range(3):
+            self.http.put_all(["k"], "v" * 400_000)
+        # Records that no checkpoint has need no room.
+        ctl(server, "defrag")
+        self.assertGreater(metric(self, server, "replayable_seconds"), 0)
+        self.assertNotIn("nothing to replay", server.log())
+        for _ in range(20):
+            revision = self.http.put_all(["k"], "v")
+        self.http.call("kv/compaction", revision=revision)
+        wait_until(lambda: self.http.put_all(["k"], "v") and "the trace has nothing to replay" in server.log())
+        self.assertEqual(metric(self, server, "drops_total"), 1)
+        self.assertEqual(metric(self, server, "replayable_seconds"), 0)
+
+    def test_a_trace_of_another_format_names_its_build(self):
+        self.start()
+        path, = self.save().glob("*[0-9a-f].trace")
+        path.write_bytes(b"metastore-trace 1" + path.read_bytes()[17:])
+        self.assertRegex(replay(path.parent, status=2), r"replay it with the build \w{16}")
+
+    def test_requests_at_the_edge_of_the_model_raise_no_false_alarm(self):
+        server = self.start("--bcrypt-cost=4")
+        everything = {"key": b64("a"), "range_end": b64("\0")}
+        watch = self.http.open("POST", "/v3/watch", {"create_request": everything | {"prev_kv": True}})
+        watch.readline()
+        for key, value in zip("abc", "312", strict=True):
+            self.http.put_all([key], value)
+        put, delete = {"request_put": {"key": b64("b")}}, {"request_delete_range": everything}
+        for route, body in [("kv/range", everything | {"sort_target": "VALUE", "limit": 1, "revision": -1}),
+                            ("kv/txn", {"compare": [{"key": b64("a"), "result": 9, "target": 7}], "success": [put]}),
+                            ("kv/txn", {"compare": [{"key": b64("a"), "target": "MOD", "version": 2}],
+                                        "failure": [put]}),
+                            ("kv/txn", {"success": [{"request_range": everything | {"serializable": True}}]}),
+                            ("kv/txn", {"success": [put, delete]}), ("kv/txn", {"success": [put, {}]}),
+                            ("kv/txn", {"success": [delete, put]}), ("kv/compaction", {"revision": 3}),
+                            ("kv/txn", {"success": [{"request_range": everything | {"revision": -1}}, put]}),
+                            ("lease/grant", {"TTL": 10**10}), ("auth/role/add", {"name": "r" * 600})]:
+            self.http.attempt(route, body)
+        server.terminate()
+        self.assertRegex(replay(server.data_directory), r"the oracles pass .* watch_events=1\d")
+
+    def test_the_memory_engine_records_nothing_by_default(self):
         server = self.start("--engine=memory")
         server.signal(signal.SIGUSR1)
         self.assertEqual(server.terminate(), 0)
-        self.assertIn("--engine=memory records nothing", server.log())
+        self.assertIn("--engine=memory records only with --trace-dir", server.log())
         self.assertFalse(ring_of(server).exists())
 
 
@@ -273,6 +334,50 @@ def mixed_load(member, is_over):
         is_over.wait(0.002)
 
 
+def kubernetes_load(member, is_over):
+    """As an apiserver: a list in pages and a watch behind it, updates that compare, events with leases, compactions."""
+    draw = random.Random(member.name)
+    registry = {"key": b64("/registry/"), "range_end": b64("/registry0")}
+
+    def send(stack, route, body):
+        connection = stack.enter_context(contextlib.closing(http.client.HTTPConnection(member.endpoint, timeout=1)))
+        connection.request("POST", "/v3/" + route, json.dumps(body))
+        return connection.getresponse()
+
+    def call(route, **body):
+        with contextlib.ExitStack() as stack:
+            return json.load(send(stack, route, body))
+
+    def serve(stack):
+        page = call("kv/range", **registry, limit=10)
+        revision, known = int(page["header"]["revision"]), page.get("kvs", [])
+        while page.get("more"):
+            behind = b64(base64.b64decode(known[-1]["key"]) + b"\0")
+            page = call("kv/range", **registry | {"key": behind}, limit=10, revision=revision)
+            known += page["kvs"]
+        changed = {kv["key"]: kv["mod_revision"] for kv in known}
+        create = registry | {"start_revision": revision + 1, "prev_kv": True, "progress_notify": True}
+        send(stack, "watch", {"create_request": create}).readline()
+        lease = call("lease/grant", TTL=2)["ID"]
+        for _ in range(100):
+            kind = draw.choice(["pods", "events"])
+            key = b64(f"/registry/{kind}/default/{draw.randrange(20)}")
+            put = {"key": key, "value": b64(f"{SECRET} {draw.random()}"), "lease": lease if kind == "events" else 0}
+            change = {"request_put": put} if draw.randrange(10) else {"request_delete_range": {"key": key}}
+            answer = call("kv/txn", compare=[{"key": key, "target": "MOD", "mod_revision": changed.get(key, 0)}],
+                          success=[change], failure=[{"request_range": {"key": key}}])
+            found = answer["responses"][0].get("response_range", {}).get("kvs", [{"mod_revision": 0}])
+            changed[key] = answer["header"]["revision"] if answer.get("succeeded") else found[0]["mod_revision"]
+            if is_over.wait(0.005):
+                return
+        call("kv/compaction", revision=revision)
+
+    while not is_over.wait(0.01):
+        with contextlib.suppress(OSError, http.client.HTTPException, ValueError, KeyError):
+            with contextlib.ExitStack() as stack:
+                serve(stack)
+
+
 class ThreeMembers(unittest.TestCase):
     """One run under load. The leader is killed and returns by a snapshot; the next leader is cut off."""
 
@@ -284,8 +389,8 @@ class ThreeMembers(unittest.TestCase):
         cls.traces = [member.data_directory for member in cluster.members]
         is_over = threading.Event()
         with Switchboard(cluster.members) as network, cluster, contextlib.ExitStack() as stack:
-            for member in cluster.members:
-                thread = threading.Thread(target=mixed_load, args=(member, is_over))
+            for member, load in itertools.product(cluster.members, (mixed_load, kubernetes_load)):
+                thread = threading.Thread(target=load, args=(member, is_over))
                 thread.start()
                 stack.callback(thread.join)
             stack.callback(is_over.set)
@@ -307,11 +412,12 @@ class ThreeMembers(unittest.TestCase):
                 member.terminate()
         cls.killed = first.data_directory
 
-    def test_each_member_replays_bit_exactly(self):
+    def test_each_member_replays_bit_exactly_and_passes_the_oracles(self):
         for trace in self.traces:
             output = replay(trace)
             print(output)
             self.assertIn("BIT-EXACT", output)
+            self.assertRegex(output, r"the oracles pass .* entries=[1-9]\d* replies=[1-9]")
             self.assertNotIn("skipped", output)
             self.assertEqual(output.count("by a kill"), trace == self.killed)
 

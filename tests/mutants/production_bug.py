@@ -9,22 +9,18 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from relink import relink
-from variants import ROOT, all_variants, changed_sources, product_sources
+from relink import relink_with
+from variants import ROOT
 
 VARIANT = "OWN23-deleted-key-stays-attached"
 PROGRAMS = {ROOT / "build/gcc": "src/metastore", ROOT / "build/asan": "src/sim/metastore-sim"}
-BUILD_ID = "src/recorder/core_build_version.cc"
 
 
 class ProductionBug(unittest.TestCase):
     def test_from_the_crash_to_the_fix(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-bug-")))
-        variant, = (one for one in all_variants() if one.name == VARIANT)
         for build, program in PROGRAMS.items():
-            # Other sources have another id.
-            other_id = {build / BUILD_ID: re.sub(r'"\w{16}"', '"with-the-variant"', (build / BUILD_ID).read_text())}
-            relink(build, [program], changed_sources(variant.change, product_sources()) | other_id, folder)
+            relink_with(build, [program], [VARIANT], folder)
         done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/simulator.md"], text=True,
                               env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)

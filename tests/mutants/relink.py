@@ -8,7 +8,9 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from variants import ROOT
+from variants import ROOT, all_variants, changed_sources, product_sources
+
+BUILD_ID = "src/recorder/core_build_version.cc"
 
 
 def _ninja(build: Path, *words: str) -> str:
@@ -68,3 +70,11 @@ def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path
             else:
                 link.append(str(objects.get(word, word)))
         subprocess.check_call(link, cwd=build)
+
+
+def relink_with(build: Path, targets: list[str], names: list[str], folder: Path) -> None:
+    """The programs with these wrong variants. Other sources have another build id."""
+    variants = {variant.name: variant for variant in all_variants()}
+    texts = changed_sources([change for name in names for change in variants[name].change], product_sources())
+    texts[build / BUILD_ID] = re.sub(r'"\w{16}"', '"with-the-variant"', (build / BUILD_ID).read_text())
+    relink(build, targets, texts, folder)

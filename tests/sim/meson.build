@@ -1,10 +1,11 @@
 # Scenarios and power losses in the simulated world.
 # One program, because the simulator's headers take longer to compile than these tests.
-runs = executable('runs_test', checker_test_sources, message_faults_test_source,
+runs = executable('runs_test', checker_test_sources, message_faults_test_source, recording_judge_test_source,
   'access_test.cc', 'determinism_test.cc', 'power_loss_test.cc', 'scenarios_test.cc', 'snapshot_crash_test.cc',
   'swap_test.cc', 'verdicts_test.cc',
   dependencies: [sim_dep, script_dep, doctest_dep])
-foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'scenarios', 'snapshot_crash', 'verdicts']
+foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_judge', 'scenarios',
+  'snapshot_crash', 'verdicts']
   test(name, runs, args: '--source-file=*/@0@_test.cc'.format(name), suite: 'unit', timeout: 300)
 endforeach
 # It makes thousands of stores, whose memory Meson would have glibc fill first.

@@ -37,6 +37,12 @@ class Runs(unittest.TestCase):
             self.assertIn("limit wal_segment_bytes=", result.stdout)
         self.assertEqual(len(hashes), 1)
 
+    def test_the_oracles_of_recordings_raise_no_false_alarm(self):
+        result = run("swarm", "--seeds", "1..6", "--set", "judges_recordings=1")
+        self.assertIn("failed=0", result.stdout)
+        for row in "entries", "replies", "watch events":
+            self.assertRegex(result.stdout, rf"[1-9]\d* +judged: recordings, {row}")
+
     def test_a_trace_shows_inputs_effects_and_clients_and_may_stop_early(self):
         result = run("run", "--seed", "5", "--trace", "--until", "3")
         self.assertEqual(result.returncode, 0)

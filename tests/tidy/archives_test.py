@@ -11,7 +11,7 @@ import sys
 import unittest
 
 # What each adds for itself.
-SIMULATED = re.compile(r"src/sim/lib(sim|sim_checkers|sim_explain|sim_program)\.a$|src/sim/world/libsim_world\.a$")
+SIMULATED = re.compile(r"src/sim/libsim(_checkers|_explain|_oracles|_program)?\.a$|src/sim/world/libsim_world\.a$")
 OUTSIDE = re.compile(
     r"src/(net/lib(net|tls)|libprogram|server/libserver|storage/libstorage_(posix|lmdb)|storage/libwal_dump|"
     r"login/liblogin_openssl)\.a$")

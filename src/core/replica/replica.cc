@@ -471,8 +471,9 @@ ReplicaMetrics Replica::metrics() const {
 }
 
 bool Replica::can_be_saved() const {
-  return state_.config.has_engine && store().is_saved() && store().is_freed_to(store().freed_revision()) &&
-         !state_.applier->is_half_applied() && parts_.key_hashes.is_idle() && !parts_.snapshots.is_receiving();
+  return (config().has_engine || parts_.backups.is_idle()) && store().is_saved() &&
+         store().is_freed_to(store().freed_revision()) && !state_.applier->is_half_applied() &&
+         parts_.key_hashes.is_idle() && !parts_.snapshots.is_receiving();
 }
 
 std::optional<std::vector<Event>> Replica::change_host() {

@@ -209,7 +209,7 @@ using FlagDuration = Duration;
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
-    "Directory of the flight recorder; the default is member/trace in --data-dir.")                                  \
+    "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
   X(FlagNumber, trace_size, "trace-size", "536870912", "Bytes that the flight recorder keeps; 0 turns it off.")      \
   X(FlagBoolean, help_limits, "help-limits", "false", "Print the limits with their units and reasons, and exit.")
 

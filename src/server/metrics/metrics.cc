@@ -298,6 +298,8 @@ void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_events_total", "Inputs that the flight recorder has recorded.").sample(counts.events);
   page.counter("metastore_trace_bytes_total", "Bytes of its turns and anchors.").sample(counts.bytes);
   page.counter("metastore_trace_drops_total", "Gaps in its trace.").sample(counts.drops);
+  page.gauge("metastore_trace_replayable_seconds", "How much of this run of the member its trace can replay.")
+      .sample(counts.replayable);
   page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
 }
 

@@ -113,9 +113,8 @@ Wish wish_of(Method method, BytesView message) {
 }
 
 std::optional<LoggedRequest> logged_request(BytesView entry) {
-  if (entry.starts_with('\0')) return std::nullopt;
-  const auto in = parsed<etcdserverpb::InternalRaftRequest>(entry);
-  if (in.header().is_member()) return std::nullopt;
+  etcdserverpb::InternalRaftRequest in;
+  if (!in.ParseFromArray(entry.data(), static_cast<int>(entry.size())) || in.header().is_member()) return std::nullopt;
   const auto of = [&](Method method, const google::protobuf::MessageLite& body) {
     return LoggedRequest{method, body.SerializeAsString(), {in.header().username(), in.header().auth_revision()}};
   };
@@ -141,6 +140,16 @@ std::optional<LoggedRequest> logged_request(BytesView entry) {
   return std::nullopt;
 }
 
+AccessModel::AccessModel(const auth::Accounts& accounts)
+    : is_enabled_(accounts.is_enabled()), revision_(accounts.revision()) {
+  for (const auto& [name, user] : accounts.users()) users_[name] = {user.roles.begin(), user.roles.end()};
+  for (const auto& [name, role] : accounts.roles()) {
+    Grants& grants = roles_[name];
+    for (const auth::Permission& one : role.permissions())
+      grants[{one.key, one.range_end}] = static_cast<int>(one.access);
+  }
+}
+
 bool AccessModel::permits(const std::string& user, const KeyRange& range, int access) const {
   std::vector<KeyRange> granted;
   for (const auto& [role, grants] : roles_) {
@@ -163,7 +172,7 @@ Ruling AccessModel::rule(const Principal& principal, const Wish& wish, const lea
   if (!is_enabled_ || !wish.needs_user) return std::nullopt;
   if (principal.user.empty()) return ErrorCode::user_empty;
   const auto user = users_.find(principal.user);
-  const bool is_root = user != users_.end() && user->second.contains("root");
+  const bool is_root = this->is_root(principal.user);
   if (wish.needs_root) {
     if (user == users_.end()) return ErrorCode::user_not_found;
     const bool is_own =

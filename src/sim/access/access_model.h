@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/auth/accounts.h"
 #include "core/base/error.h"
 #include "core/kv/method.h"
 #include "core/lease/lessor.h"
@@ -49,11 +50,16 @@ struct LoggedRequest {
   std::string message;
   Principal principal;
 };
-/// None for the entries that members propose themselves.
+/// None for the entries that members propose themselves, and for those that protobuf cannot read.
 std::optional<LoggedRequest> logged_request(BytesView entry);
 
 class AccessModel {
  public:
+  AccessModel() = default;
+  /// Begins with the users and roles of a recorded member, and without tokens.
+  explicit AccessModel(const auth::Accounts& accounts);
+
+  bool is_root(const std::string& user) const { return users_.contains(user) && users_.at(user).contains("root"); }
   bool is_enabled() const { return is_enabled_; }
   std::uint64_t revision() const { return revision_; }
   Ruling rule(const Principal& principal, const Wish& wish, const lease::Lessor& leases) const;

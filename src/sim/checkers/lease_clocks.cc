@@ -58,7 +58,8 @@ bool LeaseClock::on_turn(Instant now, std::optional<Term> leads, LogIndex applie
 }
 
 void LeaseClock::inherit(Instant now) {
-  for (const auto& [lease, left] : leases_) {
+  for (auto& [lease, left] : leases_) {
+    left.promised = now + left.least();
     ++inherited_;
     if (left.noted_seconds > 0) ++inherited_in_part_;
     ends_at_.put(lease, now + left.most() + grace_);
@@ -87,6 +88,8 @@ void LeaseClock::count(const LeaseFact& fact, Instant now) {
     note_at_.erase(fact.lease);
     return;
   }
+  if (Left& left = found->second; fact.kind == LeaseFact::Kind::granted)
+    left.promised = std::min(left.promised == Instant() ? Instant::never() : left.promised, now + left.least());
   // A note with a remaining time changes no deadline. A note of the full time precedes the renewal of a lease.
   const bool is_whole = fact.kind == LeaseFact::Kind::granted || fact.seconds == 0;
   if (is_whole && !found->second.is_revoking) {
@@ -123,6 +126,20 @@ void LeaseClock::on_renewed(Instant now, LeaseId lease) {
   // The reply may come from a keep-alive that this member received as a follower. Then the grace period applies, too.
   ends_at_.put(lease, std::max(ends_at_.at(lease), now + Duration::seconds(found->second.ttl_seconds_max)));
   note_after(now, lease);
+}
+
+bool LeaseClock::on_promised(LeaseId lease, Instant until) {
+  const auto found = leases_.find(lease);
+  if (found == leases_.end()) return true;
+  found->second.promised = until;
+  return !found->second.has_expired;
+}
+
+Duration LeaseClock::on_expired(Instant now, LeaseId lease) {
+  const auto found = leases_.find(lease);
+  if (found == leases_.end()) return Duration();
+  found->second.has_expired = true;
+  return std::max(found->second.promised - now, Duration());
 }
 
 std::optional<Violation> LeaseClock::on_turn_over(Instant now, Instant wake_at) const {

@@ -1,6 +1,6 @@
 // O6: checks how leaders count leases down. A new leader starts each lease from the remaining time that the log noted
 // last, plus a grace period, never from more. It notes remaining times in the log once per interval, and revokes a
-// lease whose time is over. So a lease without keep-alives ends, however often the leader changes.
+// lease whose time is over, and no other. So a lease without keep-alives ends, however often the leader changes.
 // Each leader is checked by its own clock, on the inputs and effects of its replica. All bounds follow from its log,
 // its settings and its replies to clients; what it must do is append an entry. A slow disk or network is an excuse only
 // while the newest such entry is not applied: until then, further notes and revocations wait, so that the log does not
@@ -49,6 +49,11 @@ class LeaseClock {
   bool on_turn(Instant now, std::optional<Term> leads, LogIndex applied);
   /// Called after on_turn(): the member told a client that the lease has its full time again.
   void on_renewed(Instant now, LeaseId lease);
+  /// The same if it has renewed the lease itself, in this turn: the lease must live until then. Returns false if it has
+  /// expired before.
+  bool on_promised(LeaseId lease, Instant until);
+  /// Called after on_turn(): the member ends the lease as expired. Returns how much too early that is, or zero.
+  Duration on_expired(Instant now, LeaseId lease);
   /// Called after on_turn(): the member appended a revocation, or a note, at `index`.
   void on_revoking(LogIndex index, LeaseId lease);
   void on_noting(LogIndex index, LeaseId lease);
@@ -68,6 +73,8 @@ class LeaseClock {
     std::int64_t ttl_seconds_max = 0;
     std::int64_t noted_seconds = 0;  ///< 0: the full time.
     bool is_revoking = false;        ///< This leader has appended its revocation, which is not applied yet.
+    bool has_expired = false;
+    Instant promised = {};  ///< This leader must not end it earlier.
     Duration least() const { return Duration::seconds(noted_seconds > 0 ? noted_seconds : ttl_seconds_min); }
     Duration most() const { return Duration::seconds(noted_seconds > 0 ? noted_seconds : ttl_seconds_max); }
   };

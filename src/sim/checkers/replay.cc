@@ -7,9 +7,7 @@ namespace metastore::sim {
 
 std::optional<Violation> ReplayChecker::on_applied(Instant now, std::uint64_t life, LogIndex applied,
                                                    std::uint64_t hash) {
-  const std::size_t at = applied.value() - first_.value();
-  if (states_.size() <= at) states_.resize(at + 1);
-  State& known = states_[at];
+  State& known = states_[applied];
   const std::uint64_t life_before = std::exchange(known.life, life);
   if (life_before == 0) known.hash = hash;
   if (life_before != 0 && life_before != life) ++judged_;

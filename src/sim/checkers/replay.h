@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <vector>
 
 #include "core/base/tagged.h"
 #include "sim/checkers/violation.h"
@@ -16,8 +15,6 @@ namespace metastore::sim {
 
 class ReplayChecker {
  public:
-  /// No member will have applied less.
-  void begin_at(LogIndex applied) { first_ = applied; }
   /// A member has applied everything up to `applied`, and its state has this `hash`. `life` numbers the runs of all
   /// members, from 1 on.
   std::optional<Violation> on_applied(Instant now, std::uint64_t life, LogIndex applied, std::uint64_t hash);
@@ -34,8 +31,7 @@ class ReplayChecker {
     std::uint64_t life = 0;  ///< The run that reached it last; 0 if none has.
   };
 
-  LogIndex first_;
-  std::vector<State> states_;  ///< By applied index, from first_ on.
+  std::map<LogIndex, State> states_;  ///< By applied index.
   std::uint64_t judged_ = 0;
   std::map<LogIndex, std::uint32_t> told_;
   std::uint64_t told_again_ = 0;

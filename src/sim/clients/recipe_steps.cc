@@ -10,7 +10,8 @@ namespace metastore::sim {
 
 void RecipeSteps::on_request(const ClientRequest& request, Instant now) {
   if (request.id < api::first_recipe_step) return;
-  auto decoded = decode_recipe_step(request.method, request.message.view());
+  if (request.method != kv::Method::txn && request.method != kv::Method::delete_range) return;
+  auto decoded = decode_request(request.method, request.message.view());
   if (!decoded) return;
   // A number that no real client has.
   const std::uint64_t client = 1'000 + member_;

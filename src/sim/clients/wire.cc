@@ -202,7 +202,7 @@ std::optional<Response> decode(BytesView bytes) {
   return Response{message.header().revision(), read(message)};
 }
 
-// Requests that others have encoded.
+// Requests. Only a transaction can have parts that the simulator's types cannot say.
 
 Get read(const pb::RangeRequest& range) {
   return {.keys = {range.key(), range.range_end()},
@@ -211,58 +211,64 @@ Get read(const pb::RangeRequest& range) {
           .is_serializable = range.serializable(),
           .is_count_only = range.count_only(),
           .is_keys_only = range.keys_only(),
-          .sorted_by = static_cast<SortBy>(range.sort_target()),
+          .sorted_by =
+              static_cast<SortBy>(pb::RangeRequest::SortTarget_IsValid(range.sort_target()) ? range.sort_target() : 0),
           .is_descending = range.sort_order() == pb::RangeRequest::DESCEND,
           .create_revision_min = range.min_create_revision(),
           .create_revision_max = range.max_create_revision(),
           .mod_revision_min = range.min_mod_revision(),
-          .mod_revision_max = range.max_mod_revision()};
+          .mod_revision_max = range.max_mod_revision(),
+          .lacks_order = range.sort_order() == pb::RangeRequest::NONE};
 }
 
 Put read(const pb::PutRequest& put) {
   return {put.key(), put.value(), put.prev_kv(), put.lease(), put.ignore_value(), put.ignore_lease()};
 }
+Delete read(const pb::DeleteRangeRequest& remove) { return {{remove.key(), remove.range_end()}, remove.prev_kv()}; }
+Compact read(const pb::CompactionRequest& compact) { return {compact.revision(), compact.physical()}; }
+Grant read(const pb::LeaseGrantRequest& grant) { return {grant.id(), grant.ttl()}; }
+Revoke read(const pb::LeaseRevokeRequest& revoke) { return {revoke.id()}; }
+TimeToLive read(const pb::LeaseTimeToLiveRequest& asked) { return {asked.id(), asked.keys()}; }
 
-Delete read(const pb::DeleteRangeRequest& message) { return {{message.key(), message.range_end()}, message.prev_kv()}; }
-
-Txn read(const pb::TxnRequest& message);
-
-TxnOp read(const pb::RequestOp& op) {
-  if (op.has_request_txn()) return std::vector<Txn>{read(op.request_txn())};
-  if (op.has_request_delete_range()) return read(op.request_delete_range());
-  if (op.has_request_put()) return read(op.request_put());
-  return read(op.request_range());
-}
-
-Txn read(const pb::TxnRequest& message) {
+std::optional<Txn> read(const pb::TxnRequest& message) {
   Txn txn;
   for (const pb::Compare& one : message.compare()) {
-    const std::int64_t number = one.target() == pb::Compare::VERSION  ? one.version()
-                                : one.target() == pb::Compare::CREATE ? one.create_revision()
-                                : one.target() == pb::Compare::MOD    ? one.mod_revision()
-                                                                      : one.lease();
+    if (!pb::Compare::CompareTarget_IsValid(one.target()) || !pb::Compare::CompareResult_IsValid(one.result()))
+      return std::nullopt;
+    // The operand of another target counts as 0.
+    const std::int64_t numbers[] = {one.version(), one.create_revision(), one.mod_revision(), 0, one.lease()};
     txn.comparisons.push_back({{one.key(), one.range_end()},
                                static_cast<CompareTarget>(one.target()),
                                static_cast<CompareResult>(one.result()),
-                               number,
+                               numbers[one.target()],
                                one.value()});
   }
-  for (const pb::RequestOp& op : message.success()) txn.success.push_back(read(op));
-  for (const pb::RequestOp& op : message.failure()) txn.failure.push_back(read(op));
+  for (const bool is_success : {true, false}) {
+    std::vector<TxnOp>& actions = is_success ? txn.success : txn.failure;
+    for (const pb::RequestOp& op : is_success ? message.success() : message.failure()) {
+      if (op.has_request_range()) {
+        actions.emplace_back(read(op.request_range()));
+      } else if (op.has_request_put()) {
+        actions.emplace_back(read(op.request_put()));
+      } else if (op.has_request_delete_range()) {
+        actions.emplace_back(read(op.request_delete_range()));
+      } else if (auto nested = op.has_request_txn() ? read(op.request_txn()) : std::nullopt) {
+        actions.emplace_back(std::vector<Txn>{*std::move(nested)});
+      } else {
+        return std::nullopt;
+      }
+    }
+  }
   return txn;
 }
 
-Compact read(const pb::CompactionRequest& message) { return {message.revision(), message.physical()}; }
-Grant read(const pb::LeaseGrantRequest& message) { return {message.id(), message.ttl()}; }
-Revoke read(const pb::LeaseRevokeRequest& message) { return {message.id()}; }
-TimeToLive read(const pb::LeaseTimeToLiveRequest& message) { return {message.id(), message.keys()}; }
-Leases read(const pb::LeaseLeasesRequest&) { return {}; }
-
 template <typename Message>
-std::optional<Request> decode_asked(BytesView bytes) {
+std::optional<Request> request_in(BytesView bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
-  return Request(read(message));
+  auto request = std::optional(read(message));
+  if (!request) return std::nullopt;
+  return Request(*std::move(request));
 }
 
 template <typename Message>
@@ -285,20 +291,6 @@ kv::Method method_of(const Request& request) {
 }
 
 std::string encode_request(const Request& request) { return visit(Encoding{}, request); }
-
-std::optional<Request> decode_request(kv::Method method, BytesView message) {
-  if (method == kv::Method::range || method == kv::Method::range_stream)
-    return decode_asked<pb::RangeRequest>(message);
-  if (method == kv::Method::put) return decode_asked<pb::PutRequest>(message);
-  if (method == kv::Method::delete_range) return decode_asked<pb::DeleteRangeRequest>(message);
-  if (method == kv::Method::txn) return decode_asked<pb::TxnRequest>(message);
-  if (method == kv::Method::compact) return decode_asked<pb::CompactionRequest>(message);
-  if (method == kv::Method::lease_grant) return decode_asked<pb::LeaseGrantRequest>(message);
-  if (method == kv::Method::lease_revoke) return decode_asked<pb::LeaseRevokeRequest>(message);
-  if (method == kv::Method::lease_time_to_live) return decode_asked<pb::LeaseTimeToLiveRequest>(message);
-  if (method == kv::Method::lease_leases) return decode_asked<pb::LeaseLeasesRequest>(message);
-  return std::nullopt;
-}
 
 std::optional<Response> decode_response(const Request& request, BytesView message) {
   switch (method_of(request)) {
@@ -330,6 +322,36 @@ std::optional<Response> decode_response(const Request& request, BytesView messag
       return decode<pb::HashResponse>(message);
     default:
       UNREACHABLE();
+  }
+}
+
+std::optional<Response> decode_range_stream(BytesView messages) {
+  pb::RangeStreamResponse all;
+  if (!all.ParseFromArray(messages.data(), static_cast<int>(messages.size()))) return std::nullopt;
+  return Response{all.range_response().header().revision(), read(all.range_response())};
+}
+
+std::optional<Request> decode_request(kv::Method method, BytesView message) {
+  switch (method) {
+    case kv::Method::range:
+    case kv::Method::range_stream:
+      return request_in<pb::RangeRequest>(message);
+    case kv::Method::put:
+      return request_in<pb::PutRequest>(message);
+    case kv::Method::delete_range:
+      return request_in<pb::DeleteRangeRequest>(message);
+    case kv::Method::txn:
+      return request_in<pb::TxnRequest>(message);
+    case kv::Method::compact:
+      return request_in<pb::CompactionRequest>(message);
+    case kv::Method::lease_grant:
+      return request_in<pb::LeaseGrantRequest>(message);
+    case kv::Method::lease_revoke:
+      return request_in<pb::LeaseRevokeRequest>(message);
+    case kv::Method::lease_time_to_live:
+      return request_in<pb::LeaseTimeToLiveRequest>(message);
+    default:
+      return std::nullopt;
   }
 }
 
@@ -402,12 +424,6 @@ LockMessage decode_lock_message(CallLockService::Kind kind, BytesView bytes) {
   return out;
 }
 
-std::optional<Request> decode_recipe_step(kv::Method method, BytesView message) {
-  if (method == kv::Method::txn) return read(parse<pb::TxnRequest>(message));
-  if (method == kv::Method::delete_range) return read(parse<pb::DeleteRangeRequest>(message));
-  return std::nullopt;
-}
-
 std::string encode_keep_alive(std::int64_t lease) {
   pb::LeaseKeepAliveRequest message;
   message.set_id(lease);
@@ -417,7 +433,7 @@ std::string encode_keep_alive(std::int64_t lease) {
 std::optional<KeepAliveMessage> decode_keep_alive(BytesView bytes) {
   pb::LeaseKeepAliveResponse message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
-  return KeepAliveMessage{message.header().revision(), message.id(), message.ttl()};
+  return KeepAliveMessage{message.header().revision(), message.id(), message.ttl(), Term(message.header().raft_term())};
 }
 
 std::string decode_token(BytesView message) {

@@ -17,10 +17,13 @@ namespace metastore::sim {
 
 kv::Method method_of(const Request& request);
 std::string encode_request(const Request& request);
-/// For the unary methods of KV and Lease. None for others, and for a damaged message.
-std::optional<Request> decode_request(kv::Method method, BytesView message);
 /// Decodes `message` as the response to `request`. Returns none if it is not one.
 std::optional<Response> decode_response(const Request& request, BytesView message);
+/// The same for all messages of a RangeStream, one behind the other.
+std::optional<Response> decode_range_stream(BytesView messages);
+/// A request about keys or one lease. None for other methods, for damaged bytes, and for a transaction with an empty
+/// operation or an unknown kind of comparison.
+std::optional<Request> decode_request(kv::Method method, BytesView message);
 
 /// Requests of an operator.
 std::string encode_member_add(const std::string& peer_url, bool is_learner);
@@ -46,14 +49,13 @@ struct LockMessage {
   std::optional<KeyValue> holder = {};  ///< As far as the response describes one.
 };
 LockMessage decode_lock_message(CallLockService::Kind kind, BytesView message);
-/// A transaction or a delete that these services make. None for other methods.
-std::optional<Request> decode_recipe_step(kv::Method method, BytesView message);
 
 /// A LeaseKeepAliveResponse.
 struct KeepAliveMessage {
   std::int64_t revision = 0;
   std::int64_t lease = 0;
   std::int64_t ttl_seconds = 0;
+  Term term;  ///< Of the leader that has renewed the lease.
 };
 std::string encode_keep_alive(std::int64_t lease);
 std::optional<KeepAliveMessage> decode_keep_alive(BytesView message);

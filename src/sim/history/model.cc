@@ -76,17 +76,19 @@ class Model::Evaluation {
 
   static GetReply get_from(const Model& model, const Get& get) {
     GetReply reply;
+    const bool is_in_key_order = get.lacks_order || (get.sorted_by == SortBy::key && !get.is_descending);
+    const bool takes_first = is_in_key_order && get.limit > 0 && !has_bounds(get);
     const auto take = [&](const KeyValue& kv) {
+      if (!get.is_count_only && !(takes_first && reply.count > get.limit)) reply.kvs.push_back(kv);
       ++reply.count;
-      if (!get.is_count_only) reply.kvs.push_back(kv);
     };
-    if (get.revision == 0) {
+    if (get.revision <= 0) {
       const auto [begin, end] = span(model.keys_, get.keys);
       for (auto at = begin; at != end; ++at) take(at->second);
     } else {
       const auto [begin, end] = span(model.past_, get.keys);
       for (auto at = begin; at != end; ++at) {
-        if (const KeyValue* kv = model.find(at->first, get.revision)) take(*kv);
+        if (const KeyValue* kv = version_at(at->second, get.revision)) take(*kv);
       }
     }
     // The count still includes all keys.
@@ -112,6 +114,17 @@ class Model::Evaluation {
       }
     }
     return reply;
+  }
+
+  static const KeyValue* version_at(const std::vector<Past>& versions, std::int64_t revision) {
+    const auto later = std::ranges::upper_bound(versions, revision, {}, &Past::revision);
+    return later == versions.begin() || std::prev(later)->is_deleted ? nullptr : &std::prev(later)->kv;
+  }
+
+  static bool held_at(const Model& model, const Comparison& comparison, std::int64_t revision) {
+    const std::vector<KeyValue> kvs = get_from(model, {.keys = comparison.keys, .revision = revision}).kvs;
+    if (kvs.empty()) return holds_without_keys(comparison);
+    return std::ranges::all_of(kvs, [&comparison](const KeyValue& kv) { return holds(comparison, kv); });
   }
 
  private:
@@ -187,8 +200,12 @@ class Model::Evaluation {
 
   bool holds(const Comparison& comparison) const {
     const auto [begin, end] = span(keys_, comparison.keys);
-    if (begin == end) return comparison.target != CompareTarget::value && holds(comparison, KeyValue());
+    if (begin == end) return holds_without_keys(comparison);
     return std::all_of(begin, end, [&comparison](const auto& entry) { return holds(comparison, entry.second); });
+  }
+
+  static bool holds_without_keys(const Comparison& comparison) {
+    return comparison.target != CompareTarget::value && holds(comparison, KeyValue());
   }
 
   static bool holds(const Comparison& comparison, const KeyValue& kv) {
@@ -260,13 +277,45 @@ void Model::undo() {
 
 Response Model::read(const Get& get) const { return {revision_, Evaluation::get_from(*this, get)}; }
 
+Response Model::read_at(const Request& request, std::int64_t revision) const {
+  const auto read = [&](Get get) {
+    if (get.revision <= 0 && revision != revision_) get.revision = revision;
+    return Evaluation::get_from(*this, get);
+  };
+  if (const auto* get = get_if<Get>(&request)) return {revision, read(*get)};
+  const Txn& txn = get_as<Txn>(request);
+  TxnReply reply;
+  reply.succeeded = std::ranges::all_of(
+      txn.comparisons, [&](const Comparison& comparison) { return Evaluation::held_at(*this, comparison, revision); });
+  for (const TxnOp& action : reply.succeeded ? txn.success : txn.failure)
+    reply.replies.emplace_back(read(get_as<Get>(action)));
+  return {revision, std::move(reply)};
+}
+
+void Model::restore(const Change& change) {
+  const KeyValue& kv = change.kv;
+  revision_ = std::max(revision_, kv.mod_revision);
+  past_[kv.key].push_back({kv.mod_revision, change.is_delete, change.is_delete ? KeyValue() : kv});
+  if (change.is_delete) {
+    keys_.erase(kv.key);
+  } else {
+    keys_[kv.key] = kv;
+  }
+}
+
+std::vector<Model::Change> Model::last_changes() const {
+  std::vector<Change> changes;
+  for (const auto& [key, former] : former_) {
+    const auto found = keys_.find(key);
+    changes.push_back(found == keys_.end() ? Change{true, {.key = key, .value = {}, .mod_revision = revision_}}
+                                           : Change{false, found->second});
+  }
+  return changes;
+}
+
 const KeyValue* Model::find(std::string_view key, std::int64_t revision) const {
   const auto found = past_.find(key);
-  if (found == past_.end()) return nullptr;
-  const auto later = std::upper_bound(found->second.begin(), found->second.end(), revision,
-                                      [](std::int64_t at, const Past& past) { return at < past.revision; });
-  if (later == found->second.begin() || std::prev(later)->is_deleted) return nullptr;
-  return &std::prev(later)->kv;
+  return found == past_.end() ? nullptr : Evaluation::version_at(found->second, revision);
 }
 
 bool Model::end_lease(std::int64_t lease) {

@@ -21,7 +21,14 @@ class Model {
   struct Change {
     bool is_delete = false;
     KeyValue kv;  ///< For a deletion only key and mod_revision are set.
+    bool operator==(const Change&) const = default;
   };
+
+  Model() = default;
+  /// A store that has reached this revision. restore() adds its records.
+  explicit Model(std::int64_t revision) : revision_(revision) {}
+  /// Takes a change as given. Requires: its key has no later one.
+  void restore(const Change& change);
 
   std::int64_t revision() const { return revision_; }
   /// All changes so far, by revision, then by key.
@@ -32,11 +39,15 @@ class Model {
   Response apply(const Request& request);
   /// Whether the last applied request changed anything.
   bool has_changed() const { return !former_.empty(); }
+  /// Its changes, by key.
+  std::vector<Change> last_changes() const;
   /// Whether the last applied request should have been refused, because it keeps the value or lease of a missing key.
   bool is_refused() const { return is_refused_; }
   /// Undoes the last applied request. Requires: no lease has ended since.
   void undo();
   Response read(const Get& get) const;
+  /// The response that a get, or a transaction of gets, would have had at `revision`.
+  Response read_at(const Request& request, std::int64_t revision) const;
   /// Deletes every key attached to the lease, as the next revision. Returns false if there is none.
   bool end_lease(std::int64_t lease);
   /// The first revision after `revision` that deleted the key; the largest number if there is none.

@@ -249,7 +249,11 @@ bool may_be_stale(const Request& request) {
   if (holds_alternative<Leases>(request) || is_about_members(request)) return true;
   if (const auto* get = get_if<Get>(&request)) return get->is_serializable;
   const auto* txn = get_if<Txn>(&request);
-  return txn != nullptr && txn->success.empty() && txn->failure.empty();
+  const auto is_serializable = [](const TxnOp& action) {
+    return holds_alternative<Get>(action) && get_as<Get>(action).is_serializable;
+  };
+  return txn != nullptr && std::ranges::all_of(txn->success, is_serializable) &&
+         std::ranges::all_of(txn->failure, is_serializable);
 }
 
 std::string describe(const Request& request) {

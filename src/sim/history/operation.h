@@ -50,6 +50,8 @@ struct Get {
   std::int64_t create_revision_max = 0;
   std::int64_t mod_revision_min = 0;
   std::int64_t mod_revision_max = 0;
+  /// The request names no order. etcd then sorts only the first keys, one more than the limit (etcd: Ranges).
+  bool lacks_order = false;
 };
 bool has_bounds(const Get& get);
 
@@ -249,7 +251,7 @@ std::int64_t attached_lease(const Request& request);
 /// The keys of puts that keep a value or a lease, in all branches of a transaction.
 std::vector<std::string> kept_keys(const Request& request);
 /// Whether the member may answer from its own state, however old: a serializable read, a list of leases and, as in
-/// etcd, a transaction without operations (etcd: Leases, Transactions).
+/// etcd, a transaction with no other operations than serializable reads (etcd: Leases, Transactions).
 bool may_be_stale(const Request& request);
 
 std::string describe(const Request& request);

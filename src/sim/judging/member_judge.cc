@@ -44,8 +44,8 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   streams_ = StreamChecker();
   hashes_asked_.clear();
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
-  leases_.on_booted(settings);
-  twin_.on_boot();
+  leases_.on_booted();
+  judge_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
   answers_.on_booted();
   subject_.replica().check_invariants();
   raft_.on_booted();
@@ -116,7 +116,9 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
     if (line.message == "sending database snapshot to client")
       judge_.backed_up().emplace(status.applied_index, replica);
   }
-  judge_twin(twin_.on_effects(effects, replica));
+  judge_twin(twin_.on_effects(effects, replica, wall_now()));
+  if (const std::optional<Finding>& finding = twin_.finding())
+    judge_.fail({finding->oracle, now, "member " + std::to_string(subject_.machine) + ": " + finding->text});
   if (++turns_ >= invariants_due_) {
     replica.check_invariants();
     // The check takes time in proportion to the number of revisions, so it runs less often when there are many.

@@ -39,6 +39,8 @@ class MemberJudge {
 
  private:
   void judge_twin(std::string complaint);
+  /// The one clock of the run, as a recording's wall clock.
+  WallTime wall_now() const { return {(subject_.world.now() - Instant()).nanoseconds()}; }
   void judge_replies(const Effects& effects);
   void judge_backlog(const ReplicaStatus& status, const Effects& effects);
   void judge_log_files();
@@ -59,7 +61,8 @@ class MemberJudge {
   LeaseJudge leases_{subject_, judge_};
   ServiceJudge service_{subject_, judge_};
   AnswerJudge answers_{subject_, judge_};
-  Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members};
+  Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
+             judge_.recordings(), subject_.machine};
   RecipeSteps recipe_steps_{subject_.history, judge_, subject_.machine};
   LeaderlessChecker leaderless_;
   ChangeChecker changes_{MemberId(), Duration()};

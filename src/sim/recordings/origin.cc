@@ -48,7 +48,7 @@ Plan Origin::plan(std::uint64_t seed, bool has_faults) {
   forked.heartbeat_interval = config.heartbeat_interval;
   forked.election_timeout = config.election_timeout;
   forked.checkpoint_interval = config.checkpoint_interval;
-  forked.tuning = {};
+  forked.tuning = {.judges_recordings = true};
   forked.is_over_http2 = false;
   forked.users = forked.lock_clients = forked.traffic_percent = 0;
   return forked;

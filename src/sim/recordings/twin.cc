@@ -6,9 +6,16 @@
 
 namespace metastore::sim {
 
-void Twin::on_boot() {
+std::string Twin::on_boot(const Replica& original, const Stamp& at) {
+  end_judging();
   replica_.reset();
   loads_at_ = turns_ + prng_.below(200 + turns_ / 4);
+  return cluster_ != nullptr && original.can_be_saved() ? load(original, {at.wall, at.now, events_}) : "";
+}
+
+void Twin::end_judging() {
+  if (judge_) judged_ = judged_ + judge_->judged();
+  judge_.reset();
 }
 
 std::string Twin::on_input(const Input& input, BytesView encoded) {
@@ -17,21 +24,31 @@ std::string Twin::on_input(const Input& input, BytesView encoded) {
   read_value(in, decoded);
   if (!in.ok() || !in.at_end() || decoded != input) return "an input does not decode to itself: " + describe(input);
   if (replica_ != nullptr) replica_->step(decoded, effects_);
+  if (cluster_ != nullptr) inputs_.push_back(std::move(decoded));
   return "";
 }
 
-std::string Twin::on_effects(const Effects& effects, const Replica& original) {
+std::string Twin::on_effects(const Effects& effects, const Replica& original, WallTime wall) {
+  const std::vector<Input> inputs = std::exchange(inputs_, {});
+  const Stamp first{wall, inputs.empty() ? Instant() : inputs.front().now, events_ + 1};
+  events_ += inputs.size();
   if (replica_ != nullptr) {
     ++compared_;
     effects_.log_lines = effects.log_lines;
     if (effects_ != effects)
       return "a loaded replica emits\n" + describe(effects_) + "in place of\n" + describe(effects);
     effects_ = {};
+    if (judge_ && !finding_) {
+      dialogue_.on_turn(*replica_, inputs, effects, first);
+      finding_ = judge_->on_turn(inputs, effects, first);
+    }
   }
-  return is_loaded_ && ++turns_ >= loads_at_ && original.can_be_saved() ? load(original) : "";
+  const bool is_due = (is_loaded_ && ++turns_ >= loads_at_) || (cluster_ != nullptr && replica_ == nullptr);
+  return is_due && original.can_be_saved() ? load(original, {wall, first.now, events_}) : "";
 }
 
-std::string Twin::load(const Replica& original) {
+std::string Twin::load(const Replica& original, const Stamp& at) {
+  end_judging();
   ++loads_;
   // Ever more rarely, because a load takes longer as the state grows.
   loads_at_ = turns_ + prng_.below(200 + turns_);
@@ -41,12 +58,20 @@ std::string Twin::load(const Replica& original) {
   if (!loaded) return "a saved state cannot be loaded: " + loaded.error();
   replica_ = std::move(loaded).value();
   replica_->check_invariants();
+  if (cluster_ == nullptr) return "";
+  dialogue_.on_anchor(*replica_, at);
+  judge_.emplace(*replica_, dialogue_, at, *cluster_, source_);
   return "";
 }
 
 void Twin::count(Counts& counts) const {
   counts.add("judged: twin, states saved and loaded", loads_);
   counts.add("judged: twin, turns compared", compared_);
+  if (cluster_ == nullptr) return;
+  const RecordingJudge::Judged judged = judge_ ? judged_ + judge_->judged() : judged_;
+  counts.add("judged: recordings, entries", judged.entries);
+  counts.add("judged: recordings, replies", judged.replies);
+  counts.add("judged: recordings, watch events", judged.events);
 }
 
 }  // namespace metastore::sim

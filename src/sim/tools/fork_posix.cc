@@ -25,6 +25,7 @@ std::optional<Origin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
         stop.event >= playback.first_event() && stop.event - playback.first_event() < playback.turn().inputs.size();
     if (!playback.turn().is_finished && !is_named) continue;
     replayer.step();
+    if (replayer.finding()) break;
     Replica& replica = *playback.replica();
     const bool is_reached = replayer.event() >= stop.event || replayer.is_past_time(stop);
     if (!is_reached || replica.members().find(replica.config().member) == nullptr) continue;
@@ -55,10 +56,19 @@ int run_fork(const Options& options) {
   const auto began = std::chrono::steady_clock::now();
   const auto stop = StopAt::parse(options.stop_at);
   const auto faults = read_faults(options.faults_path);
+  ClusterJudge cluster;
   auto replayer = stop && faults ? Replayer::open(options.traces[0], {}, stdout) : nullptr;
   if (replayer == nullptr) return 2;
+  replayer->judge_with(cluster);
   std::optional<Origin> origin = replay_to_origin(*replayer, *stop);
+  if (replayer->finding()) {
+    replayer->say(replayer->verdict() + " " + replayer->place());
+    return 1;
+  }
+  if (!origin && replayer->differs())
+    return refuse_fork("this build leaves the trace before --at; fork at event " + std::to_string(replayer->event()));
   if (!origin) return refuse_fork("the trace has no complete turn at or after --at " + options.stop_at);
+  replayer->say_judged();
   replayer->say("forked at " + replayer->place() +
                 " revision=" + std::to_string(origin->replica->status().revision.value()));
   replayer.reset();

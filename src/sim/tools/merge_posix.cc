@@ -12,6 +12,7 @@ namespace metastore::sim {
 int merge_traces(const Options& options) {
   std::optional<SideBySide> traces = SideBySide::open(options, stdout);
   if (!traces) return 2;
+  traces->judge();
   Scenes scenes(*traces);
   const std::optional<Window> window = scenes.window(options);
   if (!window) return 2;
@@ -27,7 +28,11 @@ int merge_traces(const Options& options) {
   while (const std::optional<Scene> scene = scenes.next()) {
     if (!began) began = scene->at.wall;
     if (Instant() + (scene->at.wall - *began) >= options.until) break;
-    painter.see(*scene, std::nullopt);
+    const std::optional<Finding>& finding = traces->tracks()[scene->trace - 1].replayer->finding();
+    const bool is_found_here = finding && scene->kind == Scene::Kind::turn && finding->at.event == scene->at.event;
+    painter.see(*scene, is_found_here
+                            ? std::optional(Painter::Violation{finding->text, finding->call, finding->watch_id})
+                            : std::nullopt);
   }
   painter.finish();
   if (timeline.moments().empty()) {
@@ -38,6 +43,7 @@ int merge_traces(const Options& options) {
   std::string verdicts;
   bool is_exact = true;
   for (const SideBySide::Track& track : traces->tracks()) {
+    track.replayer->say_judged();
     verdicts += track.replayer->verdict() + " " + track.replayer->place() + " clock=+" +
                 seconds_text(Instant() + track.replayer->shift()) + "\n";
     is_exact = is_exact && track.replayer->is_exact();

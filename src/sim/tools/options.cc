@@ -38,6 +38,7 @@ bool take_flag(Options& options, std::string_view name) {
                                                       {"--trace", &options.is_trace_wanted},
                                                       {"--print", &options.is_trace_wanted},
                                                       {"--dump", &options.is_dump_wanted},
+                                                      {"--no-oracles", &options.skips_oracles},
                                                       {"--print-plan", &options.is_plan_wanted},
                                                       {"--hashes", &options.are_hashes_wanted},
                                                       {"--twice", &options.is_twice}};

@@ -45,6 +45,7 @@ struct Options {
   std::string stop_at;              ///< --until or --at, as typed.
   std::uint64_t break_event = 0;
   bool is_dump_wanted = false;
+  bool skips_oracles = false;
   std::string faults_path;
   std::map<std::string, std::string, std::less<>> asked;  ///< The question of `explain`, --from and --to, as typed.
 

@@ -32,6 +32,7 @@ std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options&
   }
   auto replayer = std::make_unique<Replayer>();
   replayer->playback_ = std::move(playback).value();
+  replayer->path_ = path;
   replayer->options_ = options;
   replayer->out_ = out;
   return replayer;
@@ -42,6 +43,7 @@ Replayer::Found Replayer::next() {
   if (found == Found::anchor) {
     say_anchor();
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
+    begin_judging();
   }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
@@ -53,6 +55,38 @@ Replayer::Found Replayer::next() {
   return found;
 }
 
+void Replayer::judge_with(ClusterJudge& cluster, std::uint64_t source) {
+  if (options_.skips_oracles) return;
+  cluster_ = &cluster;
+  source_ = source;
+  if (has_begun()) begin_judging();
+}
+
+void Replayer::begin_judging() {
+  if (cluster_ == nullptr || finding_) return;
+  if (judge_) judged_ = judged_ + judge_->judged();
+  judge_.emplace(*playback_->replica(), dialogue_, Stamp{wall_now(), playback_->now(), playback_->events()}, *cluster_,
+                 source_);
+}
+
+void Replayer::judge(const Effects& effects, const Stamp& first) {
+  if (!judge_ || finding_) return;
+  finding_ = judge_->on_turn(playback_->turn().inputs, effects, first);
+  if (!finding_) return;
+  judge_.reset();
+  const std::string event = std::to_string(event_);
+  say("violation of " + std::string(finding_->oracle) + " on " + shown(playback_->head().name) + " at " +
+      wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
+      "\n  stop there: gdb -ex run --args metastore-sim replay " + shell_word(path_) + " --break " + event);
+}
+
+void Replayer::say_judged() const {
+  if (!judge_) return;
+  const RecordingJudge::Judged judged = judged_ + judge_->judged();
+  say("the oracles pass on " + shown(playback_->head().name) + ": entries=" + std::to_string(judged.entries) +
+      " replies=" + std::to_string(judged.replies) + " watch_events=" + std::to_string(judged.events));
+}
+
 void Replayer::say_anchor() {
   const recorder::Head& head = playback_->head();
   if (!began_) began_ = head.wall_now;
@@ -60,7 +94,7 @@ void Replayer::say_anchor() {
       ", revision " + std::to_string(head.revision.value()) + ", " + wall_text(head.wall_now) +
       (playback_->replica()->config().is_redacted ? ", redacted" : ""));
   if (head.build == recorder::build_id()) return;
-  say("it was recorded by the build " + head.build + ", and this is " + std::string(recorder::build_id()) +
+  say("it was recorded by " + recorder::build_text(head.build) + ", and this is " + std::string(recorder::build_id()) +
       ": turns may differ");
 }
 
@@ -79,7 +113,8 @@ Effects Replayer::step(std::uint64_t last_event) {
     replica.step(input, effects);
   }
   ++turns_;
-  dialogue_.on_turn(replica, turn.inputs, effects, {wall_now(), playback_->now(), playback_->first_event()});
+  const Stamp first{wall_now(), playback_->now(), playback_->first_event()};
+  dialogue_.on_turn(replica, turn.inputs, effects, first);
   differs_ = turn.is_finished && recorder::digest_of(effects) != turn.digest;
   if (differs_) {
     say("turn " + std::to_string(turns_) + " is the first whose effects differ from the recorded ones. Here it was:");
@@ -89,6 +124,7 @@ Effects Replayer::step(std::uint64_t last_event) {
   }
   if (prints || differs_) print(effects_text(effects, dialogue_));
   if (!turn.is_finished) say("the member failed in turn " + std::to_string(turns_) + ", and this build completes it");
+  judge(effects, first);
   return effects;
 }
 
@@ -97,6 +133,7 @@ Duration Replayer::elapsed() const {
 }
 
 std::string Replayer::verdict() const {
+  if (finding_) return "VIOLATED oracle=" + std::string(finding_->oracle);
   return differs_ ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR";
 }
 

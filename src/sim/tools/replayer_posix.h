@@ -1,4 +1,5 @@
-// Replays one trace for a command: it steps the turns, compares their digests, and prints what it finds on the way.
+// Replays one trace for a command: it steps the turns, compares their digests, shows them to the oracles, and prints
+// what it finds on the way.
 #ifndef METASTORE_SIM_TOOLS_REPLAYER_POSIX_H_
 #define METASTORE_SIM_TOOLS_REPLAYER_POSIX_H_
 
@@ -7,7 +8,7 @@
 #include <string>
 
 #include "recorder/playback_posix.h"
-#include "sim/recordings/dialogue.h"
+#include "sim/recordings/recording_judge.h"
 #include "sim/tools/options.h"
 
 namespace metastore::sim {
@@ -29,6 +30,13 @@ class Replayer {
   /// Prints an error and returns null if there is no trace. Findings go to `out`, unless that is null.
   static std::unique_ptr<Replayer> open(const std::string& path, const Options& options, std::FILE* out);
 
+  /// Turns the oracles on, unless the options skip them. They judge up to their first finding. `source` numbers the
+  /// traces of `cluster` from 1 on. Requires: no turn was stepped.
+  void judge_with(ClusterJudge& cluster, std::uint64_t source = 1);
+  const std::optional<Finding>& finding() const { return finding_; }
+  /// Says what the oracles have checked, if they found nothing.
+  void say_judged() const;
+
   /// After a difference, the trace ends.
   Found next();
   /// Steps the turn that next() has found, up to `last_event`.
@@ -47,7 +55,9 @@ class Replayer {
     return elapsed() > stop.elapsed || playback_->wall_now() > stop.wall_time;
   }
   bool has_begun() const { return began_.has_value(); }
-  bool is_exact() const { return !differs_ && damages_ == 0 && has_begun(); }
+  bool differs() const { return differs_; }
+  /// Whether all is as recorded, and right.
+  bool is_exact() const { return !differs_ && damages_ == 0 && has_begun() && !finding_; }
   /// "BIT-EXACT", or what is wrong.
   std::string verdict() const;
   /// "member=m1 turns=5 event=12 at=0.5s".
@@ -57,10 +67,18 @@ class Replayer {
  private:
   Duration elapsed() const;
   void say_anchor();
+  void begin_judging();
+  void judge(const Effects& effects, const Stamp& first);
   void print(std::string_view lines) const;
 
   std::unique_ptr<recorder::Playback> playback_;
   Dialogue dialogue_;
+  std::string path_;
+  ClusterJudge* cluster_ = nullptr;
+  std::uint64_t source_ = 0;
+  std::optional<RecordingJudge> judge_;
+  RecordingJudge::Judged judged_;  ///< Before the last anchor.
+  std::optional<Finding> finding_;
   Duration shift_;
   Options options_;
   std::FILE* out_ = nullptr;

@@ -80,7 +80,7 @@ void Scenes::take(SideBySide::Track& track) {
     run.wake_at = Instant::never();
   } else {
     effects_ = replayer.step();
-    if (replayer.verdict() == "DIFFERS") return end_run(run, Scene::Ending::differs, "replays with other effects");
+    if (replayer.differs()) return end_run(run, Scene::Ending::differs, "replays with other effects");
     scene.inputs = playback.turn().inputs;
     scene.effects = &effects_;
     const Instant due = std::max(std::exchange(run.wake_at, effects_.wake_at), run.last.at.now);

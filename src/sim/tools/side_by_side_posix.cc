@@ -5,6 +5,9 @@
 namespace metastore::sim {
 namespace {
 
+/// Messages line clocks up no better than their own delay.
+constexpr Duration clock_error_min = Duration::milliseconds(100);
+
 /// Finds how far the members' wall clocks must be moved so that no entry is acknowledged before it was sent, and no
 /// acknowledgement arrives before it was sent.
 class ClockShifts {
@@ -28,6 +31,16 @@ class ClockShifts {
       }
     }
     return shifts;
+  }
+
+  /// By how much a message still arrives before it was sent: a clock has drifted or jumped.
+  Duration misfit(const std::vector<std::int64_t>& shifts) const {
+    std::int64_t worst = 0;
+    for (const auto& [message, trip] : trips_) {
+      if (trip.sent.times != 1 || trip.arrived.times != 1) continue;
+      worst = std::max(worst, trip.sent.at + shifts[trip.sent.trace] - trip.arrived.at - shifts[trip.arrived.trace]);
+    }
+    return Duration::nanoseconds(worst);
   }
 
  private:
@@ -68,7 +81,9 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
     }
   }
   SideBySide all;
-  for (const std::int64_t shift : clocks.of(count)) {
+  const std::vector<std::int64_t> shifts = clocks.of(count);
+  all.clock_error_ = clock_error_min + clocks.misfit(shifts) * static_cast<std::int64_t>(count);
+  for (const std::int64_t shift : shifts) {
     const std::string& path = options.traces[all.tracks_.size()];
     Track track{all.tracks_.size() + 1, Replayer::open(path, options, out)};
     if (track.replayer == nullptr) return std::nullopt;
@@ -81,6 +96,11 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
     all.tracks_.push_back(std::move(track));
   }
   return all;
+}
+
+void SideBySide::judge() {
+  cluster_ = std::make_unique<ClusterJudge>(clock_error_);
+  for (const Track& track : tracks_) track.replayer->judge_with(*cluster_, track.number);
 }
 
 SideBySide::Track* SideBySide::next() {

@@ -21,11 +21,15 @@ class SideBySide {
   /// Each track is at its first anchor. Prints an error and returns none if one has none. Findings go to `out`.
   static std::optional<SideBySide> open(const Options& options, std::FILE* out);
 
+  /// Turns on the oracles of each member, and those across members. Requires: next() was not called.
+  void judge();
   /// The track with the earliest finding; null at the end of all. The caller steps a turn, unless it is unfinished.
   Track* next();
   const std::vector<Track>& tracks() const { return tracks_; }
 
  private:
+  Duration clock_error_;
+  std::unique_ptr<ClusterJudge> cluster_;
   std::vector<Track> tracks_;
   Track* last_ = nullptr;
 };

@@ -1,0 +1,76 @@
+#include "sim/recordings/recording_judge.h"
+
+#include <algorithm>
+
+#include "sim/recordings/texts.h"
+
+namespace metastore::sim {
+
+RecordingJudge::RecordingJudge(const Replica& replica, const Dialogue& dialogue, const Stamp& at, ClusterJudge& cluster,
+                               std::uint64_t source)
+    : replica_(replica), dialogue_(dialogue), cluster_(cluster), source_(source) {
+  adopt(at);
+  watches_.emplace(ledger_);
+  for (const Dialogue::Line& line : dialogue_.lines()) on_line(line);
+}
+
+void RecordingJudge::adopt(const Stamp& at) {
+  ledger_.adopt(replica_, at);
+  replies_.forget_calls();
+  countdown_.emplace(ledger_.lease_log(), replica_.config()).on_anchor(replica_, at.now);
+}
+
+std::optional<Finding> RecordingJudge::on_turn(std::span<const Input> inputs, const Effects& effects,
+                                               const Stamp& first) {
+  replies_.on_inputs(replica_, inputs, first);
+  const Stamp last{first.wall, first.now, first.event + inputs.size() - 1};
+  std::optional<Finding> finding = judge(inputs, effects, last);
+  if (finding) finding->at = last;
+  return finding;
+}
+
+std::optional<Finding> RecordingJudge::judge(std::span<const Input> inputs, const Effects& effects, const Stamp& last) {
+  const ReplicaStatus status = replica_.status();
+  for (const Dialogue::Line& line : dialogue_.lines()) {
+    if (line.kind == Dialogue::Line::Kind::asked && !line.call->is_stream()) replies_.on_asked(replica_, line);
+  }
+  const auto is_snapshot = [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); };
+  if (std::ranges::any_of(inputs, is_snapshot) || !std::ranges::all_of(replica_.trail().applied, Ledger::can_follow)) {
+    adopt(last);
+  } else {
+    if (auto finding = follow_log(last)) return finding;
+    for (const Input& input : inputs) countdown_->on_input(input);
+    if (const auto violation = countdown_->on_turn(replica_, status, effects, last.now))
+      return Finding{violation->oracle, violation->message};
+  }
+  watches_->on_changes();
+  for (const Dialogue::Line& line : dialogue_.lines()) {
+    if (auto finding = on_line(line)) return finding;
+  }
+  if (auto finding = watches_->on_turn_over(replica_, inputs, effects)) return finding;
+  return cluster_.on_turn(source_, replica_, status);
+}
+
+std::optional<Finding> RecordingJudge::follow_log(const Stamp& last) {
+  for (const Dialogue::Applied& applied : dialogue_.applied()) {
+    ++entries_;
+    Ledger::Result result;
+    if (auto finding = ledger_.follow(*applied.command, last, result)) return finding;
+    if (applied.call != nullptr) replies_.on_applied(applied.call->id, std::move(result));
+  }
+  return ledger_.compare(replica_);
+}
+
+std::optional<Finding> RecordingJudge::on_line(const Dialogue::Line& line) {
+  using enum Dialogue::Line::Kind;
+  const Dialogue::Call& call = *line.call;
+  if (call.method == kv::Method::watch) return watches_->on_line(replica_, line);
+  if (line.kind == left) replies_.on_left(call.id);
+  if (line.kind == answered) return replies_.on_answered(replica_, line);
+  if (line.kind != told || call.method != kv::Method::snapshot) return std::nullopt;
+  const std::string wrong = judge_access(ledger_, replica_, call, "", call.began, false);
+  return wrong.empty() ? std::nullopt
+                       : std::optional(Finding{"O7", "the backup for " + client_text(call) + " " + wrong, call.id});
+}
+
+}  // namespace metastore::sim

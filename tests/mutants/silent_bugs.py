@@ -1,0 +1,124 @@
+"""Three wrong variants that trip no assertion are built into a real member, and etcdctl meets them. The member's trace
+must name each. It also runs the commands of docs/recorder.md. Requires: build/gcc."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from relink import relink_with
+from variants import ROOT
+
+sys.path.insert(0, str(ROOT / "tests/integration"))
+from http_client import wait_until
+from servers import Cluster, Server, etcdctl
+from switchboard import Switchboard
+
+# One build has all three, because each test meets only one.
+VARIANTS = ["WA17-live-watchers-get-the-last-change", "LE2-expired-before-its-time",
+            "TX10-read-before-the-log-is-applied"]
+FIXED = ROOT / "build/gcc/src/sim/metastore-sim"
+ENGINES = {engine: [f"--engine={engine}", "--trace-dir=trace"] for engine in ("lmdb", "memory")}
+
+
+def run(*words: str | Path, status: int) -> str:
+    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    print(done.stdout)
+    assert done.returncode == status, f"{words} ends with {done.returncode}"
+    return done.stdout
+
+
+def ctl(member: Server, *words: str) -> str:
+    status, out, err = etcdctl(member.endpoint, *words)
+    assert status == 0, err
+    return str(out)
+
+
+def trace_of(member: Server) -> Path:
+    member.terminate()
+    return Path(member.directory, "trace")
+
+
+class SilentBugs(unittest.TestCase):
+    folder: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metastore-bug-")))
+        relink_with(ROOT / "build/gcc", ["src/metastore", "src/sim/metastore-sim"], VARIANTS, cls.folder)
+
+    def check(self, trace: Path, oracle: str, words: str) -> None:
+        output = run(self.folder / "metastore-sim", "replay", trace, status=1)
+        self.assertRegex(output, rf"violation of {oracle} on m\d at \d+-\d+-\d+T[\d:.]+Z, event (\d+):\n  {words}.*\n"
+                                 rf"  stop there: gdb .* replay \S+ --break \1\n")
+        self.assertRegex(output.splitlines()[-1], rf"^VIOLATED oracle={oracle} ")
+        output = run(FIXED, "replay", trace, status=1)
+        self.assertIn("is the first whose effects differ", output)
+        event, = re.findall(r"(?m)^DIFFERS .* event=(\d+)", output)
+        self.assertIn("PASS", run(FIXED, "fork", trace, "--at", event, "--seed", "1", "--calm", status=0))
+
+    def test_a_lost_event(self) -> None:
+        for engine, flags in ENGINES.items():
+            with self.subTest(engine), Server(str(self.folder / "metastore"), flags) as member:
+                ctl(member, "put", "a", "1")
+                ctl(member, "put", "b", "2")
+                with subprocess.Popen(["etcdctl", f"--endpoints={member.endpoint}", "watch", "a", "--rev=2"],
+                                      stdout=subprocess.PIPE, text=True) as watch:
+                    try:
+                        self.assertEqual(watch.stdout and watch.stdout.readline(), "PUT\n")
+                        self.assertEqual(ctl(member, "del", "a", "c"), "2\n")
+                    finally:
+                        watch.send_signal(signal.SIGKILL)
+                self.check(trace_of(member), "O5",
+                           r"watcher \S+ \(key a\) of \S+ misses the delete of key a at revision 4")
+
+    def test_a_lease_that_ends_early(self) -> None:
+        for engine, flags in ENGINES.items():
+            with self.subTest(engine), Server(str(self.folder / "metastore"), flags) as member:
+                lease = ctl(member, "lease", "grant", "8").split()[1]
+                ctl(member, "put", "service", "up", "--lease", lease)
+                ctl(member, "lease", "keep-alive", "--once", lease)
+                wait_until(lambda member=member: ctl(member, "get", "service") == "")
+                self.check(trace_of(member), "O6", rf"lease {lease} of key service ends \S+ before the time")
+
+    def test_a_stale_read(self) -> None:
+        for engine, flags in ENGINES.items():
+            cluster = Cluster(str(self.folder / "metastore"), arguments=flags)
+            with self.subTest(engine), Switchboard(cluster.members) as network, contextlib.ExitStack() as stack:
+                for member in cluster.members:
+                    stack.push(member)
+                    member.start(wait=False)
+                for member in cluster.members:
+                    # The usual check of health would be the first read that the variant does not confirm.
+                    member.wait_ready("/health?serializable=true")
+                follower = next(member for member in cluster.members if member is not cluster.leader())
+                others = [member for member in cluster.members if member is not follower]
+                ctl(follower, "put", "k", "old")
+                network.isolate(follower)
+                ctl(cluster.leader(others), "put", "k", "new")
+                # A merge allows for clocks that differ by 100 ms.
+                time.sleep(0.3)
+                self.assertEqual(ctl(follower, "get", "k"), "k\nold\n")
+                traces = [trace_of(member) for member in (follower, *others)]
+                network.heal()
+                self.check(traces[0], "O3", r'"range key=k" of \S+ may be a stale read')
+                output = run(self.folder / "metastore-sim", "merge", *traces, "-o", self.folder / "page.html", status=1)
+                self.assertRegex(output, r'"range key=k" .* is a stale read: .* "put key=k value=new" .* revision 3')
+                self.assertIn("is a stale read", (self.folder / "page.html").read_text())
+
+    def test_from_the_complaint_to_the_fix(self) -> None:
+        output = run("env", f"PATH={self.folder}:{os.environ['PATH']}", sys.executable, ROOT / "tests/docs/blocks.py",
+                     ROOT, "docs/recorder.md", status=0)
+        for words in (r"misses the delete of key services/a at revision 4", r"received signal SIGTRAP",
+                      r"#\d+ .*Hub::on_applied", r"(?m)^DIFFERS", r"(?m)^PASS"):
+            self.assertRegex(output, words)
+
+
+if __name__ == "__main__":
+    unittest.main()
