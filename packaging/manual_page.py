@@ -14,6 +14,8 @@ metastore \- a replicated key\-value store that replaces etcd
 .B metastore
 .RI [ flag ...]
 .br
+.B metastore top
+.br
 .B metastore snapshot
 .RB { save | status | restore }
 .I FILE
@@ -33,6 +35,8 @@ metastore \- a replicated key\-value store that replaces etcd
 .SH DESCRIPTION
 Serves one member of a cluster, with etcd's v3 API and flags.
 A data directory of etcd is converted at the start.
+.B top
+shows what fills the store and which clients load it,
 .B revert
 gives a stopped member back to etcd,
 .B snapshot

@@ -36,6 +36,7 @@
 #include "server/networks_asio.h"
 #include "server/process_posix.h"
 #include "server/takeover_asio.h"
+#include "server/top/top_command_asio.h"
 #include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/recovery.h"
@@ -313,6 +314,9 @@ int main(int argc, char** argv) {
   if (!arguments.empty() && arguments[0] == "wal") return leave(run_wal_command(std::span(arguments).subspan(1)));
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
+  if (!arguments.empty() && arguments[0] == "top") {
+    return leave(run_top_command(std::span(arguments).subspan(1), environment));
+  }
   auto flags = parse_flags(arguments, environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());

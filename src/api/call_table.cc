@@ -20,21 +20,21 @@ bool may_be_read(kv::Method method) {
 
 }  // namespace
 
-void CallTable::add(const CallStart& start, bool is_counted) {
+CallTable::Call& CallTable::add(const CallStart& start, bool is_counted) {
   ASSERT(start.id == unary_first_.plus(unary_.size()));
-  unary_.push_back({.sink = &start.sink,
-                    .tag = start.tag,
-                    .account = start.account,
-                    .method = start.method,
-                    .require_leader = start.context.require_leader,
-                    .is_counted = is_counted,
-                    .deadline = start.context.deadline,
-                    .began = loop_.now()});
   if (is_counted) counts_.started(start.method, start.context.client_version);
+  return unary_.push_back({.sink = &start.sink,
+                           .tag = start.tag,
+                           .account = start.account,
+                           .method = start.method,
+                           .require_leader = start.context.require_leader,
+                           .is_counted = is_counted,
+                           .deadline = start.context.deadline,
+                           .began = loop_.now()});
 }
 
 void CallTable::begin(const CallStart& start, std::uint64_t request_bytes) {
-  add(start, true);
+  add(start, true).received_bytes = static_cast<std::uint32_t>(request_bytes);
   counts_.received(start.method, request_bytes);
 }
 
@@ -50,6 +50,8 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     take_unary(id);
     return true;
   }
+  call.client = call.account->label.of(credentials, facts_);
+  if (has_keys(call.method)) call.prefix = ledger_.prefix_of(first_key(call.method, request.view()));
   const bool lacks_leader = call.require_leader && !facts_.has_leader();
   if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
     refuse(id, ErrorCode::no_leader);
@@ -95,11 +97,10 @@ void CallTable::answer_refused() {
   if (!refused_.empty()) reply(std::exchange(refused_, {}));
 }
 
-RequestId CallTable::probe(Bytes range_request, port::CallSink& sink) {
+RequestId CallTable::probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink) {
   const RequestId id = ids_.take();
-  add({.id = id, .method = kv::Method::range, .context = {}, .sink = sink, .tag = {}}, false);
-  inbox_.post_call(ClientRequest{id, kv::Method::range, std::move(range_request), Instant::never()},
-                   {.is_member = true});
+  add({.id = id, .method = request.method, .context = {}, .sink = sink, .tag = {}}, false);
+  inbox_.post_call(ClientRequest{id, request.method, std::move(request.message), Instant::never()}, credentials);
   return id;
 }
 
@@ -108,6 +109,7 @@ void CallTable::open_stream(RequestId id, const port::Credentials& credentials) 
   if (found == streams_.end()) return;
   Call& call = found->second;
   call.is_open = true;
+  call.client = call.account->label.of(credentials, facts_);
   inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader}, credentials);
 }
 
@@ -115,7 +117,15 @@ void CallTable::send_request(StreamRequest request) {
   const auto found = streams_.find(request.id);
   if (found == streams_.end()) return;
   counts_.received(found->second.method, request.message.size());
+  ledger_.advance(loop_.now());
+  ledger_.add(found->second.client, {.requests = 1, .received_bytes = request.message.size()});
   inbox_.post(std::move(request));
+}
+
+std::pair<BytesView, std::uint64_t> CallTable::backlog_of(RequestId stream) const {
+  const auto found = streams_.find(stream);
+  if (found == streams_.end()) return {};
+  return {found->second.client.view(), found->second.unsent_bytes};
 }
 
 void CallTable::end_requests(const StreamRequestsEnded& end) {
@@ -222,11 +232,12 @@ std::uint64_t CallTable::repeat_read(Account& account) {
   auto& waiting = account.postponed_reads;
   while (!waiting.empty() && !postponed_.contains(waiting.front())) waiting.pop_front();
   if (waiting.empty() || !account.has_room(Pool::answers)) return 0;
-  Call& call = unary_.emplace_back(std::move(postponed_.extract(waiting.front()).mapped()));
+  Call& call = unary_.push_back(std::move(postponed_.extract(waiting.front()).mapped()));
   call.first_id = waiting.front();
   waiting.pop_front();
   const RequestId id = repeated_[call.first_id] = ids_.take();
   account.add(Pool::answers, call.answer_bytes);
+  call.awaited = awaited_by(call);
   Repeatable read = *std::exchange(call.repeatable, std::nullopt);
   account.postponed_bytes -= read.size();
   inbox_.post_call(ClientRequest{id, call.method, std::move(read.request), call.deadline}, read.credentials);
@@ -238,6 +249,7 @@ void CallTable::on_end(const Call& call, StatusCode status) {
   if (!call.is_counted) return;
   const Instant now = loop_.now();
   counts_.handled(call.method, status, now - call.began);
+  add_to_ledger(call, status, now);
   if (now - call.began <= slow_ || rpc_type(call.method).streams_responses) return;
   if (now >= warns_again_at_) {
     warns_again_at_ = now + Duration::seconds(1);
@@ -252,6 +264,38 @@ void CallTable::on_end(const Call& call, StatusCode status) {
                {"request size", call.request_bytes}}}});
 }
 
+void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) {
+  ledger_.advance(now);
+  const std::uint64_t errors = status == StatusCode::ok ? 0 : 1;
+  if (kv::kind(call.method) == kv::Kind::stream) {
+    // That is how a client ends a stream.
+    if (status != StatusCode::canceled) ledger_.add(call.client, {.errors = errors});
+    return;
+  }
+  const Load load{1, errors, call.received_bytes, call.sent_bytes,
+                  static_cast<std::uint64_t>((now - call.began).nanoseconds())};
+  ledger_.add_unary(call.method, call.client, call.prefix, load);
+  if (!ledger_.is_slow(load)) return;
+  port::Awaited awaited = awaited_by(call);
+  const bool has_given_up =
+      status == StatusCode::canceled || status == StatusCode::deadline_exceeded || status == StatusCode::unavailable;
+  if (awaited == port::Awaited::entry && !call.is_open && !has_given_up) awaited = port::Awaited::applied_entry;
+  ledger_.add_slow({now, call.method, status, call.client, call.prefix, load, facts_.waits(awaited, call.began, now)});
+}
+
+port::Awaited CallTable::awaited_by(const Call& call) {
+  if (call.awaited.has_value()) return *call.awaited;
+  const auto request = call.repeatable ? call.repeatable->request.view() : BytesView();
+  switch (kv::consistency_of(call.method, request)) {
+    case kv::Consistency::local:
+      return port::Awaited::nothing;
+    case kv::Consistency::linearizable:
+      return port::Awaited::round;
+    default:
+      return port::Awaited::entry;
+  }
+}
+
 CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
   const RequestId id = chunk.id;
   if (const auto found = streams_.find(id); found != streams_.end()) return &found->second;
@@ -261,6 +305,7 @@ CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
     postpone(id, std::min(chunk.message_bytes, limits_.stream_credit_bytes));
   } else if (Call call = take_unary(id); call.sink != nullptr) {
     call.is_open = true;
+    call.awaited = awaited_by(call);
     call.repeatable.reset();
     return &streams_.emplace(id, std::move(call)).first->second;
   }
@@ -269,6 +314,7 @@ CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
 }
 
 void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends) {
+  ledger_.advance(loop_.now());
   for (Chunk& chunk : chunks) {
     Call* const call = find_stream(chunk);
     if (call == nullptr) continue;
@@ -277,6 +323,8 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
     if (chunk.message_bytes > 0) {
       message_bytes = chunk.message_bytes;
       counts_.sent(call->method, chunk.message_bytes);
+      call->sent_bytes += chunk.message_bytes;
+      if (kv::kind(call->method) == kv::Kind::stream) ledger_.add(call->client, {.sent_bytes = chunk.message_bytes});
     }
     call->sink->send(call->tag, message_bytes, chunk.parts);
   }
@@ -295,7 +343,7 @@ void CallTable::reply(std::vector<Reply> replies) {
       postpone(reply.id, answer->size());
       continue;
     }
-    const Call call = take_unary(reply.id);
+    Call call = take_unary(reply.id);
     if (call.sink == nullptr) continue;
     if (const auto* error = get_if<ErrorCode>(&reply.result)) {
       on_end(call, status_code(*error));
@@ -303,6 +351,7 @@ void CallTable::reply(std::vector<Reply> replies) {
       continue;
     }
     Bytes& message = get_as<Bytes>(reply.result);
+    call.sent_bytes = message.size();
     on_end(call, StatusCode::ok);
     if (call.is_counted) counts_.sent(call.method, message.size());
     call.sink->send(call.tag, message.size(), {&message, 1});

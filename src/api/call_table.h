@@ -10,15 +10,18 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
+#include "api/accounting/ledger.h"
+#include "api/block_queue.h"
 #include "api/call_context.h"
 #include "api/call_counts.h"
 #include "api/memory_budget.h"
 #include "api/session_options.h"
+#include "api/store_messages.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -51,13 +54,17 @@ class CallTable final : private port::Task {
   /// All arguments outlive the table.
   CallTable(const Limits& limits, port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts,
             MemoryBudget& budget)
-      : limits_(limits), loop_(loop), inbox_(inbox), facts_(facts), budget_(budget) {}
+      : limits_(limits), loop_(loop), inbox_(inbox), facts_(facts), budget_(budget), ledger_(loop.now()) {}
   ~CallTable() { loop_.cancel(*this); }
   CallTable(const CallTable&) = delete;
   CallTable& operator=(const CallTable&) = delete;
 
   RequestIds& ids() { return ids_; }
   const CallCounts& counts() const { return counts_; }
+  /// Reading it brings it up to date.
+  Ledger& ledger() const { return ledger_; }
+  /// For the accounting: the client of a stream, and what it has not taken yet. Both are empty if it is not open.
+  std::pair<BytesView, std::uint64_t> backlog_of(RequestId stream) const;
   /// Unary calls that take longer than `slow` get a warning, ten a second at most.
   void log_slow_calls(port::Logger& log, Duration slow) {
     log_ = &log;
@@ -71,8 +78,8 @@ class CallTable final : private port::Task {
   bool submit(RequestId id, Bytes request, const port::Credentials& credentials);
   void answer_refused();
 
-  /// A read by the member itself. It is not counted among the clients' calls.
-  RequestId probe(Bytes range_request, port::CallSink& sink);
+  /// A request for one of the member's own pages. It is not counted among the clients' calls.
+  RequestId probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink);
 
   void begin_stream(const CallStart& start);
   /// These do nothing once the stream has ended.
@@ -117,6 +124,12 @@ class CallTable final : private port::Task {
     std::uint64_t unsent_bytes = 0;    ///< Of a stream.
     std::uint64_t withheld_bytes = 0;  ///< Its credit.
     bool waits_for_credit = false;     ///< It is in its account's list.
+    // For the ledger.
+    std::optional<port::Awaited> awaited = {};  ///< Set when `repeatable` is dropped.
+    std::uint32_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+    Bytes client = {};
+    Bytes prefix = {};
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.
@@ -128,7 +141,7 @@ class CallTable final : private port::Task {
 
   /// Submits or refuses the held calls.
   void run() override;
-  void add(const CallStart& start, bool is_counted);
+  Call& add(const CallStart& start, bool is_counted);
   /// Requires: the unary call has not been removed.
   Call& unary(RequestId id);
   Call take_unary(RequestId id);
@@ -145,6 +158,8 @@ class CallTable final : private port::Task {
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
   static void finish(const Call& call, std::optional<ErrorCode> error) { call.sink->finish(call.tag, error); }
   void on_end(const Call& call, StatusCode status);
+  void add_to_ledger(const Call& call, StatusCode status, Instant now);
+  static port::Awaited awaited_by(const Call& call);
 
   const Limits& limits_;
   port::Loop& loop_;
@@ -153,12 +168,13 @@ class CallTable final : private port::Task {
   MemoryBudget& budget_;
   RequestIds ids_;
   CallCounts counts_;
+  mutable Ledger ledger_;
   port::Logger* log_ = nullptr;
   Duration slow_ = Duration::max();
   Instant warns_again_at_ = Instant::from_nanoseconds(0);
   int warnings_left_ = 0;
   /// Unary calls by id, from `unary_first_` on: they end in nearly the order in which they begin.
-  std::deque<Call> unary_;
+  BlockQueue<Call> unary_;
   RequestId unary_first_{1};
   /// Streams, and unary calls that are answered in chunks.
   absl::btree_map<RequestId, Call> streams_;

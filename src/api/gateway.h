@@ -71,6 +71,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   const port::MemberFacts& facts() const { return facts_; }
   MemoryBudget& budget() { return budget_; }
   CallTable& calls() { return calls_; }
+  const CallTable& calls() const { return calls_; }
   const CallCounts& call_counts() const { return calls_.counts(); }
   PageCounts& page_counts() { return page_counts_; }
   const PageCounts& page_counts() const { return page_counts_; }

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/accounting/labels.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
@@ -134,6 +135,7 @@ class Account {
   std::list<RequestId> postponed_reads;
   std::list<RequestId> streams_without_credit;
   std::uint64_t postponed_bytes = 0;  ///< The requests of those reads.
+  ClientLabel label;                  ///< Kept by the call table too.
 
  private:
   friend class MemoryBudget;

@@ -20,6 +20,8 @@ console_files_lib = static_library('console_files', include_directories: root_in
     command: [python, '@INPUT@', '@OUTPUT@']))
 
 api_lib = static_library('api', schema_tables,
+  'accounting/labels.cc', 'accounting/ledger.cc', 'accounting/page_call.cc', 'accounting/rates.cc',
+  'accounting/tally.cc', 'http/query.cc',
   'call_counts.cc', 'call_table.cc', 'client_connection.cc', 'gateway.cc', 'health.cc', 'memory_budget.cc',
   'read_scheduler.cc', 'stalled_clients.cc', 'store_messages.cc', 'grpc/grpc.cc', 'grpc/gzip.cc', 'grpc/http2_calls.cc',
   'grpc/http2_client.cc', 'grpc/rpc.cc', 'http/http1_exchanges.cc', 'http/http1_session.cc', 'http/http2_exchanges.cc',
@@ -39,5 +41,6 @@ if part == 'all' or part == 'checked'
     'health_test.cc', 'grpc/grpc_test.cc', 'grpc/http2_client_test.cc', 'http/hostile_bytes_test.cc',
     'http/http1_session_test.cc', 'http/http2_exchanges_test.cc', 'http/http2_limits_test.cc',
     'http/http2_session_test.cc', 'http/http_call_test.cc', 'locks/lock_service_test.cc',
+    'accounting/ledger_test.cc',
     dependencies: [api_dep, doctest_dep], link_with: api_testing_lib), suite: 'unit', timeout: 120)
 endif

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "api/http/query.h"
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
@@ -163,7 +164,9 @@ std::int64_t deleted_of(BytesView delete_response) { return field_of<std::int64_
 
 std::int64_t lease_of(BytesView grant_response) { return field_of<std::int64_t>(grant_response, 2); }
 
-BytesView token_of(BytesView authenticate_response) { return field_of<BytesView>(authenticate_response, 2); }
+std::uint64_t auth_revision_of(BytesView authenticate_response) {
+  return static_cast<std::uint64_t>(decimal(field_of<BytesView>(authenticate_response, 2)).value_or(0));
+}
 
 TxnView view_txn(BytesView response) {
   TxnView txn{.has_succeeded = field_of<bool>(response, 2)};

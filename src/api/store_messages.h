@@ -96,7 +96,8 @@ HeaderView header_of(BytesView response);
 std::vector<KeyValueView> kvs_of(BytesView response);
 std::int64_t deleted_of(BytesView delete_response);
 std::int64_t lease_of(BytesView grant_response);
-BytesView token_of(BytesView authenticate_response);
+/// What stands in place of the token (see Credentials::user).
+std::uint64_t auth_revision_of(BytesView authenticate_response);
 TxnView view_txn(BytesView response);
 WatchView view_watch(BytesView response);
 

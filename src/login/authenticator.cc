@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/base64.h"
 #include "core/base/limit_line.h"
+#include "core/host/host.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 
@@ -45,13 +46,13 @@ void Authenticator::post_call(Event event, const port::Credentials& credentials)
   auto* request = get_if<ClientRequest>(&event);
   if (request != nullptr) request->caller = callers_.of(credentials);
   if (request == nullptr || !kv::has_password(request->method)) return replica_.post(std::move(event));
-  if (const auto error = take_password(*request, credentials.user.empty())) {
-    refused_.push_back({request->id, *error});
+  if (const auto error = take_password(*request, credentials)) {
+    own_replies_.push_back({request->id, *error});
     loop_.run_soon(*this);
   }
 }
 
-std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, bool wants_token) {
+std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, const port::Credentials& credentials) {
   const Bytes received = request.message;
   kv::AuthRequest asked{request.method};
   if (!kv::read(received.view(), asked)) return ErrorCode::undecodable;
@@ -61,8 +62,13 @@ std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, boo
   if (is_login) {
     asked.hash = {};
     // Older versions of etcd accepted longer passwords, and ignored the rest.
-    logins_.emplace(request.id, Login{std::string(asked.user),
-                                      std::string(asked.password.substr(0, password_bytes_max)), wants_token});
+    const Login& login =
+        logins_[request.id] = {std::string(asked.user), std::string(asked.password.substr(0, password_bytes_max)),
+                               credentials.user.empty() && !credentials.is_local, credentials.is_local};
+    if (login.is_local) {
+      check_locally(request.id, login);
+      return std::nullopt;
+    }
   }
   request.message = kv::encode_without_password(asked);
   if (!needs_hash) {
@@ -76,6 +82,27 @@ std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, boo
              request.id);
   hashing_.emplace(request.id, request);
   return std::nullopt;
+}
+
+void Authenticator::check_locally(RequestId id, const Login& login) {
+  const auth::Accounts& accounts = host_->replica().accounts();
+  const auth::User* const user = accounts.find_user(login.user);
+  if (!accounts.is_enabled()) return answer_locally(id, login, ErrorCode::auth_not_enabled);
+  if (user == nullptr) return answer_locally(id, login, ErrorCode::auth_failed);
+  if (user->has_no_password) return answer_locally(id, login, ErrorCode::no_password_user);
+  if (login.check.auth_revision == accounts.revision()) return answer_locally(id, login, std::nullopt);
+  check({{.id = id, .hash = user->password_hash, .auth_revision = accounts.revision()}});
+}
+
+void Authenticator::answer_locally(RequestId id, const Login& login, std::optional<ErrorCode> error) {
+  if (log_ != nullptr && (error == ErrorCode::auth_failed || error == ErrorCode::no_password_user)) {
+    log_->log({{LogLevel::warn,
+                "invalid authentication was requested",
+                {{"user", login.user.substr(0, auth::name_bytes_max + 1)}, {"error", std::string(text(*error))}}}});
+  }
+  own_replies_.push_back({id, Bytes()});
+  if (error.has_value()) own_replies_.back().result = *error;
+  loop_.run_soon(*this);
 }
 
 bool Authenticator::has_room() {
@@ -114,7 +141,7 @@ void Authenticator::check(std::vector<PasswordCheck> checks) {
 }
 
 void Authenticator::run() {
-  if (!refused_.empty()) clients_->reply(std::exchange(refused_, {}));
+  if (!own_replies_.empty()) reply(std::exchange(own_replies_, {}));
   for (const auto& [name, waiters, result] : queue_.take_finished()) {
     for (const RequestId id : waiters) {
       if (auto request = hashing_.extract(id); !request.empty()) on_hashed(std::move(request.mapped()), *result);
@@ -149,6 +176,8 @@ void Authenticator::on_matched(RequestId id, Login& login) {
 }
 
 void Authenticator::report(const Login& login, std::optional<ErrorCode> error) {
+  if (login.is_local)
+    return error ? answer_locally(login.check.id, login, error) : check_locally(login.check.id, login);
   const bool issues = !error.has_value() && !signs_tokens_ && login.wants_token;
   replica_.post(PasswordChecked{login.check.login, login.check.auth_revision, error,
                                 issues ? token_digest(hashes_, login.token) : ""});

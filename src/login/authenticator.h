@@ -18,6 +18,10 @@
 #include "login/callers.h"
 #include "login/crypto_queue.h"
 
+namespace metastore {
+class Host;
+}
+
 namespace metastore::login {
 
 struct LoginOptions {
@@ -38,6 +42,9 @@ class Authenticator final : public port::Inbox,
   void answer_to(port::ClientExecutor& clients) { clients_ = &clients; }
   /// Where refusals by a limit are reported.
   void log_to(port::Logger& log) { log_ = &log; }
+  /// Whose users decide a login with Credentials::is_local, which never reaches the replica.
+  void check_locally_at(const Host& host) { host_ = &host; }
+  auth::Caller caller_of(const port::Credentials& credentials) const { return callers_.of(credentials); }
 
   void post(Event event) override { post_call(std::move(event), {}); }
   void post_call(Event event, const port::Credentials& credentials) override;
@@ -55,6 +62,7 @@ class Authenticator final : public port::Inbox,
     std::string user;
     std::string password;
     bool wants_token = true;
+    bool is_local = false;
     PasswordCheck check = {};  ///< The latest one.
     std::string work = {};     ///< The name of the latest work for it.
     std::string token = {};    ///< A JWT, or the secret of a simple token.
@@ -62,7 +70,10 @@ class Authenticator final : public port::Inbox,
   };
 
   void run() override;
-  std::optional<ErrorCode> take_password(ClientRequest request, bool wants_token);
+  std::optional<ErrorCode> take_password(ClientRequest request, const port::Credentials& credentials);
+  /// Checks the password of a local login, unless that has just been done against the user's current hash.
+  void check_locally(RequestId id, const Login& login);
+  void answer_locally(RequestId id, const Login& login, std::optional<ErrorCode> error);
   /// False if too many passwords wait. That is logged.
   bool has_room();
   void on_hashed(ClientRequest request, const std::string& hash);
@@ -80,10 +91,11 @@ class Authenticator final : public port::Inbox,
   port::Inbox& replica_;
   port::ClientExecutor* clients_ = nullptr;
   port::Logger* log_ = nullptr;
-  Callers callers_;
+  const Host* host_ = nullptr;
+  mutable Callers callers_;  ///< It remembers verified tokens.
   std::map<RequestId, Login> logins_;
   std::map<RequestId, ClientRequest> hashing_;  ///< Requests that wait for the hash of their password.
-  std::vector<Reply> refused_;
+  std::vector<Reply> own_replies_;
   /// A check is named by a hash of this key, the stored hash and the password. So a changed password never passes.
   std::string check_key_;
   std::set<std::string> passed_;

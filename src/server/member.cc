@@ -112,6 +112,7 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
 LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
     : ports_(std::move(ports)),
       metrics_detail_(options.metrics_detail),
+      heaviest_metrics_(options.tuning.heaviest_metrics),
       gates_(options.tuning.gates),
       limit_log_(options.sessions.limits, ports_.loop, ports_.logger),
       host_(ports_.loop, {options.tuning.slow_apply, options.config.heartbeat_interval}),
@@ -123,6 +124,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
   locks_.log_to(limit_log_);
   gateway_.log_to(limit_log_);
   authenticator_.answer_to(locks_);
+  authenticator_.check_locally_at(host_);
   locks_.answer_to(ports_.clients != nullptr ? *ports_.clients : gateway_);
 }
 
@@ -340,7 +342,25 @@ port::Versions LocalMember::versions() const {
 
 std::string LocalMember::debug_variables() const { return debug_variables_text(id_, replica(), ports_.process); }
 
+AccountingSources LocalMember::accounting_sources() const {
+  return {replica(), *peers_.link, gateway_.calls(), gateway_.connections(), ports_.loop.now(), ports_.loop.wall_now()};
+}
+
+Result<std::string> LocalMember::accounting(const port::AccountingQuery& query,
+                                            const port::Credentials& credentials) const {
+  return accounting_page(accounting_sources(), query, authenticator_.caller_of(credentials));
+}
+
+std::string LocalMember::user_of(const port::Credentials& credentials) const {
+  return std::string(identified(replica(), authenticator_.caller_of(credentials), ports_.loop.now()).name.view());
+}
+
+port::Waits LocalMember::waits(port::Awaited awaited, Instant began, Instant now) const {
+  return host_.timeline().waits(awaited, began, now);
+}
+
 std::string LocalMember::metrics() const {
+  const std::string heaviest = heaviest_metrics_ > 0 ? heaviest_metrics(accounting_sources(), heaviest_metrics_) : "";
   std::optional<WallTime> compacted_at;
   if (const auto instant = replica().metrics().counts.compacted_at) {
     const Duration ago = ports_.loop.now() - *instant;
@@ -359,7 +379,8 @@ std::string LocalMember::metrics() const {
                        .checkpointer = checkpointer_.get(),
                        .process = ports_.process,
                        .compacted_at = compacted_at,
-                       .detail = metrics_detail_});
+                       .detail = metrics_detail_}) +
+         heaviest;
 }
 
 void LocalMember::PeerForwarder::on_accepted(std::unique_ptr<port::Connection> connection) {

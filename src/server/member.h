@@ -23,6 +23,7 @@
 #include "core/replica/members/members.h"
 #include "login/authenticator.h"
 #include "net/peer/peer_link.h"
+#include "server/accounting/pages.h"
 #include "server/logging/limit_log.h"
 #include "server/member_options.h"
 #include "server/metrics/metrics.h"
@@ -112,11 +113,17 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   port::Versions versions() const override;
   std::string metrics() const override;
   std::string debug_variables() const override;
+  Result<std::string> accounting(const port::AccountingQuery& query,
+                                 const port::Credentials& credentials) const override;
+  std::string user_of(const port::Credentials& credentials) const override;
+  port::Waits waits(port::Awaited awaited, Instant began, Instant now) const override;
+  AccountingSources accounting_sources() const;
   /// Checks whether everything is drained.
   void run() override;
 
   MemberPorts ports_;
   const MetricsDetail metrics_detail_;
+  const std::size_t heaviest_metrics_;
   const FeatureGates gates_;
   MemberId id_;
   LimitLog limit_log_;

@@ -1,7 +1,7 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, replica_dep, login_dep, peer_dep, backup_dep]
 member_lib = static_library('member',
-  'member.cc', 'logging/limit_log.cc', 'logging/log_lines.cc', 'metrics/constant_metrics.cc',
+  'member.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc', 'metrics/constant_metrics.cc',
   'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
@@ -28,7 +28,8 @@ program_sources = files(
   'flight_recorder_asio.cc', 'networks_asio.cc', 'takeover_asio.cc', 'commands/backup_commands_posix.cc',
   'commands/offline_posix.cc', 'commands/stopped_member_posix.cc',
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
-  'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc',
+  'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'top/page_request.cc',
+  'top/top_command_asio.cc', 'top/top_flags.cc', 'top/top_screen.cc',
 )
 member_test_source = files('member_test.cc')
 if part == 'all' or part == 'checked'

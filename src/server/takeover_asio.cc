@@ -55,6 +55,11 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
   std::string members() const override { return "[]\n"; }
   std::string metrics() const override { return ""; }
   std::string debug_variables() const override { return "{}\n"; }
+  Result<std::string> accounting(const port::AccountingQuery&, const port::Credentials&) const override {
+    return ErrorCode::no_leader;
+  }
+  std::string user_of(const port::Credentials&) const override { return ""; }
+  port::Waits waits(port::Awaited, Instant, Instant) const override { return {}; }
 
   port::Loop& loop_;
   api::Gateway gateway_;

@@ -66,6 +66,7 @@ test('backpressure', python_test, args: [files('backpressure_test.py'), metastor
   timeout: 180)
 test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)
+test('accounting', python_test, args: [files('accounting_test.py'), metastore], suite: 'integration', timeout: 300)
 test('flags', python_test, args: [files('flags_test.py'), metastore], suite: 'integration', timeout: 180)
 test('http', python_test, args: [files('http_test.py'), metastore], suite: 'integration', timeout: 300)
 test('traces', python_test, args: [files('trace_test.py'), metastore, metastore_sim, load_client], suite: 'integration',

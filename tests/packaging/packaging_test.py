@@ -123,6 +123,7 @@ class Packaging(unittest.TestCase):
             package = run(os.path.join(PACKAGING, "debian_package"), BUILD, self.place, version).strip()
             run(*dpkg, "--install", package)
             if version == "1.0":
+                self.assertIn("\nMETASTORE_AUTO_DISARM_NOSPACE=true\n", self.read("root/etc/default/metastore"))
                 self.write("root/etc/default/metastore", "ETCD_NAME=mine\n")
         self.assertIn("Version: 2.0\n", run(*dpkg, "--status", "metastore"))
         self.assertTrue(os.path.lexists(

@@ -37,7 +37,7 @@ PURE_HEADERS = {
 PURE_HEADERS_OF = {
     "core/replica": {"nlohmann/json.hpp"},  # etcd writes a member into its configuration change as JSON.
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.
-    "server": {"yaml.h"},  # libyaml parses text in memory.
+    "server": {"yaml.h", "nlohmann/json.hpp"},  # Both parse text in memory.
     "api": {"nghttp2/nghttp2.h", "nlohmann/json.hpp", "zlib.h"},
 }
 

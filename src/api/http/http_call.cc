@@ -1,13 +1,12 @@
 #include "api/http/http_call.h"
 
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "api/grpc/rpc.h"
 #include "api/http/http_access.h"
+#include "api/http/query.h"
 #include "api/http/web_socket.h"
-#include "core/base/base64.h"
 
 namespace metastore::api {
 
@@ -36,19 +35,16 @@ void HttpCall::begin(const HttpRequest& request, std::string_view common_name, c
   if (can_use_certificate(request, options_)) context_.credentials.common_name = common_name;
   const std::string_view authorization =
       request.header("authorization").value_or(web_socket_token(request).value_or(""));
-  constexpr std::string_view basic = "basic ";
   // Not for the gateway: a browser would add a remembered password to the POST of any page.
-  if (!holds_alternative<KeyCall>(format_) || lower_case(authorization.substr(0, basic.size())) != basic) {
+  if (!holds_alternative<KeyCall>(format_) || !is_basic(authorization)) {
     context_.credentials.token = bare_token(request.header("grpc-metadata-token").value_or(authorization));
     return;
   }
-  const std::string login = decode_base64(authorization.substr(basic.size())).value_or("");
-  const std::size_t colon = login.find(':');
-  if (colon == std::string::npos)
-    return fail({StatusCode::invalid_argument, "Authorization: Basic takes USER:PASSWORD in base64"});
+  const auto login = basic_login(authorization);
+  if (!login) return fail(login.error());
   phase_ = Phase::authenticating;
-  context_.credentials.user = login.substr(0, colon);
-  call_unary(authenticate_request(context_.credentials.user, login.substr(colon + 1)));
+  context_.credentials.user = login.value().user;
+  call_unary(authenticate_request(context_.credentials.user, login.value().password));
 }
 
 void HttpCall::call_unary(StoreRequest request) {
@@ -103,8 +99,7 @@ void HttpCall::send_on_stream(Bytes request) {
 
 void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
   if (phase_ == Phase::authenticating) {
-    const std::string digits(token_of(parts.front().view()));
-    std::from_chars(digits.data(), digits.data() + digits.size(), context_.credentials.auth_revision);
+    context_.credentials.auth_revision = auth_revision_of(parts.front().view());
     return;
   }
   if (message_bytes) expected_bytes_ = *message_bytes;

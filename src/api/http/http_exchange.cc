@@ -42,8 +42,13 @@ void HttpExchange::begin(HttpRequest request, Instant now) {
   if (!is_json && !is_keys && !is_console && !is_accounting) return answer_page(request);
   if (const auto refusal = refuse_origin(request, options, connection.is_encrypted())) return respond(*refusal);
   if (is_console) return respond(console_response(request));
-  if (is_accounting) return answer_page(request);
+  if (is_accounting) return call_accounting(request);
   is_json ? call_json(request, now) : call_keys(request, now);
+}
+
+void HttpExchange::call_accounting(const HttpRequest& request) {
+  page_.emplace(context_.facts, context_.calls, response_, on_ready_);
+  page_->begin(request, can_use_certificate(request, context_.options) ? context_.connection.common_name() : "");
 }
 
 void HttpExchange::call_json(HttpRequest& request, Instant now) {
@@ -92,7 +97,7 @@ void HttpExchange::respond(HttpResponse response) {
 
 void HttpExchange::continue_check() {
   if (const auto probe = check_->next_probe()) {
-    probe_ = context_.calls.probe(*probe, *this);
+    probe_ = context_.calls.probe({kv::Method::range, *probe}, {.is_member = true}, *this);
     return;
   }
   check_->count(context_.counts.health);
@@ -106,6 +111,7 @@ void HttpExchange::finish(port::CallTag, std::optional<ErrorCode> error) {
 
 void HttpExchange::send_requests(Http1Session* web_socket) {
   if (call_) call_->send_requests(web_socket);
+  if (page_) page_->answer();
 }
 
 ResponseParts HttpExchange::take_response(std::uint64_t bytes_max) {
@@ -116,6 +122,7 @@ ResponseParts HttpExchange::take_response(std::uint64_t bytes_max) {
 
 void HttpExchange::cancel() {
   if (call_) call_->cancel();
+  if (page_) page_->cancel();
   if (check_) context_.calls.cancel(probe_);
   check_.reset();
 }

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 
+#include "api/accounting/page_call.h"
 #include "api/call_table.h"
 #include "api/health.h"
 #include "api/http/http_call.h"
@@ -64,6 +65,7 @@ class HttpExchange final : public port::CallSink {
   void finish(port::CallTag call, std::optional<ErrorCode> error) override;
 
   void answer_page(const HttpRequest& request);
+  void call_accounting(const HttpRequest& request);
   void call_json(HttpRequest& request, Instant now);
   void call_keys(const HttpRequest& request, Instant now);
   void call(HttpCall::Format format, const HttpRequest& request, Instant now);
@@ -77,6 +79,7 @@ class HttpExchange final : public port::CallSink {
   std::optional<HealthCheck> check_;
   RequestId probe_;
   std::optional<HttpCall> call_;
+  std::optional<PageCall> page_;
   ResponseParts response_;
 };
 

@@ -1,65 +1,17 @@
 #include "api/keys/key_request.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <limits>
 #include <string>
 #include <utility>
-#include <vector>
+
+#include "api/http/query.h"
 
 namespace metastore::api {
 namespace {
 
 GrpcStatus bad_request(std::string reason) { return {StatusCode::invalid_argument, std::move(reason), 400}; }
-
-std::optional<std::int64_t> decimal(std::string_view text, std::int64_t min = 0) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() && number >= min ? std::optional(number)
-                                                                                   : std::nullopt;
-}
-
-/// The parameters of one request. Each is taken once, and none may be left.
-class Query {
- public:
-  explicit Query(std::string_view target) : left_(parameters(target)) {}
-
-  bool take_flag(std::string_view name) {
-    const std::string_view value = take(name).value_or("false");
-    if (!value.empty() && value != "true" && value != "false") refuse(name, value, "true or false");
-    return value != "false";
-  }
-  std::int64_t take_number(std::string_view name, std::int64_t min = 0) {
-    const std::string_view value = take(name).value_or("0");
-    const auto number = decimal(value, min);
-    if (!number) refuse(name, value, min == 0 ? "a decimal number from 0 on" : "a decimal number");
-    return number.value_or(0);
-  }
-  /// Empty if there is none.
-  std::string error() const {
-    if (!error_.empty() || left_.empty()) return error_;
-    return "unexpected parameter " + quoted(left_.front().name) + "; this request takes " + names_ +
-           ", each at most once";
-  }
-
- private:
-  std::optional<std::string_view> take(std::string_view name) {
-    names_.append(names_.empty() ? "" : ", ").append(name);
-    const auto found = std::ranges::find(left_, name, &Parameter::name);
-    if (found == left_.end()) return std::nullopt;
-    const std::string_view value = found->value;
-    left_.erase(found);
-    return value;
-  }
-  void refuse(std::string_view name, std::string_view value, const std::string& wanted) {
-    error_ = "the parameter " + std::string(name) + " must be " + wanted + ", not " + quoted(value);
-  }
-
-  std::vector<Parameter> left_;
-  std::string names_;
-  std::string error_;
-};
 
 /// Reads If-Match, or If-None-Match if `must_match` is false. The quotes around a revision may be missing, because a
 /// shell removes them.
@@ -118,11 +70,9 @@ Result<KeyRequest, GrpcStatus> parse_key_request(const HttpRequest& request) {
   if (request.method != "GET" && request.method != "HEAD" && request.method != "PUT" && request.method != "DELETE") {
     return GrpcStatus{StatusCode::unimplemented, "keys take GET, HEAD, PUT and DELETE", 405};
   }
-  const std::string_view encoded = path_of(request.target).substr(keys_path.size());
-  const std::string key = percent_decode(encoded);
-  if (key.size() + 2 * static_cast<std::size_t>(std::ranges::count(encoded, '%')) != encoded.size()) {
-    return bad_request("the key has a % without two hexadecimal digits; write %25 for the sign itself");
-  }
+  const std::optional<std::string> decoded = url_decoded(path_of(request.target).substr(keys_path.size()));
+  if (!decoded) return bad_request("the key has a % without two hexadecimal digits; write %25 for the sign itself");
+  const std::string& key = *decoded;
   KeyRequest out;
   Query query(request.target);
   const bool is_prefix = take_parameters(request, query, out);

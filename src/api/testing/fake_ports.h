@@ -148,6 +148,11 @@ class FakeFacts final : public port::MemberFacts {
   std::string members() const override { return "[]"; }
   std::string metrics() const override { return "counted 1\n"; }
   std::string debug_variables() const override { return "{}"; }
+  Result<std::string> accounting(const port::AccountingQuery&, const port::Credentials&) const override {
+    return std::string("{}");
+  }
+  std::string user_of(const port::Credentials& credentials) const override { return "of " + credentials.token; }
+  port::Waits waits(port::Awaited, Instant began, Instant now) const override { return {.queue = now - began}; }
   bool leader = true;
   Instant leader_awaited_until = Instant::from_nanoseconds(0);
   bool learner = false;

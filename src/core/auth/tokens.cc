@@ -15,9 +15,9 @@ std::optional<Bytes> Tokens::use(BytesView digest, Instant now) {
   return found->second->user;
 }
 
-BytesView Tokens::user_of(BytesView digest) const {
+BytesView Tokens::user_of(BytesView digest, Instant since) const {
   const auto found = by_digest_.find(digest);
-  return found == by_digest_.end() ? BytesView() : found->second->user.view();
+  return found == by_digest_.end() || found->second->used_at < since ? BytesView() : found->second->user.view();
 }
 
 void Tokens::expire(Instant since, std::size_t count_max) {

@@ -5,6 +5,7 @@
 #define METASTORE_CORE_AUTH_TOKENS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <optional>
@@ -21,8 +22,8 @@ class Tokens {
   void issue(BytesView digest, BytesView user, Instant now);
   /// The token's user. Its time to live starts again.
   std::optional<Bytes> use(BytesView digest, Instant now);
-  /// The same without a use. Empty for an unknown token.
-  BytesView user_of(BytesView digest) const;
+  /// The same without a use. Empty for an unknown token, and for one that was last used before `since`.
+  BytesView user_of(BytesView digest, Instant since = Instant::from_nanoseconds(INT64_MIN)) const;
   /// Forgets tokens that were last used before `since`, and the least recently used ones beyond `count_max`.
   void expire(Instant since, std::size_t count_max);
   void revoke(BytesView user);

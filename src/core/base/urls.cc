@@ -31,6 +31,21 @@ bool has_only(std::string_view text, std::string_view allowed) {
 
 }  // namespace
 
+std::string url_encoded(std::string_view bytes) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string text;
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
+    // The first range is -./0-9: and the second @A-Z.
+    if ((c >= '-' && c <= ':') || (c >= '@' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_' || c == '~') {
+      text += c;
+    } else {
+      text += {'%', digits[byte / 16], digits[byte % 16]};
+    }
+  }
+  return text;
+}
+
 std::string_view trimmed(std::string_view text) {
   const std::size_t first = text.find_first_not_of(spaces);
   if (first == std::string_view::npos) return {};

@@ -31,6 +31,9 @@ std::string address_text(std::string_view host, int port);
 /// The host that a server's certificate must name. For a unix socket called HOST:PORT it is HOST, for others localhost.
 std::string certified_host(std::string_view host, int port);
 
+/// Any bytes as text that is safe in a URL, in JSON and on a terminal: all but letters, digits and -._~/:@ become %XX.
+std::string url_encoded(std::string_view bytes);
+
 /// Without surrounding spaces and line ends.
 std::string_view trimmed(std::string_view text);
 /// The trimmed parts of a comma-separated list. Extra commas are ignored. An empty list gives one empty part.

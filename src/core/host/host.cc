@@ -5,6 +5,25 @@
 #include "core/base/assert.h"
 
 namespace metastore {
+namespace {
+
+Milestones milestones_of(const Replica& replica, Instant at) {
+  const raft::Raft& raft = replica.raft();
+  const Reads& reads = replica.calls().reads;
+  const ReplicaProgress progress = replica.progress();
+  return {.at = at,
+          .has_leader = raft.leader() != MemberId(),
+          .is_leader = progress.is_leader,
+          .appended = raft.last_index().value(),
+          .persisted = raft.persisted_index().value(),
+          .committed = raft.commit_index().value(),
+          .applied = progress.applied.value(),
+          .begun = reads.begun(),
+          .confirmed = reads.confirmed(),
+          .ready = reads.taken()};
+}
+
+}  // namespace
 
 Host::Host(port::Loop& loop, const TurnTimes& times) : loop_(loop), times_(times) {}
 
@@ -47,6 +66,9 @@ void Host::run() {
   const Duration late = now > wake_at_ ? now - wake_at_ : Duration();
   if (auto line = times_.record(before, replica_->progress(), late, loop_.now() - now))
     effects.log_lines.push_back(*std::move(line));
+  timeline_.record(milestones_of(*replica_, now));
+  // The replica does not ask for these turns, because its effects must not depend on the accounting.
+  if (replica_->store().can_recount()) loop_.run_soon(*this);
   execute(std::move(effects));
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
+#include "core/host/timeline.h"
 #include "core/host/turn_times.h"
 #include "core/replica/replica.h"
 
@@ -46,6 +47,7 @@ class Host final : public port::Inbox, private port::Task {
   const Replica& replica() const { return *replica_; }
   port::RecorderCounts recorded() const { return recorder_ != nullptr ? recorder_->counts() : port::RecorderCounts(); }
   const TurnTimes& times() const { return times_; }
+  const Timeline& timeline() const { return timeline_; }
 
  private:
   void run() override;
@@ -53,6 +55,7 @@ class Host final : public port::Inbox, private port::Task {
 
   port::Loop& loop_;
   TurnTimes times_;
+  Timeline timeline_;
   std::unique_ptr<Executors> executors_;
   std::unique_ptr<Replica> replica_;
   port::Recorder* recorder_ = nullptr;

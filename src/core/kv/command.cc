@@ -163,9 +163,9 @@ Bytes encode_compaction(std::uint64_t id, Revision revision) {
   return encode(id, Field::compaction, auth::Caller::member(), [&](auto& out) { out.varint(1, revision); });
 }
 
-Bytes encode_alarm(std::uint64_t id, const Alarm& alarm) {
+Bytes encode_alarm(std::uint64_t id, const Alarm& alarm, AlarmAction action) {
   return encode(id, Field::alarm, auth::Caller::member(), [&](auto& out) {
-    out.varint(1, AlarmAction::activate);
+    out.varint(1, action);
     out.varint(2, alarm.member);
     out.varint(3, alarm.type);
   });

@@ -247,6 +247,12 @@ Consistency Request::consistency() const {
   return visit(choose, body_);
 }
 
+Consistency consistency_of(Method method, BytesView message) {
+  Request::Body body = empty_body(method);
+  if (!visit([&](auto& out) { return read(message, out); }, body)) return Consistency::local;
+  return Request(method, {}, std::move(body)).consistency();
+}
+
 void Request::on_loaded() {
   body_ = empty_body(method_);
   ASSERT(visit([&](auto& out) { return read(message_.view(), out); }, body_));

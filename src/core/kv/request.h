@@ -201,6 +201,9 @@ class Request {
 /// Errors: undecodable, and all errors that can be found without the store.
 Result<Request> decode(Method method, Bytes message, const Limits& limits);
 
+/// That of a request that need not be valid. With an empty message, that of most requests of the method.
+Consistency consistency_of(Method method, BytesView message);
+
 /// Merges the fields of `message` into `out`, as protobuf does. Returns false if it is damaged. `out` views bytes of
 /// `message`.
 bool read(BytesView message, RangeRequest& out);

@@ -104,6 +104,13 @@ class Lessor {
     for (const auto& [id, lease] : leases_) put(id, lease.ttl_seconds, lease.remaining_seconds);
   }
 
+  /// Calls `visit(LeaseId, ttl, keys)` for the leases from `first` on, until it returns false; for status pages.
+  template <typename Visit>
+  void visit_from(LeaseId first, Visit&& visit) const {
+    auto at = leases_.lower_bound(first);
+    while (at != leases_.end() && visit(at->first, at->second.ttl_seconds, at->second.keys)) ++at;
+  }
+
   bool exists(LeaseId id) const { return leases_.contains(id); }
   /// A hash of all leases, their times to live and their noted remaining times. Attached keys follow from the store.
   std::uint64_t hash() const { return hash_; }

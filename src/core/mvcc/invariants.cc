@@ -20,7 +20,11 @@ void Store::check_invariants() const {
   std::uint64_t allocated_bytes = 0;
   std::uint64_t live_hash = 0;
   std::uint64_t live_keys = 0;
+  Sums sums;
+  std::size_t keys = 0;
   index_.visit(KeyRange::all(), [&](Record newest, const KeyIndex::Position&) {
+    // The sums of a prefix are the difference of two such figures.
+    ASSERT(++keys % 7 != 0 || !is_counted() || index_.sums_before(newest.key()) == sums);
     if (const Record live = at(newest, current_)) {
       live_hash += hash_of(live);
       ++live_keys;
@@ -37,6 +41,8 @@ void Store::check_invariants() const {
         held_bytes += bytes_of(record);
         if (retained) retained_bytes += bytes_of(record);
       }
+      const auto bytes = static_cast<std::int64_t>(bytes_of(record));
+      sums += newer || record.tombstone() ? Sums{0, 0, bytes} : Sums{1, bytes, 0};
       allocated_bytes += record.allocation_size();
       if (record.revision() >= oldest_in_history) recent.push_back(record);
     }
@@ -47,6 +53,8 @@ void Store::check_invariants() const {
   ASSERT(allocated_bytes == arena_.used_bytes());
   ASSERT(live_hash == live_hash_);
   ASSERT(live_keys == live_keys_);
+  const Sums uncounted = index_.sums() - sums;
+  ASSERT(uncounted == Sums{.history_bytes = is_counted() ? 0 : std::max<std::int64_t>(uncounted.history_bytes, 0)});
 
   // Revisions are unique, so this is a total order.
   std::sort(recent.begin(), recent.end(), [](Record a, Record b) { return a.revision() < b.revision(); });

@@ -1,6 +1,7 @@
 #include "core/mvcc/key_index.h"
 
 #include <iterator>
+#include <span>
 #include <type_traits>
 #include <utility>
 
@@ -69,7 +70,7 @@ Record KeyIndex::newest(const Position& at, BytesView key) {
   return record.key() == key ? record : Record();
 }
 
-void KeyIndex::to_next_leaf(Position& at, Revision gone_by) const {
+void KeyIndex::to_next_leaf(Position& at, const Skip& skips) const {
   at.leaf = nullptr;
   at.slot = 0;
   ++at.steps[0].place;
@@ -78,7 +79,7 @@ void KeyIndex::to_next_leaf(Position& at, Revision gone_by) const {
     if (step.place == step.branch->size) {
       if (++level == levels_) return;
       ++at.steps[level].place;
-    } else if (is_gone(step.child().summary, gone_by)) {
+    } else if (skips(step.child().summary.sums.keys, step.child().summary.newest_change)) {
       ++step.place;
     } else if (level > 0) {
       at.steps[--level] = {static_cast<Branch*>(step.child().node.get()), 0};
@@ -87,6 +88,10 @@ void KeyIndex::to_next_leaf(Position& at, Revision gone_by) const {
     }
   }
   at.leaf = static_cast<Leaf*>(at.steps[0].child().node.get());
+}
+
+inline void KeyIndex::add(const Position& at, Summary change) {
+  for (const Position::Step& step : std::span(at.steps.data(), levels_)) step.child().summary += change;
 }
 
 void KeyIndex::insert(Position at, Record record) {
@@ -100,25 +105,27 @@ void KeyIndex::insert(Position at, Record record) {
   std::move_backward(entries + at.slot, entries + at.leaf->size, entries + at.leaf->size + 1);
   entries[at.slot] = Entry(record);
   ++at.leaf->size;
-  for (std::size_t level = 0; level < levels_; ++level) {
-    at.steps[level].child().summary += summary_of(entries[at.slot]);
-  }
+  add(at, summary_of(entries[at.slot]));
 }
 
 void KeyIndex::replace(const Position& at, Record record) {
   Entry& entry = at.leaf->items[at.slot];
-  const std::int64_t former = summary_of(entry).existing;
+  const Sums former = sums_of(entry.newest);
   entry = Entry(record);
-  Summary change = summary_of(entry);
-  change.existing -= former;
-  for (std::size_t level = 0; level < levels_; ++level) at.steps[level].child().summary += change;
+  add(at, {sums_of(record) - former, entry.change});
+}
+
+void KeyIndex::recount(const Position& at, Record oldest) {
+  Record newest = at.leaf->items[at.slot].newest;
+  const auto freed = static_cast<std::int64_t>(newest.recount(oldest));
+  for (const Position::Step& step : std::span(at.steps.data(), levels_))
+    step.child().summary.sums.history_bytes -= freed;
 }
 
 void KeyIndex::erase(const Position& at) {
   --size_;
   Entry* const entries = at.leaf->items.data();
-  const std::int64_t existing = summary_of(entries[at.slot]).existing;
-  for (std::size_t level = 0; level < levels_; ++level) at.steps[level].child().summary.existing -= existing;
+  add(at, {.sums = Sums() - sums_of(entries[at.slot].newest)});
   std::move(entries + at.slot + 1, entries + at.leaf->size, entries + at.slot);
   --at.leaf->size;
 
@@ -134,10 +141,42 @@ void KeyIndex::erase(const Position& at) {
 }
 
 template <typename Item>
-KeyIndex::Summary KeyIndex::summary_of(const NodeOf<Item>& node) {
+KeyIndex::Summary KeyIndex::summary_of(const NodeOf<Item>& node, std::size_t first, std::size_t end) {
+  const std::span items(node.items.data() + first, std::min(end, node.size) - first);
+  if constexpr (std::is_same_v<Item, Entry>) std::ranges::for_each(items, &Entry::fetch);
   Summary sum;
-  for (std::size_t i = 0; i < node.size; ++i) sum += summary_of(node.items[i]);
+  for (const Item& item : items) sum += summary_of(item);
   return sum;
+}
+
+Sums KeyIndex::sums() const { return summary_of(*root_).sums; }
+
+Sums KeyIndex::sums_before(BytesView key) const {
+  const Position at = lower_bound(key);
+  if (at.leaf == nullptr) return {};
+  // Each entry costs a look at its record, so the smaller part of the leaf is read.
+  Sums sums = at.slot * 2 <= at.leaf->size ? summary_of(*at.leaf, 0, at.slot).sums
+                                           : at.steps[0].child().summary.sums - summary_of(*at.leaf, at.slot).sums;
+  for (std::size_t level = 0; level < levels_; ++level) {
+    sums += summary_of(*at.steps[level].branch, 0, at.steps[level].place).sums;
+  }
+  return sums;
+}
+
+Record KeyIndex::newest_at(std::int64_t offset) const {
+  const auto item_at = [&offset](const auto& node) {
+    for (std::size_t i = 0;; ++i) {
+      ASSERT(i < node.size);
+      const std::int64_t bytes = summary_of(node.items[i]).sums.bytes();
+      if (offset < bytes) return &node.items[i];
+      offset -= bytes;
+    }
+  };
+  const Node* node = root_.get();
+  for (std::size_t level = 0; level < levels_; ++level) node = item_at(*static_cast<const Branch*>(node))->node.get();
+  const auto& leaf = *static_cast<const Leaf*>(node);
+  std::ranges::for_each(std::span(leaf.items.data(), leaf.size), &Entry::fetch);
+  return item_at(leaf)->newest;
 }
 
 void KeyIndex::make_room(Position& at, BytesView key) {
@@ -180,11 +219,15 @@ KeyIndex::NodeOf<Item>* KeyIndex::split(const Position::Step& step, std::size_t 
   std::move(left.items.data() + kept, left.items.data() + left.size, right->items.data());
   right->size = left.size - kept;
   left.size = kept;
-  step.child().summary = summary_of(left);
+  const Summary moved = summary_of(*right);
+  Summary& stayed = step.child().summary;
+  stayed = {stayed.sums - moved.sums, 0};
+  for (std::size_t i = 0; i < kept; ++i)
+    stayed.newest_change = std::max(stayed.newest_change, change_of(left.items[i]));
 
   Child* const children = step.branch->items.data();
   std::move_backward(children + step.place + 1, children + step.branch->size, children + step.branch->size + 1);
-  children[step.place + 1] = {std::move(bound), std::unique_ptr<Node, Free>(right), summary_of(*right)};
+  children[step.place + 1] = {std::move(bound), std::unique_ptr<Node, Free>(right), moved};
   ++step.branch->size;
   return right;
 }
@@ -240,7 +283,7 @@ KeyIndex::Summary KeyIndex::check(const Node& node, std::size_t level, BytesView
     ASSERT(child.node->size > 0);
     ASSERT(i == 0 || seen.last.key() < child.bound);
     const Summary exact = check(*child.node, level - 1, i == 0 ? bound : child.bound, seen);
-    ASSERT(child.summary.existing == exact.existing);
+    ASSERT(child.summary.sums == exact.sums);
     ASSERT(child.summary.newest_change >= exact.newest_change);
     sum += child.summary;
   }

@@ -8,6 +8,7 @@
 // An entry also stores when its key was last changed and whether that was a delete, and a branch stores for each child
 // how many of its keys exist and when they were last changed. So counting the keys of a range at the newest revision
 // takes one way down the tree for each end of the range. At an older revision, only leaves that changed since are read.
+// The branches also store the bytes of the records below each child, for the accounting (prefixes.h).
 #ifndef METASTORE_CORE_MVCC_KEY_INDEX_H_
 #define METASTORE_CORE_MVCC_KEY_INDEX_H_
 
@@ -27,9 +28,35 @@
 
 namespace metastore::mvcc {
 
+/// What some keys take of the store, in counted bytes.
+struct Sums {
+  Sums& operator+=(const Sums& more) {
+    keys += more.keys;
+    live_bytes += more.live_bytes;
+    history_bytes += more.history_bytes;
+    return *this;
+  }
+  Sums operator-(const Sums& part) const {
+    return {keys - part.keys, live_bytes - part.live_bytes, history_bytes - part.history_bytes};
+  }
+  bool operator==(const Sums&) const = default;
+  std::int64_t bytes() const { return live_bytes + history_bytes; }
+
+  std::int64_t keys = 0;           ///< Those that exist.
+  std::int64_t live_bytes = 0;     ///< Of their newest records.
+  std::int64_t history_bytes = 0;  ///< Of all other records, tombstones included.
+};
+
+/// Those of one key.
+inline Sums sums_of(Record newest) {
+  const auto own = static_cast<std::int64_t>(newest.counted_bytes());
+  const auto older = static_cast<std::int64_t>(newest.older_bytes());
+  return newest.tombstone() ? Sums{0, 0, own + older} : Sums{1, own, older};
+}
+
 /// 1. All leaves are equally deep, and no node but the root is empty.
 /// 2. The keys of a child are >= its bound and < the next child's bound. The first child's bound has no meaning.
-/// 3. A branch stores how many keys of each child exist by their newest records, and a change number that none of them
+/// 3. A branch stores the sums of each child's keys by their newest records, and a change number that none of them
 ///    exceeds.
 class KeyIndex {
   struct Entry {
@@ -48,11 +75,11 @@ class KeyIndex {
   /// What a branch knows of the keys below a child.
   struct Summary {
     Summary& operator+=(const Summary& more) {
-      existing += more.existing;
+      sums += more.sums;
       newest_change = std::max(newest_change, more.newest_change);
       return *this;
     }
-    std::int64_t existing = 0;
+    Sums sums;
     std::int64_t newest_change = 0;
   };
 
@@ -117,15 +144,22 @@ class KeyIndex {
   /// out, and cost next to nothing.
   template <typename Visit>
   void visit(const KeyRange& range, Visit&& visit, Revision gone_by = never_compacted) const {
-    for (Position at = lower_bound(range.key); at.leaf != nullptr; to_next_leaf(at, gone_by)) {
-      for (; at.slot < at.leaf->size; ++at.slot) {
-        if (is_gone(summary_of(at.leaf->items[at.slot]), gone_by)) continue;
-        if (at.slot + fetched_ahead < at.leaf->size) at.leaf->items[at.slot + fetched_ahead].fetch();
-        const Record newest = at.leaf->items[at.slot].newest;
-        if (!range.contains(newest.key()) || !visit(newest, at)) return;
-      }
-    }
+    visit_unless({.deleted_by = gone_by}, range, visit);
   }
+  /// The same for the keys that have changed after `revision`.
+  template <typename Visit>
+  void visit_changed(const KeyRange& range, Revision revision, Visit&& visit) const {
+    visit_unless({.unchanged_since = revision}, range, visit);
+  }
+
+  /// Record::recount() for the record at `at`.
+  void recount(const Position& at, Record oldest);
+  Sums sums() const;
+  /// Of the keys before `key`.   Bounds: O(log keys).
+  Sums sums_before(BytesView key) const;
+  /// The newest record of the key that has byte number `offset`, if all records are lined up by key.
+  /// Requires: offset < sums().bytes().
+  Record newest_at(std::int64_t offset) const;
 
   /// Counts the keys of `range` that exist at `revision`. For a key that has changed since, `existed(Record)` gets its
   /// newest record and returns whether it existed. Each such key costs one of `budget`; counting stops at the first one
@@ -159,6 +193,28 @@ class KeyIndex {
   void check_invariants() const;
 
  private:
+  /// The keys that a visit leaves out.
+  struct Skip {
+    bool operator()(std::int64_t existing, std::int64_t change) const {
+      return !is_after(change, existing == 0 ? std::max(deleted_by, unchanged_since) : unchanged_since);
+    }
+    Revision deleted_by = never_compacted;
+    Revision unchanged_since = never_compacted;
+  };
+
+  template <typename Visit>
+  void visit_unless(const Skip skips, const KeyRange& range, Visit& visit) const {
+    for (Position at = lower_bound(range.key); at.leaf != nullptr; to_next_leaf(at, skips)) {
+      for (; at.slot < at.leaf->size; ++at.slot) {
+        const Entry& entry = at.leaf->items[at.slot];
+        if (skips(entry.is_tombstone() ? 0 : 1, entry.change)) continue;
+        if (at.slot + fetched_ahead < at.leaf->size) at.leaf->items[at.slot + fetched_ahead].fetch();
+        const Record newest = entry.newest;
+        if (!range.contains(newest.key()) || !visit(newest, at)) return;
+      }
+    }
+  }
+
   /// Counts the keys below `node`, which is `level` levels above the leaves: those from `from` on and before `to`, if
   /// these are not null. Returns false if `count_entry` does.
   template <typename CountEntry>
@@ -176,7 +232,7 @@ class KeyIndex {
       const Position* const child_from = i == first ? from : nullptr;
       const Position* const child_to = i == last ? to : nullptr;
       if (child_from == nullptr && child_to == nullptr && !is_after(child.summary.newest_change, revision)) {
-        counted.keys += static_cast<std::uint64_t>(child.summary.existing);
+        counted.keys += static_cast<std::uint64_t>(child.summary.sums.keys);
       } else if (!count_below(*child.node, level - 1, child_from, child_to, revision, counted, count_entry)) {
         return false;
       }
@@ -184,15 +240,17 @@ class KeyIndex {
     return true;
   }
 
-  static Summary summary_of(const Entry& entry) { return {entry.is_tombstone() ? 0 : 1, entry.change}; }
+  static Summary summary_of(const Entry& entry) { return {sums_of(entry.newest), entry.change}; }
   static Summary summary_of(const Child& child) { return child.summary; }
   template <typename Item>
-  static Summary summary_of(const NodeOf<Item>& node);
+  static Summary summary_of(const NodeOf<Item>& node, std::size_t first = 0, std::size_t end = fanout);
 
-  static bool is_gone(const Summary& keys, Revision by) {
-    return keys.existing == 0 && !is_after(keys.newest_change, by);
-  }
-  void to_next_leaf(Position& at, Revision gone_by) const;
+  static std::int64_t change_of(const Entry& entry) { return entry.change; }
+  static std::int64_t change_of(const Child& child) { return child.summary.newest_change; }
+
+  /// Adds to the summaries on the way to `at`.
+  void add(const Position& at, Summary change);
+  void to_next_leaf(Position& at, const Skip& skips) const;
   /// Splits the full leaf at `at`, and the full branches above it, so that `key` can be inserted.
   void make_room(Position& at, BytesView key);
   /// Splits the node that `step` leads to: `kept` items stay, the others go into a new node with this bound.

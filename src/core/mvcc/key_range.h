@@ -13,6 +13,7 @@ struct KeyRange {
   BytesView end;
 
   static KeyRange all() { return {BytesView("\0", 1), BytesView("\0", 1)}; }
+  static KeyRange from(BytesView key) { return {key, BytesView("\0", 1)}; }
 
   bool is_single() const { return end.empty(); }
   bool is_open() const { return end == BytesView("\0", 1); }

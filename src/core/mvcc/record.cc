@@ -12,6 +12,33 @@ namespace {
 enum Flag : char { tombstone_flag = 1, chained_flag = 2, far_flag = 4 };
 constexpr std::size_t far_bytes = sizeof(char*) + sizeof(std::int64_t);
 
+/// The counted bytes of a key's earlier records. Each figure is stored modulo 1 TiB, in five bytes: the records of one
+/// key cannot take that much memory.
+struct Older {
+  static constexpr std::size_t at = 1 + sizeof(char*);
+  static constexpr std::size_t size = 10;
+  static constexpr std::uint64_t mask = (std::uint64_t{1} << 40) - 1;
+
+  explicit Older(const char* record) {
+    if (!(*record & chained_flag)) return;
+    std::uint16_t rest;
+    std::memcpy(&written, record + at, sizeof written);
+    std::memcpy(&rest, record + at + sizeof written, sizeof rest);
+    held = written >> 40 | std::uint64_t{rest} << 24;
+    written &= mask;
+  }
+  void store(char* record) const {
+    const std::uint64_t first = (written & mask) | held << 40;
+    const auto rest = static_cast<std::uint16_t>(held >> 24);
+    std::memcpy(record + at, &first, sizeof first);
+    std::memcpy(record + at + sizeof first, &rest, sizeof rest);
+  }
+
+  std::uint64_t written = 0;  ///< Of all. The difference between two records is the size of the chain between them.
+  std::uint64_t held = 0;
+};
+constexpr std::size_t far_at = Older::at + Older::size;
+
 /// The fields of mvccpb.KeyValue with their wire tags.
 enum Tag : char {
   key_tag = 1 << 3 | 2,
@@ -78,7 +105,7 @@ struct Header {
   explicit Header(const char* in) {
     const char flags = *in++;
     if (flags & chained_flag) {
-      in += sizeof(char*);
+      in += sizeof(char*) + Older::size;
       if (flags & far_flag) in += far_bytes;
       ordinal = read_varint(in);
     }
@@ -179,12 +206,22 @@ void Record::forget_previous() {
   std::memcpy(data_ + 1, &none, sizeof none);
 }
 
+std::uint64_t Record::older_bytes() const { return Older(data_).held; }
+
+std::uint64_t Record::recount(Record oldest) {
+  Older older(data_);
+  const std::uint64_t former = older.held;
+  older.held = (older.written - Older(oldest.data_).written) & Older::mask;
+  older.store(data_);
+  return former - older.held;
+}
+
 Record::Far Record::far() const {
   if (!(*data_ & far_flag)) return {};
   Far far;
   std::int64_t main;
-  std::memcpy(&far.target, data_ + 1 + sizeof(char*), sizeof far.target);
-  std::memcpy(&main, data_ + 1 + 2 * sizeof(char*), sizeof main);
+  std::memcpy(&far.target, data_ + far_at, sizeof far.target);
+  std::memcpy(&main, data_ + far_at + sizeof(char*), sizeof main);
   far.main = Revision(main);
   return far;
 }
@@ -199,7 +236,7 @@ std::size_t Record::allocation_size(const RecordFields& fields, Record previous)
   std::size_t header = 1 + varint_size(unsigned_of(fields.mod.sub)) + varint_size(message);
   if (previous) {
     const std::uint64_t ordinal = previous.ordinal() + 1;
-    header += sizeof(char*) + (has_far_link(ordinal) ? far_bytes : 0) + varint_size(ordinal);
+    header += sizeof(char*) + Older::size + (has_far_link(ordinal) ? far_bytes : 0) + varint_size(ordinal);
   }
   return header + message;
 }
@@ -211,8 +248,13 @@ Record Record::write(char* memory, const RecordFields& fields, Record previous, 
   if (previous) {
     flags |= chained_flag;
     std::memcpy(out, &previous.data_, sizeof previous.data_);
-    out += sizeof previous.data_;
-    const std::uint64_t ordinal = previous.ordinal() + 1;
+    const Header former(previous.data_);
+    Older older(previous.data_);
+    older.written += place_bytes + former.size;
+    older.held += place_bytes + former.size;
+    older.store(memory);
+    out = memory + far_at;
+    const std::uint64_t ordinal = former.ordinal + 1;
     if (has_far_link(ordinal)) {
       flags |= far_flag;
       const Far far = find_far(previous, compacted);

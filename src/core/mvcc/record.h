@@ -3,13 +3,13 @@
 // mod_revision, which is what a DELETE event shows. A Record owns nothing. It is valid until the next compact_some(),
 // or until the transaction that wrote it is dropped.
 //
-//   flags | previous | far, far_main | ordinal | sub | size | KeyValue message, `size` bytes
-//         | chained  | far           | chained |
+//   flags | previous, older | far, far_main | ordinal | sub | size | KeyValue message, `size` bytes
+//         | chained         | far           | chained |
 //
 // The records of one key form a chain from the newest to the oldest, through all its generations. `ordinal` counts the
 // links to the key's first record. Every 16th record also has a far link that skips 16, 256, 4,096 ... records, so that
 // an old revision of a busy key is found in logarithmic time. The store checks the revision of a far link before it
-// follows the link, because the target may have been compacted.
+// follows the link, because the target may have been compacted. `older` has the bytes of the records before it.
 #ifndef METASTORE_CORE_MVCC_RECORD_H_
 #define METASTORE_CORE_MVCC_RECORD_H_
 
@@ -56,6 +56,8 @@ class Record {
   RevisionPair revision() const;
   /// The mvccpb.KeyValue message.
   BytesView encoded() const;
+  /// Its size for the quota: the message, and a fixed estimate of the rest, so that it is equal on all members.
+  std::uint64_t counted_bytes() const { return place_bytes + encoded().size(); }
 
   /// The following functions are for the store only.
   struct Far {
@@ -70,9 +72,15 @@ class Record {
   Record previous() const;
   Far far() const;
   void forget_previous();
+  /// The counted bytes of the key's earlier records. Those that were freed count until recount().
+  std::uint64_t older_bytes() const;
+  /// Returns by how much they fall.   Requires: older_bytes() > 0, and `oldest` is the end of this record's chain.
+  std::uint64_t recount(Record oldest);
   char* data() const { return data_; }
 
  private:
+  static constexpr std::uint64_t place_bytes = 16;
+
   std::int64_t integer(int field) const;
 
   char* data_ = nullptr;

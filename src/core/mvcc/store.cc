@@ -96,6 +96,37 @@ bool Store::compact_some(std::size_t budget, Revision pinned) {
   return true;
 }
 
+void Store::recount_some(std::size_t budget) {
+  if (!can_recount()) return;
+  if (!recount_.has_value()) {
+    recount_ = {freeing_, {}};
+    has_freed_ = false;
+  }
+  std::optional<BytesView> rest;
+  std::size_t looked_at = 0;
+  const auto recount = [&](Record newest, const KeyIndex::Position& position) {
+    if (looked_at++ >= budget) {
+      rest = newest.key();
+      return false;
+    }
+    if (newest.older_bytes() == 0) return true;
+    Record oldest = newest;
+    for (; oldest.previous(); ++looked_at) {
+      const Record::Far far = oldest.far();
+      oldest = far.target != nullptr && far.main > freeing_ ? Record(far.target) : oldest.previous();
+    }
+    index_.recount(position, oldest);
+    return true;
+  };
+  index_.visit_changed(KeyRange::from(recount_->next_key), counted_.previous(), recount);
+  if (rest.has_value()) {
+    recount_->next_key = *rest;
+  } else {
+    counted_ = recount_->freed;
+    recount_.reset();
+  }
+}
+
 void Store::erase_tombstone(Record tombstone) {
   const KeyIndex::Position position = index_.lower_bound(tombstone.key());
   Record newer = index_.newest(position, tombstone.key());
@@ -116,6 +147,7 @@ void Store::erase_tombstone(Record tombstone) {
 
 void Store::free_record(Record record) {
   ++freed_records_;
+  has_freed_ = true;
   freed_bytes_ += bytes_of(record);
   const RevisionPair revision = record.revision();
   if (revision.main <= saved_) {

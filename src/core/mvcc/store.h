@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -143,6 +144,16 @@ class Store {
   /// Whether nothing is left to free.
   bool is_compacted() const { return is_freed_to(compacted_); }
 
+  /// Takes the records that compact_some() has freed out of the index's sums. It looks at about `budget` records. This
+  /// goes through the keys in their order, because a search for the key of each freed record would cost ten times more.
+  void recount_some(std::size_t budget);
+  /// Whether recount_some() has something to do now.
+  bool can_recount() const { return !is_counted() && !open_ && is_freed_to(freeing_); }
+  /// Whether the sums are those of the records in memory.
+  bool is_counted() const { return !has_freed_ && !recount_.has_value(); }
+  /// For its sums. No decision may depend on their bytes.
+  const KeyIndex& index() const { return index_; }
+
   /// Bytes that compact() has released and compact_some() has not freed yet.
   std::uint64_t unfreed_bytes() const { return released_bytes_ - freed_bytes_; }
   /// The oldest revision whose readers keep no more than `bytes` from being freed.
@@ -200,11 +211,9 @@ class Store {
     std::uint64_t released_bytes;
   };
 
-  /// The size of an empty store, and the size of a record besides its message. Both are fixed estimates, so that they
-  /// are equal on all members.
+  /// The size of an empty store. It is a fixed estimate, so that it is equal on all members.
   static constexpr std::uint64_t base_bytes = 16 * 1024;
-  static constexpr std::uint64_t place_bytes = 16;
-  static std::uint64_t bytes_of(Record record) { return place_bytes + record.encoded().size(); }
+  static std::uint64_t bytes_of(Record record) { return record.counted_bytes(); }
 
   /// The newest record of the chain that `moment` shows, if any.
   Record newest_at(Record newest, Moment moment) const;
@@ -249,6 +258,15 @@ class Store {
   std::vector<RevisionPair> freed_;  ///< Revisions up to `saved_` that were freed.
   std::uint64_t unsaved_bytes_ = 0;
   Revision saved_{1};
+
+  struct Recount {
+    Revision freed;  ///< freed_revision() when it began.
+    std::string next_key;
+  };
+  std::optional<Recount> recount_;
+  bool has_freed_ = false;  ///< Since the last recount began.
+  Revision counted_{0};     ///< A key whose last change lies before it has no older records, and its sums say so.
+  // No decision depends on recount_, has_freed_ and counted_.
   // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
   // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
   // unsaved_bytes_.

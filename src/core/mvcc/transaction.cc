@@ -47,7 +47,8 @@ Record Transaction::append(RecordFields fields, Record previous) {
   fields.mod = {revision(), next_sub_++};
   const std::size_t size = Record::allocation_size(fields, previous);
   const Record record = Record::write(store_.arena_.allocate(size), fields, previous, store_.compacted_);
-  written_bytes_ += Store::bytes_of(record);
+  const std::uint64_t bytes = Store::bytes_of(record);
+  written_bytes_ += bytes;
   if (previous && !previous.tombstone()) {
     live_hash_ -= hash_of(previous);
     --live_keys_;
@@ -55,7 +56,7 @@ Record Transaction::append(RecordFields fields, Record previous) {
     (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += Store::bytes_of(previous);
   }
   if (record.tombstone()) {
-    released_later_bytes_ += Store::bytes_of(record);
+    released_later_bytes_ += bytes;
   } else {
     live_hash_ += hash_of(record);
     ++live_keys_;
@@ -75,10 +76,8 @@ void Transaction::commit() {
     store_.live_keys_ += live_keys_;
     store_.next_released_bytes_ = released_bytes_ + released_later_bytes_;
     const auto first = store_.history_.end() - static_cast<std::ptrdiff_t>(appended_);
-    for (auto event = first; event != store_.history_.end(); ++event) {
-      store_.unsaved_.push_back({main, event->record});
-      store_.unsaved_bytes_ += Store::bytes_of(event->record);
-    }
+    for (auto event = first; event != store_.history_.end(); ++event) store_.unsaved_.push_back({main, event->record});
+    store_.unsaved_bytes_ += written_bytes_;
   }
   open_ = store_.open_ = false;
 }

@@ -28,5 +28,6 @@ if part == 'all' or part == 'checked'
     'members/forced_cluster_test.cc', 'members/member_id_test.cc', 'members/members_test.cc',
     'requests/proposals_test.cc', 'requests/large_answers_test.cc', 'requests/waiting_test.cc',
     'snapshots/checkpoint_builder_test.cc', 'snapshots/image_reader_test.cc', 'snapshots/snapshot_exchange_test.cc',
+    host_test_source,
     dependencies: [replica_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif

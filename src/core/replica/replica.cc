@@ -129,7 +129,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
     if (taken.has_value()) parts_.proposals.append(now, *std::move(taken), effects);
   }
   parts_.compactions.propose_if_due(now, effects);
-  parts_.space.raise_if_wanted(now, effects);
+  parts_.space.run(now, effects);
   parts_.comparison.run(now, effects);
   parts_.publication.run(now, effects);
 

@@ -227,6 +227,28 @@ TEST_CASE("a write past the quota is refused once the alarm is raised, and freei
   CHECK(again.alarms() == "");
 }
 
+TEST_CASE("a quota that heals clears every NOSPACE once less than 90% is in use, and no other alarm") {
+  Config config = with_quota(1'000'000);
+  config.heals_quota = true;
+  Session session(config);
+  CHECK(session.put_key("a", 890'000 - static_cast<std::size_t>(empty_size())) == "ok");
+  CHECK(session.put_key("b", 20'000) == "ok");
+  CHECK(session.put_key("c", 80'000) == "ok");
+  CHECK(session.put_key("d", 90'000) == "no_space");
+  session.alarm(AlarmRequest::ACTIVATE, etcdserverpb::NOSPACE, 9);
+  CHECK(session.remove("c") == "ok");
+  CHECK(session.compact() == "ok");
+  CHECK(session.remove("b") == "ok");
+  CHECK(session.alarms() == "NOSPACE 7, NOSPACE 9");
+  CHECK(session.compact() == "ok");
+  CHECK(session.alarms() == "");
+  CHECK(session.put_key("d", 90'000) == "ok");
+  CHECK(session.remove("d") == "ok");
+  CHECK(session.compact() == "ok");
+  session.alarm(AlarmRequest::ACTIVATE, etcdserverpb::CORRUPT);
+  CHECK(session.alarms() == "CORRUPT 7");
+}
+
 TEST_CASE("the quota is checked before the form of a request") {
   Session session(with_quota(empty_size() + 3'000));
   CHECK(session.put_key("", 1'000) == "empty_key");

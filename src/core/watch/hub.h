@@ -42,6 +42,13 @@
 
 namespace metastore::watch {
 
+/// The watchers of one stream, for status pages.
+struct StreamLag {
+  std::size_t watchers = 0;
+  std::size_t slow_watchers = 0;  ///< Lagging or blocked.
+  const Watcher* last = nullptr;  ///< The one that is furthest behind, if any is slow.
+};
+
 class Hub {
  public:
   Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed);
@@ -84,6 +91,8 @@ class Hub {
   std::size_t stream_count() const { return streams_.size(); }
   /// The number of lagging and blocked watchers.
   std::size_t slow_watcher_count() const;
+  /// Looks at up to `limit` lagging watchers, as many blocked ones, and at further streams until it has `limit`.
+  absl::btree_map<RequestId, StreamLag> lags(std::size_t limit) const;
   /// The number of events sent since the start; for status pages.
   std::uint64_t events_sent() const { return events_sent_; }
   /// The number of watchers that watchers_bytes_max has refused.

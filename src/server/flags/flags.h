@@ -206,6 +206,10 @@ using FlagDuration = Duration;
     "Serve only clients with one of these common names.")                                                            \
   X(FlagBoolean, enable_keys_routes, "enable-keys-routes", "true", "Serve the routes under /keys/.")                 \
   X(FlagBoolean, console, "console", "false", "Serve the console, a web page, at /console/ on the client port.")     \
+  X(FlagBoolean, auto_disarm_nospace, "auto-disarm-nospace", "false",                                                \
+    "Clear the alarm NOSPACE once less than 90% of the quota is in use, without a defragmentation.")                 \
+  X(FlagNumber, metrics_heaviest, "metrics-heaviest", "0",                                                           \
+    "Name so many of the heaviest prefixes and clients in /metrics, which needs no login.")                          \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \

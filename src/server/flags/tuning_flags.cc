@@ -30,6 +30,8 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
   if (flags.compact_hash_check_time <= Duration()) return std::string("--compact-hash-check-time must be >0");
   if (flags.compaction_sleep_interval > Duration::seconds(3'600))
     return std::string("--compaction-sleep-interval must be at most 1h");
+  if (flags.metrics_heaviest > 100) return std::string("--metrics-heaviest must be at most 100");
+  config.heals_quota = flags.auto_disarm_nospace;
   config.advances_first_election = flags.initial_election_tick_advance;
   config.compaction_pause = flags.compaction_sleep_interval;
   config.checkpoint_records = flags.backend_batch_limit;
@@ -46,6 +48,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
       .defragment_bytes_min = std::min(flags.bootstrap_defrag_threshold_megabytes, UINT64_MAX >> 20) << 20,
       .slow_apply = or_default(&Flags::warning_apply_duration),
       .slow_request = or_default(&Flags::warning_unary_request_duration),
+      .heaviest_metrics = flags.metrics_heaviest,
       .local_address = gates.set_member_local_addr ? first_outer_address(flags.initial_advertise_peer_urls) : ""};
   if (gates.set_member_local_addr && tuning.local_address.empty()) {
     warnings.emplace_back("SetMemberLocalAddr is ignored: --initial-advertise-peer-urls has no outer IP address");

@@ -3,6 +3,7 @@
 #ifndef METASTORE_SERVER_FLAGS_TUNING_FLAGS_H_
 #define METASTORE_SERVER_FLAGS_TUNING_FLAGS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -22,7 +23,8 @@ struct Tuning {
   std::uint64_t defragment_bytes_min = 0;  ///< The start defragments if that frees so much. 0: never.
   Duration slow_apply = Duration::max();
   Duration slow_request = Duration::max();
-  std::string local_address;  ///< Where connections to peers start. Empty: the system chooses.
+  std::size_t heaviest_metrics = 0;  ///< Prefixes and clients that /metrics names.
+  std::string local_address;         ///< Where connections to peers start. Empty: the system chooses.
 };
 
 /// Sets the replica's part in `config`, and adds to `warnings` what has no effect.

@@ -322,6 +322,8 @@ void write_process(MetricsPage& page, const port::ProcessUse& use) {
 
 }  // namespace
 
+std::string_view status_name(StatusCode code) { return code_names[static_cast<std::size_t>(code)]; }
+
 std::string metrics_text(const MetricsSources& sources) {
   const ReplicaMetrics metrics = sources.replica.metrics();
   MetricsPage page;

@@ -40,6 +40,9 @@ struct MetricsSources {
   MetricsDetail detail = MetricsDetail::basic;
 };
 
+/// gRPC's name, such as "DeadlineExceeded".
+std::string_view status_name(StatusCode code);
+
 std::string metrics_text(const MetricsSources& sources);
 
 }  // namespace metastore::server

@@ -14,6 +14,7 @@ struct Credentials {
   std::string token;        ///< As Authenticate has returned it. Not checked yet.
   std::string common_name;  ///< Of the client's verified TLS certificate.
   bool is_member = false;   ///< The call is one of the member's own health probes.
+  bool is_local = false;    ///< Authenticate asks no other member. Its result is good only for the accounting's pages.
   /// For HTTP's Basic scheme. Authenticate issues no token to such a caller, and so writes no log entry. In place of a
   /// token it returns the revision of the accounts at which the password was right.
   std::string user;

@@ -3,10 +3,15 @@
 #ifndef METASTORE_CORE_HOST_PORT_MEMBER_FACTS_H_
 #define METASTORE_CORE_HOST_PORT_MEMBER_FACTS_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/host/port/credentials.h"
+#include "core/host/port/waits.h"
 
 namespace metastore::port {
 
@@ -15,6 +20,18 @@ struct Versions {
   std::string server;
   std::string cluster;
   std::string storage;
+};
+
+/// A request under /accounting/.
+struct AccountingQuery {
+  enum class Page : std::uint8_t { cluster, keys, leases, top, rates };
+  Page page = Page::cluster;
+  std::string prefix = {};
+  std::string from = {};
+  bool is_by_key = false;
+  std::int64_t first_lease = INT64_MIN;
+  std::size_t limit = 0;
+  Duration window = {};
 };
 
 class MemberFacts {
@@ -37,6 +54,12 @@ class MemberFacts {
   virtual std::string metrics() const = 0;
   /// The page /debug/vars, as JSON.
   virtual std::string debug_variables() const = 0;
+  /// The page as JSON, or why this member's own users and roles deny it.
+  virtual Result<std::string> accounting(const AccountingQuery& query, const Credentials& credentials) const = 0;
+  /// The user of the token. Empty if this member does not know it.
+  virtual std::string user_of(const Credentials& credentials) const = 0;
+  /// Of a call that ends now.
+  virtual Waits waits(Awaited awaited, Instant began, Instant now) const = 0;
 };
 
 }  // namespace metastore::port

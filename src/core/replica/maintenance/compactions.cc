@@ -8,6 +8,9 @@
 
 namespace metastore {
 
+/// Keeps a step near 1 ms.
+constexpr std::size_t recount_records_a_step = 2'000;
+
 Revision Compactions::freeable() const {
   return std::min(
       {state_.store().compact_revision(), calls_.large_answers.pinned(), calls_.watches.pinned(), snapshots_.pinned()});
@@ -26,6 +29,11 @@ void Compactions::end_greedy_readers(Effects& effects) {
 }
 
 void Compactions::run(Instant now, Effects& effects) {
+  free_some(now, effects);
+  state_.applier->store().recount_some(recount_records_a_step);
+}
+
+void Compactions::free_some(Instant now, Effects& effects) {
   const mvcc::Store& store = state_.store();
   if (revision_ != store.compact_revision()) {
     revision_ = store.compact_revision();

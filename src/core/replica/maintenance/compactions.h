@@ -44,6 +44,7 @@ class Compactions {
 
   /// The revision up to which records can be freed.
   Revision freeable() const;
+  void free_some(Instant now, Effects& effects);
   void end_greedy_readers(Effects& effects);
 
   ReplicaState& state_;

@@ -12,23 +12,28 @@ namespace metastore {
 
 class Quota {
  public:
-  /// Negative: no quota.
-  explicit Quota(std::int64_t bytes) : bytes_(bytes) {}
+  /// Negative: no quota. If it `heals`, freed space counts as free without a Defragment.
+  Quota(std::int64_t bytes, bool heals) : bytes_(bytes), heals_(heals) {}
 
-  void on_size(std::uint64_t in_use_bytes) { size_bytes_ = std::max(size_bytes_, in_use_bytes); }
+  void on_size(std::uint64_t in_use_bytes) { size_bytes_ = std::max(heals_ ? 0 : size_bytes_, in_use_bytes); }
   void on_defragmented(std::uint64_t in_use_bytes) { size_bytes_ = in_use_bytes; }
 
   std::int64_t bytes() const { return bytes_; }
-  /// dbSize: the largest size in use since this member's start or last Defragment.
+  /// dbSize: the largest size in use since this member's start or last Defragment. If the quota heals, the size in use.
   std::uint64_t size_bytes() const { return size_bytes_; }
 
   /// Whether a state of `size_bytes` has room for a write of this cost, by etcd's rule.
   bool has_room(std::uint64_t size_bytes, std::uint64_t cost) const {
     return cost == 0 || bytes_ < 0 || size_bytes + cost < static_cast<std::uint64_t>(bytes_);
   }
+  /// Whether the quota heals, and less than 90% of it is used. The margin keeps the alarm from coming back at once.
+  bool has_healed() const {
+    return heals_ && (bytes_ < 0 || size_bytes_ < static_cast<std::uint64_t>(bytes_ / 10 * 9));
+  }
 
  private:
   const std::int64_t bytes_;
+  const bool heals_;
   std::uint64_t size_bytes_ = 0;
   METASTORE_FIELDS(size_bytes_);
 };

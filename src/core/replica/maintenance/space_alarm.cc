@@ -4,9 +4,24 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/urls.h"
 #include "core/kv/command.h"
+#include "core/mvcc/prefixes.h"
 
 namespace metastore {
+namespace {
+
+/// "/registry/events/ (1500000 bytes), ..."
+std::string describe_largest(const mvcc::Store& store) {
+  std::string text;
+  for (const mvcc::TreeNode& row : mvcc::largest_prefixes(store.index(), 3)) {
+    text.append(text.empty() ? "" : ", ").append(row.name.empty() ? "other keys" : url_encoded(row.name));
+    text.append(" (").append(std::to_string(row.sums.bytes())).append(" bytes)");
+  }
+  return text;
+}
+
+}  // namespace
 
 void SpaceAlarm::refuse(Instant now, const ClientRequest& client, Effects& effects) {
   if (state_.applier->alarms().is_raised({kv::AlarmType::nospace, state_.config.member})) {
@@ -38,10 +53,32 @@ void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
   };
   if (applied.raised.has_value()) {
     log("alarm raised", *applied.raised);
-    // One member's alarm stops the writes of all members, so this member need not raise its own.
-    if (applied.raised->type == kv::AlarmType::nospace) answer_refused(effects);
+    if (applied.raised->type == kv::AlarmType::nospace) {
+      effects.log_lines.back().fields.push_back({"largest-prefixes", describe_largest(state_.store())});
+      // One member's alarm stops the writes of all members, so this member need not raise its own.
+      answer_refused(effects);
+    }
   }
   if (applied.cleared.has_value()) log("alarm disarmed", *applied.cleared);
+}
+
+void SpaceAlarm::run(Instant now, Effects& effects) {
+  raise_if_wanted(now, effects);
+  if (quota_.has_healed()) clear_if_healed(now, effects);
+}
+
+void SpaceAlarm::clear_if_healed(Instant now, Effects& effects) {
+  const kv::Alarms& alarms = state_.applier->alarms();
+  if (!alarms.is_raised(kv::AlarmType::nospace) || !state_.raft.accepts_proposals()) return;
+  // A new leader may not have applied the entries that have filled the store again.
+  if (state_.raft.mark_at(state_.applied_index).term != state_.raft.term()) return;
+  if (clearing_.has_value() && calls_.waiting.contains(*clearing_)) return;
+  effects.log_lines.push_back({LogLevel::info,
+                               "enough of the quota is free; disarming alarm",
+                               {{"size-in-use-bytes", quota_.size_bytes()}, {"quota-size-bytes", quota_.bytes()}}});
+  const kv::Alarm alarm = alarms.list(kv::AlarmType::nospace).front();
+  clearing_ = proposals_.propose_own(
+      now, kv::encode_alarm(state_.next_proposal_id(), alarm, kv::AlarmAction::deactivate), effects);
 }
 
 void SpaceAlarm::raise_if_wanted(Instant now, Effects& effects) {

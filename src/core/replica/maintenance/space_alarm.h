@@ -1,5 +1,6 @@
 // Enforces the quota of the state. A write without room raises the alarm NOSPACE. Its client is refused after that, so
 // that it finds the alarm when it looks. The alarm stays until an operator clears it (etcd: Quota and alarms).
+// With Config::heals_quota, the leader clears it once enough is free, also for members that are down.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_SPACE_ALARM_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_SPACE_ALARM_H_
 
@@ -19,7 +20,10 @@ namespace metastore {
 class SpaceAlarm {
  public:
   SpaceAlarm(ReplicaState& state, Calls& calls, ProposalRouter& proposals)
-      : state_(state), calls_(calls), proposals_(proposals), quota_(state.config.quota_bytes) {
+      : state_(state),
+        calls_(calls),
+        proposals_(proposals),
+        quota_(state.config.quota_bytes, state.config.heals_quota) {
     on_size();
   }
 
@@ -36,10 +40,13 @@ class SpaceAlarm {
   /// is refused once the alarm is raised.
   bool exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes, std::optional<Waiting::Key> key,
                Effects& effects);
-  void raise_if_wanted(Instant now, Effects& effects);
+  /// Proposes to raise or to clear the alarm, if that is due.
+  void run(Instant now, Effects& effects);
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:
+  void raise_if_wanted(Instant now, Effects& effects);
+  void clear_if_healed(Instant now, Effects& effects);
   void answer_refused(Effects& effects);
 
   ReplicaState& state_;
@@ -49,7 +56,8 @@ class SpaceAlarm {
   std::vector<Waiting::Key> refused_;  ///< Answered once the alarm is raised.
   bool is_wanted_ = false;
   std::optional<Waiting::Key> proposed_;  ///< The proposal of this member's alarm, if it is under way.
-  METASTORE_FIELDS(quota_, refused_, is_wanted_, proposed_);
+  std::optional<Waiting::Key> clearing_;  ///< The last proposal to clear an alarm.
+  METASTORE_FIELDS(quota_, refused_, is_wanted_, proposed_, clearing_);
 };
 
 }  // namespace metastore

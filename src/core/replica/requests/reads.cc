@@ -19,6 +19,11 @@ void Reads::confirm(std::uint64_t context, LogIndex index) {
   }
 }
 
+std::uint64_t Reads::confirmed() const {
+  const auto open = std::ranges::find_if(rounds_, [](const Round& round) { return !round.index.has_value(); });
+  return open == rounds_.end() ? last_context_ : open->context - 1;
+}
+
 void Reads::regather() {
   std::vector<Read> reads;
   std::erase_if(rounds_, [&reads](Round& round) {

@@ -42,6 +42,10 @@ class Reads {
   void confirm(std::uint64_t context, LogIndex index);
   /// The leader is lost and will not confirm the open rounds, so their reads are gathered again.
   void regather();
+  /// For status pages: the contexts up to which all rounds are begun, confirmed, and taken out.
+  std::uint64_t begun() const { return last_context_; }
+  std::uint64_t confirmed() const;
+  std::uint64_t taken() const { return rounds_.empty() ? last_context_ : rounds_.front().context - 1; }
   /// Takes out the confirmed reads that may be served once `applied` is applied.
   std::vector<Read> take_ready(LogIndex applied);
   /// Offers `take` each confirmed read that still waits for entries, and drops those for which it returns true.

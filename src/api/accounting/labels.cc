@@ -1,0 +1,87 @@
+#include "api/accounting/labels.h"
+
+#include <string>
+
+#include "core/base/urls.h"
+#include "core/kv/wire.h"
+#include "core/mvcc/hash.h"
+#include "core/mvcc/prefixes.h"
+
+namespace metastore::api {
+namespace {
+
+/// Longer names of users and certificates are cut.
+constexpr std::size_t label_name_bytes_max = 128;
+
+BytesView first_field(BytesView message, std::uint32_t number) {
+  // Nearly always it comes first, and is short.
+  const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(message[at]); };
+  if (message.size() >= 2 && byte(0) == kv::bytes_tag(number) && byte(1) < 0x80) return message.substr(2, byte(1));
+  for (kv::WireReader reader(message); reader.next();) {
+    if (reader.tag() == kv::bytes_tag(number)) return reader.bytes();
+  }
+  return {};
+}
+
+}  // namespace
+
+ClientParts::ClientParts(BytesView label) {
+  const auto take = [&label] {
+    const BytesView part = label.substr(0, label.find(' '));
+    label.remove_prefix(std::min(label.size(), part.size() + 1));
+    return part;
+  };
+  user = take();
+  certificate = take();
+  address = label;
+}
+
+BytesView without_port(BytesView label) {
+  const std::size_t end = label.find_last_not_of("0123456789");
+  return end != BytesView::npos && label[end] == ':' ? label.substr(0, end) : label;
+}
+
+const Bytes& ClientLabel::renew(const port::Credentials& credentials, const port::MemberFacts& facts) {
+  const bool has_password = credentials.auth_revision != 0;
+  const std::string& secret = has_password ? credentials.user : credentials.token;
+  // A connection has one certificate, but a request of a web page may not use it.
+  std::uint64_t proof = 2 * credentials.common_name.size() + (has_password ? 1 : 0);
+  if (!secret.empty()) proof += mvcc::hash_of(secret);
+  if (proof_ == proof) return label_;
+  const std::string user = has_password || secret.empty() ? secret : facts.user_of(credentials);
+  // The entry that issues a token may not be applied here yet.
+  proof_ = user.empty() && !secret.empty() ? std::nullopt : std::optional(proof);
+  std::string label;
+  for (const BytesView name : {BytesView(user), BytesView(credentials.common_name)}) {
+    label.append(url_encoded(name.substr(0, label_name_bytes_max))).append(" ");
+  }
+  return label_ = Bytes::copy_of(label.append(credentials.address.view()));
+}
+
+BytesView first_key(kv::Method method, BytesView request) {
+  if (method != kv::Method::txn) return first_field(request, 1);
+  kv::WireReader txn(request);
+  if (!txn.next()) return {};
+  if (txn.tag() == kv::bytes_tag(1)) return first_field(txn.bytes(), 3);
+  // An operation has one field: a range, a put, a delete, or a txn, which is not searched.
+  kv::WireReader operation(txn.bytes());
+  return operation.next() && operation.tag() != kv::bytes_tag(4) ? first_field(operation.bytes(), 1) : BytesView();
+}
+
+BytesView row_prefix(BytesView key) {
+  key = key.substr(0, mvcc::row_prefix_bytes_max);
+  std::size_t size = key.starts_with('/') ? 1 : 0;
+  for (std::size_t segments = 0; segments < mvcc::row_segments_max; ++segments) {
+    const std::size_t slash = key.find('/', size);
+    if (slash == BytesView::npos) break;
+    size = slash + 1;
+  }
+  return key.substr(0, size);
+}
+
+BytesView parent_prefix(BytesView prefix) {
+  prefix.remove_suffix(1);
+  return prefix.substr(0, prefix.rfind('/') + 1);
+}
+
+}  // namespace metastore::api

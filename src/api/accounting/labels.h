@@ -1,0 +1,53 @@
+// The names under which the load of a call is counted: its client, and the prefix of its key. They are shared bytes, so
+// a call that has the same ones as the last costs no copy.
+#ifndef METASTORE_API_ACCOUNTING_LABELS_H_
+#define METASTORE_API_ACCOUNTING_LABELS_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/bytes.h"
+#include "core/host/port/credentials.h"
+#include "core/host/port/member_facts.h"
+#include "core/kv/method.h"
+
+namespace metastore::api {
+
+/// The parts of a client's label, as text. Either name may be empty; both are percent-encoded.
+struct ClientParts {
+  explicit ClientParts(BytesView label);
+  BytesView user;
+  BytesView certificate;
+  BytesView address;
+};
+
+/// The label of all connections of that client's host.
+BytesView without_port(BytesView label);
+
+/// The label of one connection's client. It changes if calls come with other credentials.
+class ClientLabel {
+ public:
+  const Bytes& of(const port::Credentials& credentials, const port::MemberFacts& facts) {
+    const bool has_secret = credentials.auth_revision != 0 || !credentials.token.empty();
+    return !has_secret && proof_ == 2 * credentials.common_name.size() ? label_ : renew(credentials, facts);
+  }
+
+ private:
+  const Bytes& renew(const port::Credentials& credentials, const port::MemberFacts& facts);
+
+  Bytes label_;
+  std::optional<std::uint64_t> proof_;  ///< A hash of the credentials that `label_` was made for.
+};
+
+/// Whether the requests of the method have keys.
+constexpr bool has_keys(kv::Method method) { return method <= kv::Method::txn; }
+/// The first key of a request, which need not be valid. Empty if it has none.   Requires: has_keys(method).
+BytesView first_key(kv::Method method, BytesView request);
+/// The longest prefix of `key` that can be a row (mvcc/prefixes.h).
+BytesView row_prefix(BytesView key);
+/// "/a/" for "/a/b/", "/" for "/a/", and "" for "/".   Requires: it is not empty.
+BytesView parent_prefix(BytesView prefix);
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_ACCOUNTING_LABELS_H_

@@ -1,0 +1,143 @@
+#include "server/top/top_command_asio.h"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <list>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/base64.h"
+#include "net/loop_asio.h"
+#include "net/network_asio.h"
+#include "net/tls/tls_network_openssl.h"
+#include "net/worker_asio.h"
+#include "server/discovery/blocking_client_asio.h"
+#include "server/top/top_flags.h"
+#include "server/top/top_screen.h"
+
+namespace metastore::server {
+namespace {
+
+/// The rows of a table, unless --rows or the terminal decides.
+constexpr std::size_t usual_rows = 20;
+
+Exit top_failure(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
+
+/// Asks all endpoints at the same time.
+class TopClient final : private port::Logger {
+ public:
+  TopClient(const TopCommand& command, PageWish wish) : command_(command), wish_(std::move(wish)) {}
+
+  std::vector<EndpointAnswer> ask() {
+    std::vector<EndpointAnswer> answers = ask(command_.endpoints);
+    if (!command_.asks_cluster) return answers;
+    std::vector<Url> others;
+    for (const std::string& text : other_members(answers)) {
+      const auto url = parse_url(text);
+      url ? others.push_back(url.value()) : answers.push_back({text, {0, url.error()}});
+    }
+    for (EndpointAnswer& answer : ask(others)) answers.push_back(std::move(answer));
+    return answers;
+  }
+  void pause() { run_for(loop_, command_.interval); }
+
+  /// Errors: a sentence that names the file.
+  Status<std::string> open_tls() {
+    if (!command_.asks_cluster && std::ranges::none_of(command_.endpoints, &Url::is_encrypted)) return Done{};
+    auto contexts = net::TlsContexts::open(command_.tls);
+    if (!contexts) return contexts.error();
+    std::vector<std::unique_ptr<port::Worker>> workers;
+    workers.push_back(std::make_unique<net::WorkerAsio>(loop_));
+    tls_ = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), net::TlsPorts{loop_, network_, *this},
+                                             std::move(workers), "");
+    return Done{};
+  }
+
+ private:
+  /// A failed connection shows in its answer.
+  void log(const std::vector<LogLine>&) override {}
+
+  std::vector<EndpointAnswer> ask(const std::vector<Url>& urls) {
+    net::StopLoop stop(loop_);
+    std::list<PageRequest> requests;
+    for (const Url& url : urls) {
+      requests.emplace_back(loop_, url.is_encrypted() ? static_cast<port::Network&>(*tls_) : network_, url, wish_,
+                            stop);
+    }
+    std::vector<EndpointAnswer> answers;
+    for (const PageRequest& request : requests) {
+      while (!request.answer().has_value()) loop_.run();
+      answers.push_back({to_string(urls[answers.size()]), *request.answer()});
+    }
+    loop_.cancel(stop);
+    return answers;
+  }
+
+  const TopCommand& command_;
+  const PageWish wish_;
+  net::LoopAsio loop_;
+  net::NetworkAsio network_{loop_};
+  std::unique_ptr<net::TlsNetwork> tls_;
+};
+
+/// Writes over the last screen, so that it does not flicker. It changes no mode of the terminal, so a signal may end
+/// it.
+void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row < 2 || size.ws_col < 2) size = {24, 80};
+  std::vector<ScreenLine> lines = top_screen(answers, rows, size.ws_row - 1U);
+  lines.resize(std::min<std::size_t>(lines.size(), size.ws_row - 1U));
+  std::string text = "\x1b[H";
+  for (const ScreenLine& line : lines) {
+    text += (line.is_heading ? "\x1b[1m" : "") + line.text.substr(0, size.ws_col - 1U) + "\x1b[m\x1b[K\n";
+  }
+  std::fputs((text + "\x1b[J").c_str(), stdout);
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+Exit run_top_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
+  const auto parsed_command = parse_top_command(arguments, environment);
+  if (!parsed_command) return parsed_command.error();
+  const TopCommand& command = parsed_command.value();
+  const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
+  PageWish wish{
+      .authorization = command.token, .dial_timeout = command.dial_timeout, .answer_timeout = command.command_timeout};
+  // More than is shown, so that sums and shares are right.
+  wish.target = command.prefix ? "/accounting/keys?limit=500&prefix=" + url_encoded(*command.prefix)
+                               : "/accounting/top?limit=" + std::to_string(command.writes_json ? rows : 100) +
+                                     "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
+  if (!command.user.empty()) {
+    const char* const password = command.password ? command.password->c_str() : ::getpass("Password: ");
+    if (password == nullptr) return top_failure("cannot ask for the password; give --password");
+    wish.authorization = "Basic " + encode_base64(command.user + ":" + password);
+  }
+  TopClient client(command, std::move(wish));
+  if (const auto opened = client.open_tls(); !opened) return top_failure(opened.error());
+
+  std::vector<EndpointAnswer> answers = client.ask();
+  Exit exit;
+  std::vector<EndpointAnswer> pages;
+  for (const EndpointAnswer& answer : answers) {
+    const std::string failure = failure_of(answer);
+    if (failure.empty()) pages.push_back(answer);
+    if (!failure.empty()) exit = {1, {}, exit.to_stderr + top_failure(failure).to_stderr};
+  }
+  if (command.is_once || pages.empty() || ::isatty(STDOUT_FILENO) == 0) {
+    if (command.writes_json) return {exit.status, top_json(answers), exit.to_stderr};
+    for (const ScreenLine& line : top_screen(pages, rows, SIZE_MAX)) exit.to_stdout += line.text + "\n";
+    return exit;
+  }
+  for (;; answers = client.ask()) {
+    draw(answers, rows);
+    client.pause();
+  }
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,235 @@
+"""The accounting and `metastore top` on real members: a runaway client, who may look, a lost quorum, a healing quota.
+
+Usage: accounting_test.py METASTORE"""
+
+import json
+import os
+import pty
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+from authority import Authority
+from http_client import HttpClient, b64, wait_until
+from servers import HOST, Cluster, Server, free_ports
+
+METASTORE = os.path.abspath(sys.argv[1])
+ROOT = {"Authorization": "Basic " + b64("root:pass:word")}
+HOSTILE = b"/\x1b[2J\x07<b>\n\xff\xc2\x9b%\x7f/"
+
+
+def top(*words, **variables):
+    done = subprocess.run([METASTORE, "top", *words], env=variables, capture_output=True, timeout=60, check=False)
+    return done.returncode, done.stdout.decode("ascii"), done.stderr.decode("ascii")
+
+
+def first_row(screen, heading):
+    return re.search(f"^{heading}.*\n(.*)", screen, re.M)[1]
+
+
+class Accounting(unittest.TestCase):
+    def serve(self, *flags, **more):
+        self.member = self.enterContext(Server(METASTORE, ["--bcrypt-cost=4", *flags], **more))
+        self.client = HttpClient(self, self.member.endpoint)
+
+    def page(self, target, headers=None, client=None):
+        status, body, _ = (client or self.client).request("GET", "/accounting/" + target, None, headers)
+        self.assertEqual(status, 200, body)
+        return json.loads(body)
+
+    def status(self, target, headers=None, client=None):
+        return (client or self.client).request("GET", "/accounting/" + target, None, headers)[0]
+
+    def screen(self, *words):
+        code, out, err = top(f"--endpoints={self.member.endpoint}", "--command-timeout=50s", "--dial-timeout=50s",
+                             *words)
+        self.assertEqual((code, err), (0, ""))
+        return out
+
+    def login(self, name, client=None):
+        token = (client or self.client).call("auth/authenticate", name=name, password="pass:word")["token"]
+        return {"Authorization": token}
+
+    def test_a_runaway_client_among_ten_is_named_first_and_the_quota_heals(self):
+        self.serve("--quota-backend-bytes=1000000", "--metrics-heaviest=2",
+                   environment={"METASTORE_AUTO_DISARM_NOSPACE": "true"})
+        names = [f"team{i}" for i in range(10)]
+        for name in names:
+            self.client.call("auth/user/add", name=name, password="pass:word")
+            self.client.call("auth/user/grant", user=name, role="root")
+        self.client.enable_auth("/ann/")
+        tokens = {name: self.login(name) for name in names}
+
+        def put(name, key):
+            return self.client.attempt("kv/put", {"key": b64(f"/apps/{name}/{key}"), "value": b64("v" * 2000)},
+                                       tokens[name])[0]
+        for name in names:
+            for key in range(8):
+                self.assertEqual(put(name, key), 200)
+        written = 8
+        while put("team6", written) == 200:
+            written += 1
+
+        screen = self.screen("--user=root:pass:word", "--window=5m")
+        self.assertIn("m1: leader, ALARM NOSPACE", screen)
+        self.assertRegex(first_row(screen, "LARGEST PREFIXES"), f"^/apps/team6/ +8\\d% +{written} ")
+        self.assertRegex(first_row(screen, "BUSIEST CLIENTS"), r"^team6 127\.")
+        self.assertRegex(first_row(screen, "BUSIEST PREFIXES"), "^/apps/team6/ ")
+        page, = json.loads(self.screen("--user=root", "--password=pass:word", "--window=5m", "-w", "json"))
+        self.assertEqual([(row["user"], row["requests"], row["errors"]) for row in page["clients"][:1]],
+                         [("team6", written + 1, 1)])
+        self.assertEqual({row["user"]: row["requests"] for row in page["clients"][1:] if row["user"] in names},
+                         {name: 8 for name in names if name != "team6"})
+        self.assertEqual(sum(row["live_bytes"] for row in page["largest"]) + 16384, page["cluster"]["size_bytes"])
+        self.assertRegex(self.member.log(), r'"alarm raised".*"largest-prefixes":"/apps/team6/ \(\d+ bytes\)'
+                                            r'(, /apps/team\d/ \(\d+ bytes\)){2}"')
+        metrics = self.client.request("GET", "/metrics")[1].decode()
+        self.assertIn(f'metastore_prefix_keys{{prefix="/apps/team6/"}} {written}\n', metrics)
+        self.assertEqual(metrics.count("\nmetastore_client_requests_per_minute{"), 2)
+
+        admin = HttpClient(self, self.member.endpoint, tokens["team0"])
+        deleted = admin.call("kv/deleterange", key=b64("/apps/team6/"), range_end=b64("/apps/team60"))
+        gone = self.page("keys?prefix=/apps/", ROOT)["children"][0]
+        self.assertEqual((gone["name"], gone["keys"], gone["live_bytes"]), ("/apps/team6/", 0, 0))
+        self.assertEqual(put("team1", "next"), 429)
+        admin.call("kv/compaction", revision=deleted["header"]["revision"])
+        wait_until(lambda: not self.page("cluster", ROOT)["alarms"])
+        self.assertEqual(put("team1", "next"), 200)
+
+    def test_levels_and_leases_are_paged_and_history_falls_with_a_compaction(self):
+        self.serve("--compaction-batch-limit=500")
+        for _ in range(2):
+            for part in range(25):
+                revision = self.client.put_all([f"/flat/{part}-{i}" for i in range(100)])
+        self.client.put_all(["/flat/big/one"], "v" * 50_000)
+        level = self.page("keys?prefix=/flat/&limit=10")
+        self.assertEqual((level["keys"], level["is_complete"], level["children"][0]["name"]),
+                         (2501, False, "/flat/big/"))
+        self.assertGreater(level["history_bytes"], 2500 * 30)
+        names, start = [], ""
+        while start is not None:
+            level = self.page(f"keys?prefix=/flat/&order=key&limit=500&from={start}")
+            names += [child["name"] for child in level["children"]]
+            start = level["next"]
+        self.assertEqual(names, self.client.keys("/flat/")[:-1] + ["/flat/big/"])
+        self.client.call("kv/compaction", revision=revision)
+        wait_until(lambda: not self.page("keys")["is_compacting"])
+        self.assertEqual(self.page("keys")["history_bytes"], 0)
+
+        for lease in (-255, 7, 16):
+            self.client.call("lease/grant", ID=lease, TTL=600)
+        self.client.call("kv/put", key=b64("held"), lease=7)
+        self.assertEqual(self.page("leases?limit=1")["leases"][0]["id"], "-ff")
+        self.assertEqual(self.page("leases?from=-fe&limit=1"), {
+            "count": 3, "next": "10", "leases": [{"id": "7", "ttl_seconds": 600, "keys": 1, "first_keys": ["held"]}]})
+        wait_until(lambda: sum(self.page("rates")["writes"]) == 52)
+        self.assertNotIn("metastore_prefix", self.client.request("GET", "/metrics")[1].decode())
+        for target in ("keys?limit=0", "keys?limit=501", "keys?prefix=%", "keys?order=age", "keys?from=a",
+                       "top?seconds=301", "cluster?x", "leases?from=g"):
+            self.assertEqual(self.status(target), 400, target)
+        self.assertEqual(self.status("none"), 404)
+        self.assertEqual(self.client.request("POST", "/accounting/top")[0], 405)
+
+    def test_a_watcher_that_does_not_read_is_named_with_its_lag(self):
+        self.serve("--limits=stream_credit_bytes=65536")
+        for prefix in ("/quiet/", "/busy/"):
+            stalled = self.client.open("GET", f"/keys/{prefix}?prefix&watch")
+            self.assertEqual(stalled.status, 200)
+
+        def lags():
+            self.client.put_all(["/busy/key"], "v" * 500_000)
+            return self.page("top")["watchers"][0]["lag_revisions"] >= 3
+        wait_until(lags)
+        self.assertEqual([(row["watchers"], row["slow_watchers"], row["key"]) for row in self.page("top")["watchers"]],
+                         [(1, 1, "/busy/"), (1, 0, "")])
+        self.assertRegex(first_row(self.screen(), "WATCHING CLIENTS"), r"^127\.\S+ +m1 +1 +1 +\d+ .* /busy/$")
+
+    def test_top_shows_any_bytes_as_text_and_refreshes_on_a_terminal(self):
+        self.serve("--name=m\x1b[1", name="m\x1b[1")
+        self.client.put_all([HOSTILE + b"key"], "v")
+        encoded = urllib.parse.quote(HOSTILE)
+        for words in ([], ["--prefix=/"], ["--prefix", encoded], ["-wjson"]):
+            screen = self.screen(*words)
+            self.assertIn(encoded, screen)
+            self.assertRegex(screen, r"\A[ -~\n]*\Z")
+        master, terminal = pty.openpty()
+        self.addCleanup(os.close, master)
+        with subprocess.Popen([METASTORE, "top", "--interval=10ms", "--command-timeout=50s", "--dial-timeout=50s"],
+                              stdout=terminal, env={"ETCDCTL_ENDPOINTS": self.member.endpoint}) as process:
+            self.addCleanup(process.kill)
+            os.close(terminal)
+            shown = os.read(master, 65536)
+            self.client.put_all(["/later/key"])
+            while b"/later/" not in shown:
+                shown += os.read(master, 65536)
+            process.terminate()
+        self.assertRegex(re.sub(rb"\x1b\[(H|1m|m|K|J)", b"", shown[:shown.rindex(b"\n")]), rb"\A[ -~\r\n]*\Z")
+
+    def test_top_says_what_is_wrong(self):
+        for words in (["--what"], ["--window=1h"], ["-w", "yaml"], ["--cert=x"], ["--endpoints=ftp://a:1"], ["--rows"]):
+            code, _, err = top(*words)
+            self.assertEqual((code, err.endswith("see 'metastore top --help'\n")), (2, True), err)
+        self.serve()
+        code, _, err = top(f"--endpoints={HOST}:{self.member.peer_port}", "--command-timeout=50s", "--dial-timeout=50s")
+        self.assertEqual((code, "this server has no accounting" in err), (1, True), err)
+
+    def test_only_root_may_look_by_token_password_or_certificate(self):
+        directory = tempfile.mkdtemp(prefix="metastore-accounting-")
+        self.addCleanup(shutil.rmtree, directory)
+        ca = Authority(directory)
+        for name in ("server", "root", "ann", "nobody"):
+            ca.issue(name)
+        ports = free_ports(4)
+        self.serve(f"--listen-client-urls=http://{HOST}:{ports[0]},https://{HOST}:{ports[2]}", *ca.flags("server"),
+                   "--client-cert-auth", "--trusted-ca-file=" + ca.path("ca.pem"),
+                   f"--listen-metrics-urls=http://{HOST}:{ports[3]}", ports=ports[:2])
+        self.assertEqual(self.status("top", ROOT), 200)
+        ann = self.client.enable_auth("/ann/")
+        callers = [({}, 401), (ann, 403), (self.login("root"), 200), ({"Authorization": "made.1"}, 401), (ROOT, 200)]
+        callers += [({"Authorization": "Basic " + b64(login)}, status) for login, status in (
+            ("ann:pass:word", 403), ("root:wrong", 401), ("none:pass:word", 401), (":", 401), ("root", 400))]
+        applied = self.page("cluster", ROOT)["applied_index"]
+        for target in ("top", "keys", "leases", "cluster", "rates"):
+            for headers, status in callers:
+                self.assertEqual(self.status(target, headers), status, (target, headers))
+        self.assertEqual(self.page("cluster", ROOT)["applied_index"], applied)
+        self.assertEqual(self.status("top", ROOT, HttpClient(self, f"{HOST}:{ports[3]}")), 404)
+        for name, complaint in (("root", ""), ("ann", "permission denied"), ("nobody", "permission denied")):
+            code, _, err = top(ETCDCTL_ENDPOINTS=f"{HOST}:{ports[2]}", ETCDCTL_CACERT=ca.path("ca.pem"),
+                               ETCDCTL_CERT=ca.path(f"{name}.pem"), ETCDCTL_KEY=ca.path(f"{name}.key"),
+                               ETCDCTL_DIAL_TIMEOUT="50s", ETCDCTL_COMMAND_TIMEOUT="50s")
+            self.assertEqual((code, complaint in err), (1 if complaint else 0, True), err)
+        root = HttpClient(self, self.member.endpoint, self.login("root"))
+        root.call("auth/user/changepw", name="root", password="another")
+        self.assertEqual([self.status("top", headers) for headers in (ROOT, root.headers)], [401, 401])
+
+    def test_the_pages_work_without_a_quorum_and_say_where_requests_wait(self):
+        with Cluster(METASTORE, arguments=["--bcrypt-cost=4"]) as cluster:
+            self.member = cluster.leader()
+            self.client = HttpClient(self, self.member.endpoint)
+            wait_until(lambda: self.client.attempt("auth/role/add", {"name": "first"})[0] == 200)
+            self.client.enable_auth("/ann/")
+            token = self.login("root")
+            screen = self.screen("--user=root:pass:word", "--cluster")
+            self.assertEqual(sorted(re.findall(r"^(m\d): ", screen, re.M)), ["m1", "m2", "m3"])
+            for other in cluster.members:
+                if other is not self.member:
+                    other.signal(signal.SIGSTOP)
+            status, _ = self.client.attempt("kv/put", {"key": b64("/stuck/key")}, token | {"grpc-timeout": "200m"})
+            self.assertEqual(status, 504)
+            slow, = [row for row in self.page("top?limit=100", token)["slowest"] if row["prefix"] == "/stuck/"]
+            self.assertEqual((slow["method"], slow["user"], slow["status"]), ("Put", "root", "DeadlineExceeded"))
+            self.assertEqual(sum(slow["waits_us"].values()), slow["time_us"])
+            self.assertEqual((slow["waits_us"]["apply"], slow["waits_us"]["answer"]), (0, 0))
+            wait_until(lambda: self.page("cluster", token)["leader_id"] is None)
+            self.assertIn("NO LEADER", self.screen("--user=root:pass:word"))
+            self.assertEqual(self.status("top", {"Authorization": "Basic " + b64("root:wrong")}), 401)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)
