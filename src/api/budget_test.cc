@@ -270,18 +270,50 @@ TEST_CASE("a slow reader is not closed, although it holds more than the budget")
   }
 }
 
-TEST_CASE("at eight times the budget the largest holder is closed at once") {
+TEST_CASE("far beyond the budget the replica is told to wait, and no reader is closed") {
   SmallMember member;
   for (int i = 0; i < 2; ++i) {
     TestClient& client = member.client();
     client.http2.call(put, Bytes(), std::nullopt);
     member.send(client);
   }
-  member.answer(RequestId(1), filler(budget_bytes * 3));
-  member.answer(RequestId(2), filler(budget_bytes * 6));
+  member.answer(RequestId(1), filler(budget_bytes * 2));
   member.loop.settle();
+  CHECK(member.inbox.stream_events.empty());
+  member.answer(RequestId(2), filler(budget_bytes * 7));
+  member.loop.settle();
+  CHECK(member.inbox.stream_events == std::vector<Event>{AnswersBackedUp{true}});
+  member.clients.back()->exchange();
+  CHECK(successes(*member.clients.back()) == 1);
+  CHECK(member.inbox.stream_events == std::vector<Event>{AnswersBackedUp{true}, AnswersBackedUp{false}});
   CHECK(!member.clients.front()->socket.destroyed);
-  CHECK(member.clients.back()->socket.destroyed);
+}
+
+TEST_CASE("a crowd of large requests gets a status before its first parts overflow, and no connection is closed") {
+  SmallMember member;
+  for (int i = 0; i < 400; ++i) {
+    TestClient& client = member.client();
+    client.http2.call(put, filler(100'000), std::nullopt);
+    client.exchange();
+  }
+  CHECK(member.held(Pool::requests) < 6 * budget_bytes);
+  CHECK(member.clients.back()->results.at(0).code == StatusCode::unavailable);
+  CHECK(std::ranges::none_of(member.clients, [](const auto& client) { return client->socket.destroyed; }));
+  const std::size_t served = member.inbox.requests.size();
+  TestClient& small = member.client();
+  small.http2.call(put, Bytes(), std::nullopt);
+  member.send(small);
+  CHECK(member.inbox.requests.size() == served + 1);
+}
+
+TEST_CASE("the replica is told when a list is canceled") {
+  SmallMember member;
+  TestClient& client = member.client();
+  client.http2.call(put, Bytes(), std::nullopt);
+  client.http2.call(range, key(), std::nullopt);
+  client.exchange();
+  client.socket.user->on_closed();
+  CHECK(member.inbox.stream_events == std::vector<Event>{RequestCanceled{RequestId(2)}});
 }
 
 TEST_CASE("past the limits new calls are refused with a status, and a small client is still served") {
@@ -321,7 +353,7 @@ TEST_CASE("while the replica has many requests, a connection that sends much is 
     member.answer_all(0);
     client.exchange();
   }
-  CHECK(successes(client) == 28);
+  CHECK(successes(client) == 31);
 }
 
 TEST_CASE("probes are answered at the limit of connections, and make room for each other") {

@@ -63,6 +63,7 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     return false;
   }
   call.request_bytes = request.size();
+  call.is_submitted = true;
   if (may_be_read(call.method)) call.repeatable = {request, credentials};
   const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
   if (!lacks_leader) {
@@ -169,6 +170,7 @@ void CallTable::cancel(RequestId id) {
     if (call.account != nullptr) call.account->remove(Pool::answers, call.answer_bytes);
     call.sink = nullptr;
     call.account = nullptr;
+    if (may_be_read(call.method) && call.is_submitted) inbox_.post(RequestCanceled{id});
     return;
   }
   const Call stream = std::move(streams_.extract(found).mapped());
@@ -205,6 +207,12 @@ void CallTable::postpone(RequestId id, std::uint64_t answer_bytes) {
   call.account->postponed_bytes += call.repeatable->size();
   call.account->postponed_reads.push_back(id);
   call.account->wait_for(Pool::answers);
+}
+
+void CallTable::report_backlog() {
+  // It ends well below its beginning, because each change makes the replica look at all streams.
+  const bool is_on = budget_.holds_multiple(Pool::answers, is_backed_up_ ? overflow_multiple - 1 : overflow_multiple);
+  if (std::exchange(is_backed_up_, is_on) != is_on) inbox_.post(AnswersBackedUp{is_on});
 }
 
 std::uint64_t CallTable::use_room(Account& account) {

@@ -90,6 +90,8 @@ class CallTable final : private port::Task {
   void on_drained(const StreamDrained& event);
   /// Goes on with one call of the connection that waits for room for its answer. Returns the room that it takes.
   std::uint64_t use_room(Account& account);
+  /// Tells the replica when answers back up, and when that is over.
+  void report_backlog();
 
   /// The client no longer wants an answer.
   void cancel(RequestId id);
@@ -113,6 +115,7 @@ class CallTable final : private port::Task {
     kv::Method method = kv::Method::range;
     bool require_leader = false;
     bool is_counted = true;
+    bool is_submitted = false;
     bool is_open = false;   ///< A stream that the replica knows.
     bool is_ended = false;  ///< It keeps its place until those before it have ended.
     Instant deadline = {};
@@ -182,6 +185,7 @@ class CallTable final : private port::Task {
   absl::btree_map<RequestId, RequestId> repeated_;  ///< The current id of each read that is made again, by its first.
   std::vector<Reply> refused_;
   std::vector<Held> held_;
+  bool is_backed_up_ = false;  ///< As the replica was last told.
 };
 
 }  // namespace metastore::api

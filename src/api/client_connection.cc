@@ -218,8 +218,9 @@ void ClientConnection::update_account() {
 }
 
 void ClientConnection::update_reading() {
-  const bool is_paused =
-      has_unread() || visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
+  // A little is read ahead, so that the end of a connection is seen before its requests have had their turn.
+  const bool is_paused = unread_.appended_bytes() >= options_.limits.turn_read_bytes ||
+                         visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
   if (is_paused == is_reading_paused_) return;
   is_reading_paused_ = is_paused;
   connection_->pause_reading(is_paused);

@@ -33,6 +33,8 @@ class UnreadBytes {
   void clear();
   bool empty() const { return bytes_.empty(); }
   std::size_t size() const { return bytes_.size() - at_; }
+  /// All that came since it was last empty.
+  std::size_t appended_bytes() const { return bytes_.size(); }
   std::size_t held_bytes() const { return bytes_.capacity(); }
   void free_if_empty() {
     if (empty()) bytes_.shrink_to_fit();

@@ -39,13 +39,12 @@ TEST_CASE("many calls at once on one connection are spread over turns, and do no
   ask();
   REQUIRE(member.inbox.requests.size() == 12);
   CHECK(member.inbox.requests[11].message.view() == "small");
+  // The first calls have used up the share of this turn.
   member.loop.turn();
-  CHECK(flood.socket.paused);
-  CHECK(!small.socket.paused);
+  member.loop.turn();
   CHECK(member.inbox.requests.size() == 22);
   member.loop.turn();
   CHECK(member.inbox.requests.size() == 27);
-  CHECK(!flood.socket.paused);
   for (std::uint64_t id = 1; id <= 27; ++id) member.answer(RequestId(id), Bytes::copy_of("answer"));
   flood.exchange();
   small.exchange();
@@ -109,16 +108,15 @@ TEST_CASE("the others rest while a small request is under way, but for no more t
       const auto share = scheduler.share_of_front(false);
       rested_us += share.has_value() ? 0 : 10;
       if (!share.has_value()) continue;
-      REQUIRE(*share == limits.light_read_bytes);
+      REQUIRE(*share <= limits.light_read_bytes);
       REQUIRE(scheduler.share_of_front(true) == limits.turn_read_bytes);
       scheduler.charge(*share);
     }
     return (rested_us + 2'500) / 5'000;
   };
   CHECK(rested_percent(1'000, 50) == 15);
-  CHECK(rested_percent(5'000, 400) == 10);
-  // The first 4 ms of rest were saved before.
-  CHECK(rested_percent(500, 450) == 51);
+  CHECK(rested_percent(5'000, 400) == 7);
+  CHECK(rested_percent(500, 450) == 50);
 }
 
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {
@@ -133,6 +131,16 @@ TEST_CASE("large requests are all read once small ones stop, and dropped if thei
     crowd.member.loop.advance(Duration::seconds(1));
     CHECK(crowd.requests() == before);
   }
+}
+
+TEST_CASE("a connection that waits for its turn is read ahead a little, so that its end is seen") {
+  Crowd crowd(true, 1);
+  TestClient brief(crowd.member);
+  for (int i = 0; i < 40; ++i) brief.http2.call(range, Bytes::copy_of(std::string(1'000, 'b')), std::nullopt);
+  brief.socket.user->on_bytes(brief.output());
+  crowd.member.loop.turn();
+  CHECK(crowd.floods.front()->socket.paused);
+  CHECK(!brief.socket.paused);
 }
 
 TEST_CASE("a new client is served soon although many others have more to read") {

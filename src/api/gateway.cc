@@ -67,6 +67,7 @@ void Gateway::run() {
   read_waiting();
   flush_all();
   hand_out_room();
+  calls_.report_backlog();
   stalled_.watch();
 }
 

@@ -33,6 +33,9 @@ enum class Pool : std::uint8_t {
 inline constexpr std::array<Pool, 4> all_pools = {Pool::requests, Pool::reserved, Pool::answers, Pool::writes};
 /// Whether the pool can grow although it is full. The others are exceeded by one request or answer at most.
 inline bool is_open_ended(Pool pool) { return pool == Pool::requests || pool == Pool::answers; }
+/// With this multiple of such a pool in use, it stops growing: the replica sends only small answers, and only small
+/// requests of connections that hold little are taken.
+inline constexpr std::uint64_t overflow_multiple = 4;
 
 template <typename T>
 class PerPool {
@@ -62,6 +65,7 @@ class MemoryBudget {
     return bytes_[pool] < bytes_max_[pool] && !(pool == Pool::reserved && is_engine_behind);
   }
   bool is_half_full(Pool pool) const { return bytes_[pool] >= bytes_max_[pool] / 2; }
+  bool holds_multiple(Pool pool, std::uint64_t multiple) const { return bytes_[pool] / multiple >= bytes_max_[pool]; }
   /// Whether a connection may keep buffers that it does not use now. They count in Pool::requests.
   bool allows_spare_buffers() const { return bytes_[Pool::requests] < bytes_max_[Pool::requests] / 16; }
   /// Whether clients wait or are refused because of what others hold.

@@ -3,19 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/quiet_time.h"
+
 namespace metastore::api {
 namespace {
 
 /// After a small request its client is expected to send the next one within this time. Meanwhile other connections are
 /// read in small pieces, because the next small request waits for the last piece.
 constexpr Duration interactive_time = Duration::milliseconds(10);
+/// The size of those pieces.
+constexpr std::uint64_t yielding_share_bytes = 1'024;
 /// After a small request the others rest until it is answered, so that it has the loop to itself, but no longer than
 /// this.
 constexpr Duration rest_time_max = Duration::milliseconds(2);
 /// The rest ends this long after the answer, because the next request may follow at once.
-constexpr Duration rest_after_answer = Duration::microseconds(100);
-/// Rest that small requests have not used is saved up to this much.
-constexpr Duration saved_rest_max = Duration::milliseconds(4);
+constexpr Duration rest_after_answer = Duration::microseconds(250);
 /// The others rest only after so many bytes without a pause. So the first request of a new client does not wait.
 constexpr std::uint64_t short_burst_bytes = 32'768;
 
@@ -28,19 +30,13 @@ bool ReadScheduler::admits(std::uint64_t connection, bool has_asked, std::uint64
     return true;
   }
   if (connection != interactive_.connection) interactive_ = {.connection = connection, .others_at = interactive_.at};
-  const Duration passed = now - std::max(std::exchange(interactive_.at, now), interactive_.others_at);
-  const auto percent = static_cast<std::int64_t>(std::min<std::uint64_t>(limits_.light_share_percent, 90));
-  saved_rest_ = std::min(saved_rest_max, saved_rest_ + std::min(passed, interactive_time) * percent / 100);
-  const Instant from = std::max(now, rest_until_);
-  rest_until_ = std::min(now + rest_time_max, from + saved_rest_);
-  saved_rest_ = saved_rest_ - (rest_until_ - from);
+  interactive_.at = now;
+  rest_until_ = now + rest_time_max;
   return true;
 }
 
 void ReadScheduler::on_answered(std::uint64_t connection, Instant now) {
-  const Instant end = now + rest_after_answer;
-  if (connection != interactive_.connection || end >= rest_until_) return;
-  saved_rest_ = saved_rest_ + (std::exchange(rest_until_, end) - end);
+  if (connection == interactive_.connection) rest_until_ = std::min(rest_until_, now + rest_after_answer);
 }
 
 bool ReadScheduler::yields(std::uint64_t connection, Instant now) const {
@@ -66,13 +62,11 @@ void ReadScheduler::pop_front() {
 
 std::optional<std::uint64_t> ReadScheduler::share_of_front(bool is_in_large_request) {
   const bool must_yield = yields(front(), now_);
-  if (must_yield && now_ < rest_until_ && burst_bytes_ > short_burst_bytes) {
-    next_turn_at_ = rest_until_;
-    return std::nullopt;
-  }
+  if (must_yield && burst_bytes_ > short_burst_bytes) next_turn_at_ = rest_end(now_, rest_until_, limits_);
+  if (next_turn_at_ > now_) return std::nullopt;
   // The bytes of a large request are only copied, which costs far less than as many bytes of small ones.
   const std::uint64_t bytes_max = must_yield && !is_in_large_request
-                                      ? std::min(limits_.light_read_bytes, limits_.turn_read_bytes)
+                                      ? std::min(yielding_share_bytes, limits_.turn_read_bytes)
                                       : limits_.turn_read_bytes;
   if (read_bytes_ >= bytes_max) return std::nullopt;
   return bytes_max - read_bytes_;

@@ -1,6 +1,6 @@
 // Decides which connections are read from, and how much, in a turn of the loop. Small requests are served before large
 // ones: bytes of a client that sends little are looked at as they arrive, everything else waits for its share of a
-// turn. The others also rest while a small request is under way, but never for more than a share of the time. It
+// turn. The others also rest while a small request is under way, but only in the quiet time (quiet_time.h). It
 // sees connections as numbers and reads no bytes itself.
 #ifndef METASTORE_API_READ_SCHEDULER_H_
 #define METASTORE_API_READ_SCHEDULER_H_
@@ -64,8 +64,7 @@ class ReadScheduler {
   std::deque<std::uint64_t> remaining_;
   bool arrived_is_next_ = true;
   std::uint64_t admitted_bytes_ = 0;  ///< Since the last turn, without small requests.
-  Instant rest_until_;                ///< When those that yield may be read from again.
-  Duration saved_rest_;               ///< It grows by the share of small requests in the time that passes.
+  Instant rest_until_;                ///< Until then a small request counts as under way.
   Instant shared_at_;                 ///< Of the last share.
   std::uint64_t burst_bytes_ = 0;     ///< Of the shares since the last pause.
 

@@ -13,7 +13,8 @@ constexpr std::uint64_t stalled_parts = 4;
 /// With this multiple of a pool in use, the stall time is divided by the next number.
 constexpr std::uint64_t hurry_multiple = 2;
 constexpr std::int64_t hurry_divisor = 8;
-/// With this multiple of a pool in use, the largest holder is closed at once.
+/// Calls are refused long before requests take this multiple of their pool. Only unfinished headers and frames on
+/// thousands of connections get there. The largest holder is then closed at once.
 constexpr std::uint64_t ceiling_multiple = 8;
 
 }  // namespace
@@ -31,16 +32,12 @@ void StalledClients::watch() {
     looked_at_ = loop_.now();
     loop_.run_at(*this, looked_at_ + look_interval);
   }
-  for (const Pool pool : all_pools) {
-    if (!is_open_ended(pool) || budget_.bytes(pool) / ceiling_multiple < budget_.bytes_max(pool)) continue;
-    const auto holds_less = [pool](const auto& a, const auto& b) {
-      return a.second->account().bytes(pool) < b.second->account().bytes(pool);
-    };
-    const auto largest = std::ranges::max_element(connections_, holds_less);
-    if (largest == connections_.end() || largest->second->account().bytes(pool) == 0) continue;
-    largest->second->evict(&Limits::clients_bytes_max,
-                           "closed: it holds the most, and all clients hold eight times the limit");
-  }
+  if (!budget_.holds_multiple(Pool::requests, ceiling_multiple)) return;
+  const auto held = [](const auto& entry) { return entry.second->account().bytes(Pool::requests); };
+  const auto largest = std::ranges::max_element(connections_, {}, held);
+  if (largest == connections_.end() || held(*largest) == 0) return;
+  largest->second->evict(&Limits::clients_bytes_max,
+                         "closed: it holds the most, and unfinished requests take eight times the limit");
 }
 
 void StalledClients::run() {
@@ -48,7 +45,7 @@ void StalledClients::run() {
   const Instant previous = std::exchange(looked_at_, Instant::never());
   for (const Pool pool : all_pools) {
     if (!budget_.is_needed(pool)) continue;
-    const bool hurries = is_open_ended(pool) && budget_.bytes(pool) / hurry_multiple >= budget_.bytes_max(pool);
+    const bool hurries = is_open_ended(pool) && budget_.holds_multiple(pool, hurry_multiple);
     close_largest(pool, previous - stall_time_ / (hurries ? hurry_divisor : 1),
                   budget_.bytes_max(pool) / stalled_parts);
   }

@@ -2,8 +2,7 @@
 // reset. While the budget has room, a client may pause for as long as it likes.
 //
 // A pool can be exceeded, by the answers of writes and by the credit that streams already have. The further it is
-// exceeded, the shorter is the pause that counts as a stall. Only to keep the process alive, far beyond the budget, is
-// a connection closed that still makes progress.
+// exceeded, the shorter is the pause that counts as a stall.
 #ifndef METASTORE_API_STALLED_CLIENTS_H_
 #define METASTORE_API_STALLED_CLIENTS_H_
 

@@ -209,6 +209,27 @@ TEST_CASE("a snapshot ends when too many erases wait for it") {
   CHECK(rig.stored_records() == 12);
 }
 
+TEST_CASE("of two snapshots only the older one ends, and the newer one has no compacted records") {
+  Rig rig({.pinned_bytes_max = 12'000});
+  rig.open(RequestId(2));
+  rig.ask(kv::Method::delete_range, texts("k3"));
+  rig.write_on();
+  rig.compact();
+  const std::uint64_t hash = rig.replica->store().hash();
+  rig.open();
+  CHECK(rig.stored_records() == 22);
+  CHECK(rig.ends.empty());
+  rig.ask(kv::Method::delete_range, texts("k5", "k8"));
+  rig.write_on();
+  rig.compact();
+  CHECK(rig.ends.at(RequestId(2)) == ErrorCode::compacted);
+  rig.write_on();
+  CHECK(rig.stored_records() == 15);
+  REQUIRE(!rig.read_to_end());
+  CHECK(load_bytes(rig.file).value().state->store().hash() == hash);
+  CHECK(rig.file.find("k3") == std::string::npos);
+}
+
 TEST_CASE("calls beyond the limit are refused until a client leaves") {
   Rig rig({.backups_max = 1});
   rig.open(RequestId(2));

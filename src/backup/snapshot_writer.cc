@@ -131,6 +131,8 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
   add_buckets(writer_, small_buckets(image));
   revision_ = image.applier->store().current_revision();
+  left_out_ = CompactedRows(image.applier->store().compact_revision());
+  is_surveying_ = left_out_.compacted() != mvcc::never_compacted;
   counter_ = writer_;
   counter_->count_only();
   return Done{};
@@ -138,11 +140,17 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
 
 StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
   const mvcc::RevisionPair revision = *decode_revision(key);
-  wants_more_ = revision.main <= *revision_ && bytes_left_ > 0;
-  next_key_ = revision.main <= *revision_ && bytes_left_ == 0 ? key : "";
+  const bool is_in_pass = revision.main <= (is_surveying_ ? left_out_.compacted() : *revision_);
+  wants_more_ = is_in_pass && bytes_left_ > 0;
+  next_key_ = is_in_pass && bytes_left_ == 0 ? key : "";
   if (!wants_more_) return Done{};
   bytes_left_ -= std::min(bytes_left_, key.size() + value.size());
-  add_change(counter_ ? *counter_ : writer_, revision, value.front() == 1, value.substr(1));
+  const bool is_tombstone = value.front() == 1;
+  if (is_surveying_) {
+    left_out_.add(revision, is_tombstone, value.substr(1));
+  } else if (!left_out_.contains(revision)) {
+    add_change(counter_ ? *counter_ : writer_, revision, is_tombstone, value.substr(1));
+  }
   return Done{};
 }
 
@@ -153,10 +161,17 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
   bytes_left_ = std::max<std::size_t>(bytes, 1);
   wants_more_ = true;
   if (const StorageStatus status = engine.read(Table::records, *this); !status) return status.error();
+  // The row at which the last slice stopped may have been erased, and with it all that followed.
+  if (wants_more_) next_key_.clear();
   const bool is_pass_over = next_key_.empty();
   const bool is_last = is_pass_over && !counter_.has_value();
 
   Slice slice;
+  if (is_surveying_) {
+    is_surveying_ = !is_pass_over;
+    if (is_pass_over) left_out_.finish();
+    return slice;
+  }
   if (counter_.has_value()) {
     if (!is_pass_over) return slice;
     counter_->end_bucket(buckets::key);

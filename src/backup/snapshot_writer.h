@@ -1,6 +1,7 @@
 // Turns the rows of an engine into etcd's snapshot file, slice by slice, while checkpoints go on. The first call copies
-// the small tables and fixes the revision. The records up to that revision are then read twice: for the size of the
-// file, which stands in its first page, and for the pages. So no record may be erased until the last call.
+// the small tables and fixes the revision. A first pass finds the compacted records, which are left out. The others are
+// read twice more: for the size of the file, which stands in its first page, and for the pages. So none of those may be
+// erased until the last call.
 #ifndef METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 #define METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 
@@ -11,6 +12,7 @@
 #include <string>
 
 #include "backup/bolt_writer.h"
+#include "backup/compacted_rows.h"
 #include "backup/sha256.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -42,8 +44,10 @@ class SnapshotWriter final : private port::RowVisitor {
   bool wants_more() const override { return wants_more_; }
 
   std::optional<Revision> revision_;  ///< None before the first call.
+  CompactedRows left_out_;
+  bool is_surveying_ = false;  ///< In the first pass.
   BoltWriter writer_;
-  std::optional<BoltWriter> counter_;  ///< Takes the records in the first pass.
+  std::optional<BoltWriter> counter_;  ///< Takes the records in the second pass.
   std::string next_key_;               ///< Where the pass continues; empty at its beginning and end.
   std::size_t bytes_left_ = 0;         ///< In this slice.
   bool wants_more_ = true;

@@ -15,9 +15,9 @@ void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, R
   // More leave than come, but not all at once, so that no checkpoint takes long.
   const std::uint64_t bytes_max = checkpoint.erases_bytes + (1 << 18);
   std::string erases;
-  for (; !batches_.empty() && checkpoint.erases != Erases::must_wait; batches_.pop_front()) {
+  for (; !batches_.empty(); batches_.pop_front()) {
     const Batch& first = batches_.front();
-    if (checkpoint.erases == Erases::may_wait && (first.compacted > unneeded || erases.size() > bytes_max)) break;
+    if (first.compacted > unneeded || erases.size() > bytes_max) break;
     erases += first.rows;
     weight_ -= first.weight;
     released_ = first.compacted;

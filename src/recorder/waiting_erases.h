@@ -14,7 +14,7 @@ namespace metastore::recorder {
 class WaitingErases {
  public:
   /// Takes the erases out of `checkpoint`, which was just taken of `store`. Puts in some of those that compactions up
-  /// to `unneeded` have caused, or all that are due.
+  /// to `unneeded` have caused.
   void exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded);
   /// A snapshot replaces the store and the engine's file.
   void clear() { *this = {}; }

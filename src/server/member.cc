@@ -325,6 +325,9 @@ bool LocalMember::is_learner() const { return replica().status().is_learner; }
 
 bool LocalMember::is_engine_behind() const {
   const Limits& limits = replica().config().limits;
+  // Entries pile up behind a large one. At the limit, even small requests would be refused.
+  const std::uint64_t unapplied = replica().raft().last_index().value() - replica().progress().applied.value();
+  if (replica().applier().is_half_applied() && unapplied > limits.unapplied_entries_max / 2) return true;
   // Fewer changes than checkpoint_bytes wait for the interval, and not for the engine.
   return replica().store().unsaved_bytes() > std::max(limits.checkpoint_waiting_bytes_max / 2, limits.checkpoint_bytes);
 }

@@ -152,19 +152,21 @@ class OneMember(unittest.TestCase):
         server.terminate()
         self.assertLess(len(contents(ring_of(server))), 64 * events)
 
-    def test_backups_and_defragment_do_not_keep_compacted_records(self):
-        for words in ("snapshot", "save", str(self.folder / "backup")), ("defrag",):
-            server = self.start()
-            self.load(5_000)
-            server.terminate()
-            server.start()
-            self.compact()
-            ctl(server, *words)
-            copy = self.folder / "backup" if len(words) > 1 else Path(server.data_directory, "member/db/data.mdb")
-            self.assertLess(copy.stat().st_size, 200_000)
-            self.http.put_all(["after"])
-            server.terminate()
-            self.assertIn("after", keys_in(server.data_directory))
+    def test_backups_and_defragment_keep_the_history_and_a_backup_has_none_of_it(self):
+        server = self.start()
+        self.http.put_all(["first"])
+        self.load(5_000)
+        server.terminate()
+        server.start()
+        self.compact()
+        ctl(server, "snapshot", "save", str(self.folder / "backup"))
+        self.assertLess((self.folder / "backup").stat().st_size, 200_000)
+        ctl(server, "defrag")
+        self.http.put_all(["after"])
+        server.terminate()
+        output = replay(server.data_directory)
+        self.assertNotIn("skipped", output)
+        self.assertEqual(output.count("anchor of m1"), 2)
 
     def test_a_signal_and_an_alarm_keep_the_trace_of_a_running_member(self):
         server = self.start()

@@ -166,8 +166,8 @@ class Http2Session {
   void send_response(Stream& stream, const ResponseParts& parts);
 
   // In http2_session_room.cc.
-  /// Refuses the call if the budget has no room for it. False then.
-  bool admit(Stream& stream);
+  /// Refuses the call if the budget has no room for it. False then. `request_bytes`: 0 if not known yet.
+  bool admit(Stream& stream, std::uint64_t request_bytes = 0);
   /// `bytes` of a body were taken. Lets the client send more, unless the request must wait for room.
   void pace(Stream& stream, std::uint64_t bytes);
   std::uint64_t expected_bytes(const Stream& stream) const;

@@ -19,14 +19,17 @@ constexpr std::uint64_t window_before_settings = 65'535;
 
 }  // namespace
 
-bool Http2Session::admit(Stream& stream) {
+bool Http2Session::admit(Stream& stream, std::uint64_t request_bytes) {
   const bool begins_streaming = !stream.is_http && stream.is_stream() && !stream.is_counted;
   if (begins_streaming && account_.open_stream()) {
     stream.is_counted = true;
     ++streaming_calls_;
     return true;
   }
-  if (!begins_streaming && account_.has_room(Pool::requests)) return true;
+  const MemoryBudget& budget = account_.budget();
+  const bool is_too_large =
+      budget.holds_multiple(Pool::requests, overflow_multiple) && budget.is_large_request(request_bytes);
+  if (!begins_streaming && !is_too_large && account_.has_room(Pool::requests)) return true;
   const Limit limit = begins_streaming ? &Limits::streams_max : &Limits::clients_bytes_max;
   account_.report(limit, "a call is refused");
   // Clients repeat a watch or a read after Unavailable, and give up after other codes.
@@ -50,7 +53,7 @@ std::uint64_t Http2Session::expected_bytes(const Stream& stream) const {
 void Http2Session::pace(Stream& stream, std::uint64_t bytes) {
   stream.unacknowledged_bytes += bytes;
   const std::uint64_t expected = stream.reserved_bytes > 0 ? 0 : expected_bytes(stream);
-  if (expected > 0 && !admit(stream)) return;
+  if (expected > 0 && !admit(stream, expected)) return;
   if (!account_.budget().is_large_request(expected)) return open_window(stream);
   if (without_room_.empty() && account_.has_room(Pool::reserved)) return reserve(stream);
   // Now it is not the client that leaves the request unfinished.

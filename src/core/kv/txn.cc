@@ -60,14 +60,17 @@ void let_go(const State& state, Record previous) {
 
 }  // namespace
 
-std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request) {
+std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request, std::uint64_t enough) {
   std::uint64_t keys = 0;
   for (const Compare& compare : request.compare) {
     if (!compare.range.is_single()) keys += store.count(compare.range, store.current_revision());
+    if (keys > enough) return keys;
   }
   for (const std::vector<Operation>* branch : {&request.success, &request.failure}) {
     for (const Operation& operation : *branch) {
-      if (const auto* nested = get_if<TxnRequest>(&operation.request)) keys += keys_to_compare(store, *nested);
+      if (const auto* nested = get_if<TxnRequest>(&operation.request))
+        keys += keys_to_compare(store, *nested, enough - keys);
+      if (keys > enough) return keys;
     }
   }
   return keys;

@@ -32,8 +32,9 @@ struct State {
   std::uint64_t& work_bytes;
 };
 
-/// The number of keys that the comparisons of both branches would look at now, at most. Counting is cheap.
-std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request);
+/// The number of keys that the comparisons of both branches would look at now, at most. Counting is cheap, and
+/// ends once the number exceeds `enough`.
+std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request, std::uint64_t enough = UINT64_MAX);
 
 /// Errors: lease_not_found, key_not_found.
 Result<PutResponse> put(const State& state, const PutRequest& request);

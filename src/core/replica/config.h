@@ -50,7 +50,7 @@ struct Config {
   Duration election_timeout = Duration::milliseconds(1000);
   bool pre_vote = true;
   bool has_engine = true;    ///< False: checkpoints are discarded (--engine=memory).
-  bool erases_wait = false;  ///< The flight recorder may delay erases (see Erases).
+  bool erases_wait = false;  ///< The flight recorder may delay erases (see Checkpoint).
   bool is_redacted = false;  ///< In a replay with other values: hashes of the original state cannot match.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.

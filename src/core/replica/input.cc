@@ -24,6 +24,12 @@ struct EventDescriber {
     return stream(event.id) + ": " + std::to_string(event.bytes) + " bytes drained";
   }
   std::string operator()(const StreamClosed& event) { return stream(event.id) + " closed"; }
+  std::string operator()(const RequestCanceled& event) {
+    return "request #" + std::to_string(event.id.value()) + " canceled";
+  }
+  std::string operator()(const AnswersBackedUp& event) {
+    return event.is_on ? "answers back up" : "answers flow again";
+  }
   std::string operator()(const CheckpointWritten& event) {
     return "checkpoint written up to entry " + std::to_string(event.applied_index.value());
   }

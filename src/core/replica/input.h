@@ -117,6 +117,21 @@ struct StreamClosed {
   METASTORE_FIELDS(id);
 };
 
+/// The client no longer waits for this unary call. The call still gets its reply, which may now be deadline_exceeded.
+struct RequestCanceled {
+  RequestId id;
+  bool operator==(const RequestCanceled&) const = default;
+  METASTORE_FIELDS(id);
+};
+
+/// While this is on, the host holds too many answers that clients have not taken. Watchers and large answers then wait,
+/// even if they have credit.
+struct AnswersBackedUp {
+  bool is_on = false;
+  bool operator==(const AnswersBackedUp&) const = default;
+  METASTORE_FIELDS(is_on);
+};
+
 /// The checkpoint up to `applied_index` is durable in the engine.
 struct CheckpointWritten {
   LogIndex applied_index;
@@ -175,7 +190,8 @@ struct BatchEnded {
 
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
-                      PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead>;
+                      PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
+                      RequestCanceled, AnswersBackedUp>;
 
 struct Input {
   Instant now;

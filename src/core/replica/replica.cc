@@ -8,34 +8,9 @@
 #include "core/base/overloaded.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
-#include "core/replica/requests/responses.h"
+#include "core/replica/reply_cost.h"
 
 namespace metastore {
-namespace {
-
-/// Measures how much of a step's budget was used since its construction, in bytes of replies or their equivalent.
-class ReplyCost {
- public:
-  ReplyCost(const Effects& effects, const kv::Applier& applier)
-      : effects_(effects), applier_(applier), replies_(effects.replies.size()), work_bytes_(applier.work_bytes()) {}
-
-  std::uint64_t bytes() const {
-    // Each request costs something, even if its reply is empty.
-    std::uint64_t cost = 64 + applier_.work_bytes() - work_bytes_;
-    for (std::size_t i = replies_; i < effects_.replies.size(); ++i) {
-      if (const auto* reply = get_if<Bytes>(&effects_.replies[i].result)) cost += reply->size();
-    }
-    return cost;
-  }
-
- private:
-  const Effects& effects_;
-  const kv::Applier& applier_;
-  const std::size_t replies_;
-  const std::uint64_t work_bytes_;
-};
-
-}  // namespace
 
 Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
     : checkpoints(state),
@@ -43,7 +18,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       leader(state, calls),
       changes(state, calls),
       proposals(state, calls, changes, checkpoints),
-      large_transactions(calls.waiting),
+      large_transactions(state, calls.waiting),
       leader_calls(state, calls),
       logins(state, calls, proposals),
       leases(state, calls, leader_calls),
@@ -89,6 +64,11 @@ void Replica::step(const Input& input, Effects& effects) {
         parts_.backups.on_drained(event);
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
+      [&](const RequestCanceled& event) { calls_.cancel(event.id, effects); },
+      [&](const AnswersBackedUp& event) {
+        calls_.watches.pause(event.is_on);
+        calls_.large_answers.pause(event.is_on);
+      },
       [&](const CheckpointWritten& event) { parts_.checkpoints.on_written(event.applied_index); },
       [&](const Defragmented& event) { parts_.defragmentation.on_done(now, event, effects); },
       [&](const PeerConnected& event) {
@@ -123,10 +103,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
   parts_.proposals.repeat_forward(now);
-  // A large transaction goes on when its call has timed out, and the next one must still wait for it.
-  if (!state_.applier->is_half_applied()) {
-    auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at());
-    if (taken.has_value()) parts_.proposals.append(now, *std::move(taken), effects);
+  if (auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at())) {
+    parts_.proposals.append(now, *std::move(taken), effects);
   }
   parts_.compactions.propose_if_due(now, effects);
   parts_.space.run(now, effects);
@@ -155,6 +133,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leases.answer_keep_alives(now, effects);
   parts_.key_hashes.run(effects);
   parts_.transfers.answer_finished(effects);
+  calls_.expire_canceled(now, effects);
   refuse_late(now, effects);
   for (const RequestId id : calls_.streams.expired(now)) {
     calls_.end_stream(id, ErrorCode::deadline_exceeded, effects);
@@ -173,8 +152,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
 Instant Replica::wake_at(Instant now) const {
   const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
-  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || calls_.large_answers.has_more() ||
-      !admitted_.empty()) {
+  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || !admitted_.empty()) {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
@@ -297,111 +275,6 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
                                 {"bytes", kv::size_in_use(*state_.applier)}}});
 }
 
-void Replica::take_confirmed_reads() {
-  for (Read& read : calls_.reads.take_ready(state_.applied_index)) {
-    if (read.is_barrier) {
-      admitted_.push_back(read.key);
-      continue;
-    }
-    if (read.request.method() == kv::Method::lease_keep_alive) {
-      if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
-      continue;
-    }
-    calls_.reads.serve_later(std::move(read));
-  }
-  if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
-  calls_.reads.take_early([&](const Read& read) {
-    const auto* asked = get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
-    if (asked == nullptr || !state_.lessor().exists(LeaseId(asked->id))) return false;
-    if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
-    return true;
-  });
-}
-
-void Replica::serve_reads(Instant now, Effects& effects) {
-  std::uint64_t bytes_left = state_.config.limits.range_bytes_a_step;
-  while (calls_.reads.has_ready() && bytes_left > 0) {
-    Read read = calls_.reads.take_next();
-    const ReplyCost cost(effects, *state_.applier);
-    const kv::Method method = read.request.method();
-    if (state_.applier->is_half_applied() &&
-        (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
-      // The keys of leases would show that entry. Another round waits for it.
-      calls_.reads.gather(std::move(read));
-    } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
-      calls_.answer(read.key, *denial, effects);
-    } else if (!read.leaders_answer.empty()) {
-      calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
-    } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
-      parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
-    } else if (const auto id = calls_.waiting.take(read.key)) {
-      // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
-      // take turns with lists, on the budget of those.
-      if (reads_are_behind_ && is_large_get(read.request)) {
-        list(read.request, *id, read.deadline, effects);
-        bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
-        continue;
-      }
-      serve(now, read.request, *id, read.deadline, effects);
-    }
-    bytes_left -= std::min(bytes_left, cost.bytes());
-  }
-  reads_are_behind_ = calls_.reads.has_ready();
-}
-
-bool Replica::is_large_get(const kv::Request& request) const {
-  const auto* get = get_if<kv::RangeRequest>(&request.body());
-  if (get == nullptr || !get->range.is_single()) return false;
-  const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
-  return record && record.encoded().size() > state_.config.limits.range_chunk_bytes;
-}
-
-void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
-  const auto reply = [&](Bytes response) { effects.replies.push_back({id, std::move(response)}); };
-  switch (request.method()) {
-    case kv::Method::member_list:
-      return reply(members_response(state_.header(), state_.members));
-    case kv::Method::status:
-      return reply(status_response(state_.header(), status()));
-    case kv::Method::health_check:
-      if (!get_as<kv::HealthCheckRequest>(request.body()).service.empty()) {
-        return calls_.refuse(id, ErrorCode::unknown_service, effects);
-      }
-      return reply(health_response(parts_.defragmentation.health()));
-    case kv::Method::txn:
-    case kv::Method::range_stream:
-      return list(request, id, deadline, effects);
-    case kv::Method::range:
-      if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
-      return list(request, id, deadline, effects);
-    case kv::Method::hash:
-      return reply(hash_response(state_.header(), state_.store().current_revision(), hash()));
-    case kv::Method::downgrade:
-      if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
-      // A downgrade is refused, because no earlier release can read this one's data.
-      if (get_as<kv::DowngradeRequest>(request.body()).action != kv::DowngradeAction::cancel) {
-        return calls_.refuse(id, ErrorCode::invalid_downgrade_target_version, effects);
-      }
-      return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
-    case kv::Method::move_leader:
-      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, deadline, effects);
-    default:
-      break;
-  }
-  Result<Bytes> response = state_.applier->read(request, state_.header(), now);
-  if (!response) return effects.replies.push_back({id, response.error()});
-  reply(std::move(response).value());
-}
-
-void Replica::list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
-  if (calls_.large_answers.size() - calls_.large_answers.of_proposals() >= state_.config.limits.reads_pending_max) {
-    return calls_.refuse_at(&Limits::reads_pending_max, id, effects);
-  }
-  Result<kv::Answer> answer = state_.applier->list(request, state_.header());
-  if (!answer) return effects.replies.push_back({id, answer.error()});
-  calls_.large_answers.begin(state_.store(), {id, deadline}, std::move(answer).value(), effects);
-}
-
 void Replica::refuse_late(Instant now, Effects& effects) {
   bool any = false;
   while (const auto expired = calls_.waiting.take_expired(now)) {
@@ -482,6 +355,7 @@ std::optional<std::vector<Event>> Replica::change_host() {
   std::vector<Event> owed;
   if (const auto write = state_.raft.unfinished_write()) owed.emplace_back(LogWritten{*write});
   if (parts_.checkpoints.is_under_way()) owed.emplace_back(CheckpointWritten{parts_.checkpoints.emitted()});
+  if (calls_.large_answers.is_paused()) owed.emplace_back(AnswersBackedUp{false});
   if (parts_.defragmentation.is_engine_told()) owed.emplace_back(Defragmented{});
   return owed;
 }

@@ -100,7 +100,8 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
 }
 
 bool Replica::is_large(const kv::TxnRequest* txn) const {
-  return txn != nullptr && kv::keys_to_compare(state_.store(), *txn) > state_.config.limits.txn_keys_at_once;
+  const std::uint64_t at_once = state_.config.limits.txn_keys_at_once;
+  return txn != nullptr && kv::keys_to_compare(state_.store(), *txn, at_once) > at_once;
 }
 
 void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnRequest* txn, Effects& effects) {

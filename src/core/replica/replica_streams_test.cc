@@ -155,6 +155,18 @@ TEST_CASE("a client that has sent its last watch request still gets events") {
   CHECK(events(driver.received<WatchResponse>(watching)) == "k=1@2 ");
 }
 
+TEST_CASE("while answers back up, a watcher gets no events, and none are lost") {
+  Driver driver;
+  driver.lead();
+  driver.turn({StreamOpened{watching, kv::Method::watch}, StreamRequest{watching, watch("k", "")}});
+  driver.turn({AnswersBackedUp{true}, driver.request(1, kv::Method::put, put("k", "1"))});
+  driver.settle();
+  CHECK(events(driver.received<WatchResponse>(watching)).empty());
+  driver.turn({AnswersBackedUp{false}, driver.request(2, kv::Method::put, put("k", "2"))});
+  driver.settle();
+  CHECK(events(driver.received<WatchResponse>(watching)) == "k=1@2 k=2@3 ");
+}
+
 TEST_CASE("a stream that is not drained gets no further events, and none are lost") {
   Config config = test_config();
   config.limits.stream_credit_bytes = 200;

@@ -117,6 +117,20 @@ TEST_CASE("the next large transaction waits for one that is applied after its ca
   CHECK(driver.answered(2, 3) == 1);
 }
 
+TEST_CASE("the next large transaction waits for one that is canceled before it is committed") {
+  Crowded driver;
+  driver.rest_and_settle();
+  driver.turn(
+      {driver.request(1, kv::Method::txn, large("a", true)), driver.request(2, kv::Method::txn, large("b", true))});
+  driver.turn({RequestCanceled{RequestId(1)}});
+  driver.turn();
+  REQUIRE(driver.error(1) == ErrorCode::deadline_exceeded);
+  CHECK(driver.replica.raft().last_index() == driver.replica.status().applied_index.next());
+  driver.settle();
+  driver.rest_and_settle();
+  CHECK(driver.answered(2, 3) == 1);
+}
+
 TEST_CASE("a large transaction that timed out is not applied") {
   Crowded driver;
   const Instant deadline = driver.now + Duration::milliseconds(10);

@@ -56,8 +56,13 @@ const Watcher* Hub::find(RequestId stream, std::int64_t id) const {
   return watcher == found->second.watchers.end() ? nullptr : watcher->second.get();
 }
 
+void Hub::pause(bool is_on) {
+  is_paused_ = is_on;
+  for (auto& [id, stream] : streams_) resume(stream);
+}
+
 void Hub::resume(Stream& stream) {
-  if (stream.is_free()) {
+  if (is_free(stream)) {
     for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);
   }
   // No other stream shares the parts of a large revision, so only two of them are under way.
@@ -267,18 +272,19 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
          out);
   }
   if (!live_survey_.has_value() && !lagging_survey_.has_value()) catch_up(store, header, out);
-  send_outboxes(store, out);
+  if (!is_paused_) send_outboxes(store, out);
   if (!live_survey_.has_value()) send_progress(store, header, now, out);
   collected_bytes_ = 0;
   joined_events_.clear();
   joined_ = Bytes();
-  return live_survey_.has_value() || lagging_survey_.has_value() || !lagging_.empty() || outboxes_.has_ready();
+  return live_survey_.has_value() || lagging_survey_.has_value() || !lagging_.empty() ||
+         (outboxes_.has_ready() && !is_paused_);
 }
 
 void Hub::send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out) {
   for (Watcher* watcher : std::exchange(touched_, {})) {
     Stream& stream = streams_.find(watcher->stream)->second;
-    if (!stream.is_free()) {
+    if (!is_free(stream)) {
       watcher->batch.clear();
       become_blocked(stream, *watcher);
       continue;
@@ -352,7 +358,7 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
     if (found == streams_.end() || found->second.watchers.empty()) continue;
     Stream& stream = found->second;
     // A stream that does not drain gets no progress notifications.
-    if (!stream.is_free()) continue;
+    if (!is_free(stream)) continue;
     const bool all_synced = std::all_of(stream.watchers.begin(), stream.watchers.end(),
                                         [&](const auto& entry) { return is_synced(*entry.second, current); });
     if (all_synced) send(stream, header, current, {.watch_id = no_watch}, {}, out);
@@ -362,7 +368,7 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
     progress_.erase(progress_.begin());
     for (auto& [id, watcher] : stream.watchers) {
       if (!watcher->progress_notify || std::exchange(watcher->sent_in_interval, false)) continue;
-      if (stream.is_free() && is_synced(*watcher, current)) send(stream, header, current, {.watch_id = id}, {}, out);
+      if (is_free(stream) && is_synced(*watcher, current)) send(stream, header, current, {.watch_id = id}, {}, out);
     }
     stream.progress_at = now + progress_interval_ + jitter_.between(Duration(), progress_interval_ / 10);
     progress_.emplace(stream.progress_at, stream.id);
@@ -455,7 +461,7 @@ void Hub::check_invariants() const {
       ASSERT(lagging_.contains({watcher->next, watcher->sequence}));
     }
     ASSERT(blocked == stream.blocked.size());
-    ASSERT(blocked == 0 || !stream.is_free());
+    ASSERT(blocked == 0 || !is_free(stream));
     ASSERT(stream.has_outbox == outboxes_.contains(id));
   }
   ASSERT(count == watcher_count_);

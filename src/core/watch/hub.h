@@ -5,7 +5,7 @@
 // A watcher is in one of four states:
 //   live     It has received every event up to the store's current revision. It gets new events as they are applied.
 //   lagging  It reads the store's history from `next` on, in slices that all lagging watchers share.
-//   blocked  Its stream has no credit left. It becomes lagging when the client has read more.
+//   blocked  Its stream has no credit left, or the hub is paused. It becomes lagging when that has changed.
 //   surveyed It lags at a large revision, of which a survey is under way. It becomes lagging after that.
 //
 // A revision is large if it does not fit into a slice. A survey reads it over several steps and notes which events each
@@ -57,6 +57,8 @@ class Hub {
   void close(RequestId stream);
   /// The client has taken `bytes` of the data sent on the stream. Ignored if the stream is not open.
   void drained(RequestId stream, std::uint64_t bytes);
+  /// While paused, no stream gets events, as if none had credit.
+  void pause(bool is_on);
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
   /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
@@ -126,7 +128,6 @@ class Hub {
     std::vector<Watcher*> blocked;
     Instant progress_at = Instant::never();
     bool has_outbox = false;
-    bool is_free() const { return credit > 0 && !has_outbox; }
     // Rebuilt: blocked.
     METASTORE_FIELDS(id, credit, watchers, next_watch_id, progress_at, has_outbox);
   };
@@ -155,6 +156,7 @@ class Hub {
   void send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, std::vector<Bytes> events,
             std::vector<Response>& out);
 
+  bool is_free(const Stream& stream) const { return stream.credit > 0 && !stream.has_outbox && !is_paused_; }
   /// Lets the stream continue, if it has the credit for that.
   void resume(Stream& stream);
   std::uint64_t fragment_bytes_max(const Watcher& watcher) const;
@@ -207,10 +209,12 @@ class Hub {
   std::optional<Survey> live_survey_;
   std::optional<Survey> lagging_survey_;
   Outboxes outboxes_;
+  bool is_paused_ = false;
   // Rebuilt: index_, lagging_. Of no use between turns: joined_events_, joined_, touched_, compacted_, spare_, slice_,
   // collected_bytes_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
-                   watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_);
+                   watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_,
+                   is_paused_);
 };
 
 }  // namespace metastore::watch

@@ -110,6 +110,27 @@ class ClientTransport::Reading final : private port::Task {
   World::Ticket ticket_;
 };
 
+/// A time in which the member is told that answers back up, as a gateway does beside slow readers.
+class ClientTransport::Backlog final : private port::Task {
+ public:
+  Backlog(ClientTransport& transport, Duration length) : transport_(transport) {
+    transport.post(AnswersBackedUp{true});
+    ticket_ = transport.world_.after(length, *this);
+  }
+  ~Backlog() { transport_.world_.cancel(ticket_); }
+  bool is_over() const { return is_over_; }
+
+ private:
+  void run() override {
+    is_over_ = true;
+    transport_.post(AnswersBackedUp{false});
+  }
+
+  ClientTransport& transport_;
+  World::Ticket ticket_;
+  bool is_over_ = false;
+};
+
 ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number,
                                  std::vector<port::Credentials>& credentials)
     : world_(world),
@@ -135,6 +156,7 @@ void ClientTransport::open(port::Inbox& inbox, const port::Loop& loop) {
 void ClientTransport::close() {
   inbox_ = nullptr;
   loop_ = nullptr;
+  backlog_.reset();
   for (const auto& [id, call] : std::exchange(streams_, {})) call->on_end();
   readings_.clear();
   for (const auto& [id, client] : std::exchange(posted_, {})) break_off(id, client);
@@ -154,10 +176,15 @@ void ClientTransport::set_out_of_reach(bool is_out_of_reach) {
 void ClientTransport::break_off(RequestId id, std::uint64_t client) {
   Delivery& delivery = *deliveries_.at(client);
   if (delivery.expected() != id) return;
+  if (inbox_ != nullptr) inbox_->post(RequestCanceled{id});
   delivery.deliver({std::nullopt, ""}, prng_.between(plan_.network.delay_min, plan_.network.delay_max));
 }
 
 void ClientTransport::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
+  if (reading_pause_max_ > Duration() && (backlog_ == nullptr || backlog_->is_over()) && readers_.chance(1, 100)) {
+    backlog_ = std::make_unique<Backlog>(*this, readers_.between(Duration(), reading_pause_max_));
+    ++backlogs_;
+  }
   for (const Chunk& chunk : chunks) {
     if (posted_.contains(chunk.id)) {
       std::unique_ptr<Reading>& reading = readings_[chunk.id];
@@ -238,7 +265,10 @@ void ClientTransport::submit(kv::Method method, Bytes message, Duration patience
 
 void ClientTransport::abandon(Client& client) {
   if (const auto line = lines_.find(client.id()); line != lines_.end()) line->second->abandon();
-  if (const auto delivery = deliveries_.find(client.id()); delivery != deliveries_.end()) delivery->second->abandon();
+  const auto delivery = deliveries_.find(client.id());
+  if (delivery == deliveries_.end()) return;
+  if (const auto id = delivery->second->expected(); id && inbox_ != nullptr) inbox_->post(RequestCanceled{*id});
+  delivery->second->abandon();
 }
 
 ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) : credentials_(plan.users + 1) {
@@ -255,6 +285,7 @@ void ClientTransports::heal() {
 void ClientTransport::count(Counts& counts) const {
   if (plan_.reading_pause_max == Duration()) return;
   counts.add("done: parts of long answers that were left lying", parts_left_lying_);
+  counts.add("done: times that answers backed up", backlogs_);
 }
 
 void ClientTransports::count(Counts& counts) const {

@@ -76,6 +76,7 @@ class ClientTransport final : public port::ClientExecutor {
   void abandon(Client& client);
 
  private:
+  class Backlog;
   class Delivery;
   class Line;
   class Reading;
@@ -99,6 +100,8 @@ class ClientTransport final : public port::ClientExecutor {
   bool is_out_of_reach_ = false;
   std::uint64_t next_request_ = 1;
   std::uint64_t parts_left_lying_ = 0;
+  std::uint64_t backlogs_ = 0;
+  std::unique_ptr<Backlog> backlog_;
   std::map<RequestId, std::uint64_t> posted_;
   std::map<RequestId, StreamCall*> streams_;
   std::map<RequestId, std::unique_ptr<Reading>> readings_;         ///< Posted requests whose replies come in chunks.

@@ -1,15 +1,20 @@
 #include "sim/judging/answer_judge.h"
 
+#include "core/base/quiet_time.h"
+
 namespace metastore::sim {
 
 void AnswerJudge::on_booted() {
   calls_.clear();
   unfinished_.clear();
+  is_backed_up_ = false;
   freed_bytes_ = subject_.replica().store().freed_bytes();
 }
 
 void AnswerJudge::on_input(const Input& input) {
-  if (const auto* opened = get_if<StreamOpened>(&input.event)) calls_[opened->id].stream = opened->method;
+  if (const auto* opened = get_if<StreamOpened>(&input.event)) {
+    calls_[opened->id] = {.stream = opened->method, .freed_before = subject_.replica().store().freed_bytes()};
+  }
   if (const auto* drained = get_if<StreamDrained>(&input.event); drained != nullptr && calls_.contains(drained->id)) {
     calls_[drained->id].undrained_bytes -= drained->bytes;
   }
@@ -17,6 +22,7 @@ void AnswerJudge::on_input(const Input& input) {
     calls_.erase(closed->id);
     unfinished_.erase(closed->id);
   }
+  if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) is_backed_up_ = backlog->is_on;
   if (holds_alternative<ImageInstalled>(input.event)) has_installed_ = true;
 }
 
@@ -28,7 +34,7 @@ void AnswerJudge::on_turn(const Effects& effects) {
     if (error != nullptr && *error == ErrorCode::reply_lost) on_end(reply.id, *error);
   }
   for (const RequestId id : unfinished_) {
-    if (calls_[id].undrained_bytes == 0 && effects.wake_at > subject_.loop->now()) {
+    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && effects.wake_at >= subject_.loop->now() + quiet_period) {
       fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
@@ -54,13 +60,14 @@ void AnswerJudge::on_chunk(const Chunk& chunk) {
 
 void AnswerJudge::on_end(RequestId id, std::optional<ErrorCode> error) {
   const bool is_backup = calls_[id].stream == kv::Method::snapshot;
+  const std::uint64_t freed_before = calls_[id].freed_before;
   const bool is_cut = unfinished_.erase(id) > 0;
   calls_.erase(id);
   if (error == ErrorCode::compacted || error == ErrorCode::reply_lost) {
     const mvcc::Store& store = subject_.replica().store();
     // A backup pins what was freed in memory, and is kept in the engine.
     const std::uint64_t pinned =
-        is_backup ? store.freed_bytes() : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
+        is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
     if (pinned > subject_.replica().config().limits.pinned_bytes_max) return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");

@@ -29,6 +29,7 @@ class AnswerJudge {
     std::optional<kv::Method> stream;  ///< None for a unary call.
     std::uint64_t bytes_left = 0;      ///< Of the message under way.
     std::uint64_t undrained_bytes = 0;
+    std::uint64_t freed_before = 0;  ///< By the store, when the stream was opened.
   };
 
   void on_chunk(const Chunk& chunk);
@@ -44,6 +45,7 @@ class AnswerJudge {
   std::uint64_t replies_in_parts_ = 0;
   std::uint64_t events_in_parts_ = 0;
   std::uint64_t given_up_ = 0;
+  bool is_backed_up_ = false;  ///< The member was told to send no large answers.
 };
 
 }  // namespace metastore::sim

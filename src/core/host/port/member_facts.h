@@ -41,7 +41,8 @@ class MemberFacts {
   /// Without a leader: until when a call that requires one waits for it. `deadline` is the call's.
   virtual Instant awaits_leader_until(Instant deadline) const = 0;
   virtual bool is_learner() const = 0;
-  /// Whether so many changes wait for the engine that large writes should wait too, before they must be refused.
+  /// Whether so many changes wait for the engine, or behind a large entry, that large writes should wait too, before
+  /// they must be refused.
   virtual bool is_engine_behind() const = 0;
   /// The names of the alarms raised on any member: "NOSPACE", "CORRUPT".
   virtual std::vector<std::string> alarms() const = 0;

@@ -45,43 +45,52 @@ void Backups::on_drained(const StreamDrained& drained) {
   }
 }
 
+void Backups::on_freed(std::uint64_t bytes) {
+  for (auto& [id, backup] : backups_) backup.kept_bytes += backup.has_begun ? bytes : 0;
+}
+
+std::optional<ErrorCode> Backups::failure(const Backup& backup) const {
+  // The leader's snapshot is about to replace the rows.
+  if (checkpoints_.is_paused()) return ErrorCode::leader_changed;
+  if (backup.kept_bytes > state_.config.limits.pinned_bytes_max) return ErrorCode::compacted;
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> Backups::first_kept_erase() const {
+  std::optional<std::uint64_t> first;
+  for (const auto& [id, backup] : backups_) {
+    if (backup.has_begun && state_.config.has_engine) first = std::min(backup.first_erase, first.value_or(UINT64_MAX));
+  }
+  return first;
+}
+
 void Backups::run(Instant now, Effects& effects) {
   if (backups_.empty()) return;
-  std::optional<ErrorCode> failure;
-  if (kept_bytes_ > state_.config.limits.pinned_bytes_max) {
-    failure = ErrorCode::compacted;
-    effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
-  }
-  // The leader's snapshot is about to replace the rows.
-  if (checkpoints_.is_paused()) failure = ErrorCode::leader_changed;
-  bool is_any_read = false;
   for (auto next = backups_.begin(); next != backups_.end();) {
     auto& [id, backup] = *next;
     if (backup.has_begun && is_open(id)) {
-      failure ? calls_.end_stream(id, failure, effects) : advance(now, id, backup, effects);
+      const std::optional<ErrorCode> error = failure(backup);
+      if (error == ErrorCode::compacted) effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
+      error ? calls_.end_stream(id, error, effects) : advance(now, id, backup, effects);
     }
     if (is_open(id) || backup.is_reading) {
-      is_any_read = is_any_read || backup.has_begun;
       ++next;
     } else {
       effects.backup_steps.push_back({BackupStep::Kind::drop, id});
       next = backups_.erase(next);
     }
   }
-  if (!is_any_read) {
-    checkpoints_.keep_erases(false);
-    kept_bytes_ = 0;
-  }
   begin_waiting(now, effects);
+  checkpoints_.keep_erases(first_kept_erase());
 }
 
 void Backups::begin_waiting(Instant now, Effects& effects) {
   if (std::ranges::all_of(backups_, [](const auto& call) { return call.second.has_begun; })) return;
   if (!checkpoints_.take_now(now, effects)) return;
-  checkpoints_.keep_erases(state_.config.has_engine);
   for (auto& [id, backup] : backups_) {
     if (std::exchange(backup.has_begun, true)) continue;
     backup.applied = state_.applied_index;
+    backup.first_erase = checkpoints_.next_erase();
     if (!state_.config.has_engine) {
       backup.copying.emplace(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members,
                              state_.cluster_version);

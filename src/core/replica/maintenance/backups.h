@@ -1,6 +1,6 @@
 // Serves the Snapshot RPC; it is called a backup here, because snapshots are what members send to each other. A call
 // begins with a checkpoint of everything applied. The host then makes the file from the engine's rows, one slice at a
-// time and no faster than the client reads. Meanwhile, checkpoints erase no records (etcd: Maintenance).
+// time and no faster than the client reads. Meanwhile, checkpoints erase none of its records (etcd: Maintenance).
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_BACKUPS_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_BACKUPS_H_
 
@@ -30,7 +30,7 @@ class Backups {
   /// Whether a compaction may free records now.
   bool may_free() const;
   /// A compaction has freed records of this size. The engine keeps them while a backup reads it.
-  void on_freed(std::uint64_t bytes) { kept_bytes_ += is_idle() ? 0 : bytes; }
+  void on_freed(std::uint64_t bytes);
   bool is_idle() const { return backups_.empty(); }
   Instant wake_at(Instant now) const;
 
@@ -43,12 +43,18 @@ class Backups {
     Instant rests_until;
     BackupRead unsent;
     std::uint64_t undrained_bytes = 0;
+    std::uint64_t first_erase = 0;  ///< From this one on, erases wait for it.
+    std::uint64_t kept_bytes = 0;   ///< The size of their records.
     // Empty whenever a replica can be saved: copying.
-    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, undrained_bytes);
+    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, undrained_bytes, first_erase, kept_bytes);
   };
 
   bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
   bool has_credit(const Backup& backup) const;
+  /// Why the call cannot go on, if so.
+  std::optional<ErrorCode> failure(const Backup& backup) const;
+  /// The first erase that must wait for a call.
+  std::optional<std::uint64_t> first_kept_erase() const;
   /// Fixes the state that the waiting calls get.
   void begin_waiting(Instant now, Effects& effects);
   void copy(RequestId id, Backup& backup, Effects& effects);
@@ -58,8 +64,7 @@ class Backups {
   Calls& calls_;
   CheckpointSchedule& checkpoints_;
   std::map<RequestId, Backup> backups_;  ///< A call that has ended stays while the host owes it a slice.
-  std::uint64_t kept_bytes_ = 0;
-  METASTORE_FIELDS(backups_, kept_bytes_);
+  METASTORE_FIELDS(backups_);
 };
 
 }  // namespace metastore

@@ -45,6 +45,17 @@ void Calls::close(RequestId id) {
   streams.close(id);
 }
 
+void Calls::cancel(RequestId id, Effects& effects) {
+  if (!large_answers.cancel(id, effects)) canceled.insert(id);
+}
+
+void Calls::expire_canceled(Instant now, Effects& effects) {
+  constexpr std::size_t searched_for_each = 16;
+  if (canceled.empty() || canceled.size() * searched_for_each < waiting.size()) return;
+  for (const RequestId id : canceled) large_answers.cancel(id, effects);
+  waiting.expire(std::exchange(canceled, {}), now);
+}
+
 void Calls::send(std::vector<watch::Response> responses, Effects& effects) {
   for (watch::Response& response : responses) {
     effects.chunks.push_back({response.stream, response.message_bytes, std::move(response.parts)});

@@ -3,6 +3,8 @@
 #ifndef METASTORE_CORE_REPLICA_REQUESTS_CALLS_H_
 #define METASTORE_CORE_REPLICA_REQUESTS_CALLS_H_
 
+#include <absl/container/btree_set.h>
+
 #include <optional>
 #include <vector>
 
@@ -35,6 +37,10 @@ struct Calls {
   void end_stream(RequestId id, std::optional<ErrorCode> error, Effects& effects);
   /// Drops all state of the call.
   void close(RequestId id);
+  /// Ends the work for a unary call: at once if its answer is being made, otherwise in a later expire_canceled().
+  void cancel(RequestId id, Effects& effects);
+  /// Lets canceled calls reach their deadlines. It searches all waiting requests, so it waits until that pays.
+  void expire_canceled(Instant now, Effects& effects);
   static void send(std::vector<watch::Response> responses, Effects& effects);
 
   Waiting waiting;
@@ -44,7 +50,8 @@ struct Calls {
   watch::Hub watches;
   KeepAlives keep_alives;
   LargeAnswers large_answers;
-  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, large_answers);
+  absl::btree_set<RequestId> canceled;
+  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled);
 };
 
 }  // namespace metastore

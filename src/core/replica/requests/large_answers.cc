@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/limit_line.h"
+#include "core/base/quiet_time.h"
 
 namespace metastore {
 namespace {
@@ -16,8 +17,10 @@ constexpr std::uint64_t turns_a_step = 4;
 constexpr std::uint64_t yields_a_step = 16;
 /// How long after a proposal clients count as proposing.
 constexpr Duration proposing = Duration::milliseconds(2);
-/// An answer that holds no more than this is served, however much the other answers hold.
-constexpr std::uint64_t held_bytes_allowed = 4'096;
+/// How long after a proposal they also rest, in the quiet time. A slower proposal waits for the disk, not for the loop.
+constexpr Duration rest_time = Duration::microseconds(400);
+/// An answer of this size is served, however much the other answers hold.
+constexpr std::uint64_t small_answer_bytes = 4'096;
 /// Looking at this many keys costs about as much as the request itself.
 constexpr std::uint64_t small_answer_keys = 256;
 
@@ -33,7 +36,8 @@ void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answe
   // The usual txn must not queue behind lists. Its caller counts the reply toward the budget of its own step.
   if (std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
       !answer.is_of_range() && answer.measure(store, keys) &&
-      (answer.message_bytes() <= chunk_bytes_ || answer.pinned() == mvcc::unpinned)) {
+      (answer.message_bytes() <= (is_paused_ ? small_answer_bytes : chunk_bytes_) ||
+       answer.pinned() == mvcc::unpinned)) {
     return effects.replies.push_back({asker.id, answer.whole(store)});
   }
   pins_.emplace(answer.pinned(), asker.id);
@@ -54,7 +58,8 @@ void LargeAnswers::run(const mvcc::Store& store, Instant now, Instant proposed_a
   // Answers that began in this turn have used a part of the budget. The waiting ones get a minimum all the same.
   keys_left_ = std::clamp(keys_left_, keys_a_turn, keys_max);
   bytes_left_ = std::max(bytes_left_, chunk_bytes_);
-  while (!ready_.empty() && keys_left_ > 0 && bytes_left_ >= chunk_bytes_) {
+  rests_until_ = rest_end(now, proposed_at + rest_time, limits_);
+  while (can_go_on() && rests_until_ <= now && keys_left_ > 0 && bytes_left_ >= chunk_bytes_) {
     const auto found = answers_.find(ready_.front());
     ready_.pop_front();
     if (found == answers_.end()) continue;
@@ -78,7 +83,8 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
       return false;
     }
     const bool fits = !answer.is_stream() && !found->second.has_begun && whole <= bytes_left_;
-    part = answer.read(store, left, fits ? whole : chunk_bytes_);
+    if (!is_paused_ || (fits && whole <= small_answer_bytes))
+      part = answer.read(store, left, fits ? whole : chunk_bytes_);
   }
   keys_left_ -= given - left;
   bytes_left_ -= std::min<std::uint64_t>(bytes_left_, part.bytes.size());
@@ -91,7 +97,7 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   count_held(found->second, answer.held_bytes());
   // A list can be asked for again, and the answer to a proposal cannot.
   const std::uint64_t held_bytes_max = limits_.ranges_held_bytes * (found->second.asker.was_proposed ? 4 : 1);
-  if (held_bytes_ <= held_bytes_max || found->second.held_bytes <= held_bytes_allowed) return true;
+  if (held_bytes_ <= held_bytes_max || found->second.held_bytes <= small_answer_bytes) return true;
   effects.log_lines.push_back(limit_line(&Limits::ranges_held_bytes));
   end(found, ErrorCode::too_many_requests, effects);
   return false;
@@ -142,6 +148,13 @@ void LargeAnswers::close(RequestId id) {
   if (const auto found = answers_.find(id); found != answers_.end()) forget(found);
 }
 
+bool LargeAnswers::cancel(RequestId id, Effects& effects) {
+  const auto found = answers_.find(id);
+  if (found == answers_.end()) return false;
+  end(found, ErrorCode::deadline_exceeded, effects);
+  return true;
+}
+
 void LargeAnswers::end_all(ErrorCode error, Effects& effects) {
   while (!answers_.empty()) end(answers_.begin(), error, effects);
 }
@@ -158,6 +171,11 @@ void LargeAnswers::make_ready(Found found) {
   if (found->second.is_ready || !has_credit(found->second)) return;
   found->second.is_ready = true;
   ready_.push_back(found->first);
+}
+
+Instant LargeAnswers::wake_at() const {
+  return std::min(deadlines_.empty() ? Instant::never() : deadlines_.begin()->first,
+                  can_go_on() ? rests_until_ : Instant::never());
 }
 
 void LargeAnswers::drained(RequestId id, std::uint64_t bytes) {

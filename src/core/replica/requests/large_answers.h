@@ -37,14 +37,17 @@ class LargeAnswers {
   /// Replies at once if the answer is small, or if this step's remaining budget suffices.
   void begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects);
   /// Continues the answers that can go on, and ends those that are past their deadline. Called at the end of each turn.
-  /// While clients are proposing, it does little, so that their next proposals wait less.
+  /// While clients are proposing, it does little and rests at times, so that their next proposals wait less.
   void run(const mvcc::Store& store, Instant now, Instant proposed_at, Effects& effects);
-  /// Whether an answer can continue now.
-  bool has_more() const { return !ready_.empty(); }
+  /// While paused, only small answers are sent.
+  void pause(bool is_on) { is_paused_ = is_on; }
+  bool is_paused() const { return is_paused_; }
 
   void drained(RequestId id, std::uint64_t bytes);
   /// Forgets the answer, if there is one with this id.
   void close(RequestId id);
+  /// Ends the answer with deadline_exceeded. False if there is none with this id.
+  bool cancel(RequestId id, Effects& effects);
   /// Ends all answers, because the store that they read is about to be replaced.
   void end_all(ErrorCode error, Effects& effects);
 
@@ -53,7 +56,8 @@ class LargeAnswers {
   /// Ends the answers that pin an older revision.
   void end_before(Revision revision, Effects& effects);
 
-  Instant wake_at() const { return deadlines_.empty() ? Instant::never() : deadlines_.begin()->first; }
+  /// Requires: run() was the last call.
+  Instant wake_at() const;
   std::size_t size() const { return answers_.size(); }
   /// How many of them answer proposals.
   std::size_t of_proposals() const { return of_proposals_; }
@@ -77,6 +81,7 @@ class LargeAnswers {
   void end(Found found, std::optional<ErrorCode> error, Effects& effects);
   void forget(Found found);
   void count_held(Sending& sending, std::uint64_t bytes);
+  bool can_go_on() const { return !ready_.empty() && !is_paused_; }
   bool has_credit(const Sending& sending) const;
   void make_ready(Found found);
 
@@ -91,8 +96,10 @@ class LargeAnswers {
   std::uint64_t undrained_bytes_ = 0;
   std::uint64_t keys_left_;   ///< In this step.
   std::uint64_t bytes_left_;  ///< In this step.
+  bool is_paused_ = false;
+  Instant rests_until_;
   METASTORE_FIELDS(answers_, ready_, pins_, deadlines_, of_proposals_, held_bytes_, undrained_bytes_, keys_left_,
-                   bytes_left_);
+                   bytes_left_, is_paused_, rests_until_);
 };
 
 }  // namespace metastore

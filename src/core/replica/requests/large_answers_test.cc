@@ -131,6 +131,30 @@ TEST_CASE("a large list is sent in chunks of one message, and only while the cli
   }
 }
 
+TEST_CASE("a canceled list is given up, whether it has begun or not") {
+  for (const bool has_begun : {false, true}) {
+    Listed driver;
+    std::vector<Event> events = {driver.request(1'000, kv::Method::range, all())};
+    if (has_begun) driver.turn(std::exchange(events, {}));
+    events.emplace_back(RequestCanceled{RequestId(1'000)});
+    driver.turn(std::move(events));
+    CHECK(driver.error(1'000) == ErrorCode::deadline_exceeded);
+    CHECK(driver.replica.status().is_idle);
+  }
+}
+
+TEST_CASE("while answers back up, a large list waits without waking the member, and a small one is served") {
+  Listed driver;
+  driver.turn({AnswersBackedUp{true}, driver.request(1'000, kv::Method::range, all())});
+  driver.settle();
+  driver.turn({driver.request(1'001, kv::Method::range, all(3))});
+  CHECK(driver.answer<etcdserverpb::RangeResponse>(1'001)->kvs_size() == 3);
+  CHECK(driver.chunks.empty());
+  driver.turn({AnswersBackedUp{false}});
+  driver.take(1'000);
+  CHECK(driver.received<etcdserverpb::RangeResponse>(RequestId(1'000)).at(0).kvs_size() == listed_keys);
+}
+
 TEST_CASE("a range stream is always answered with messages, even for a small range") {
   Listed driver;
   driver.turn({driver.request(1'000, kv::Method::range_stream, all())});

@@ -9,6 +9,7 @@
 
 #include "core/base/fields.h"
 #include "core/base/time.h"
+#include "core/replica/replica_state.h"
 #include "core/replica/requests/proposals.h"
 #include "core/replica/requests/waiting.h"
 
@@ -16,7 +17,7 @@ namespace metastore {
 
 class LargeTransactions {
  public:
-  explicit LargeTransactions(const Waiting& waiting) : waiting_(waiting) {}
+  LargeTransactions(const ReplicaState& state, const Waiting& waiting) : state_(state), waiting_(waiting) {}
 
   void add(Proposal transaction) { queue_.push_back(std::move(transaction)); }
   /// Takes out the next transaction if it is its turn. `proposed_at`: when another proposal last came.
@@ -25,12 +26,17 @@ class LargeTransactions {
   Instant wake_at(Instant now) const;
 
  private:
+  bool has_ended() const;
+
+  const ReplicaState& state_;
   const Waiting& waiting_;
   std::deque<Proposal> queue_;
   std::optional<Waiting::Key> running_;
+  /// The end of the log when its call ended. It goes on without its caller, and may be anywhere up to there.
+  std::optional<LogIndex> logged_by_;
   Instant began_;
   Instant rested_at_;
-  METASTORE_FIELDS(queue_, running_, began_, rested_at_);
+  METASTORE_FIELDS(queue_, running_, logged_by_, began_, rested_at_);
 };
 
 }  // namespace metastore

@@ -45,6 +45,15 @@ std::optional<Waiting::Expired> Waiting::take_expired(Instant now) {
   return expired;
 }
 
+void Waiting::expire(const absl::btree_set<RequestId>& ids, Instant now) {
+  for (auto& [key, request] : requests_) {
+    if (!ids.contains(request.id)) continue;
+    client_deadlines_.erase({request.client_deadline, key});
+    request.client_deadline = now;
+    if (is_impatient(request)) client_deadlines_.emplace(now, key);
+  }
+}
+
 void Waiting::erase(absl::btree_map<Key, Request>::iterator place) {
   const Request& request = place->second;
   if (is_impatient(request)) client_deadlines_.erase({request.client_deadline, place->first});

@@ -46,6 +46,8 @@ class Waiting {
   /// Takes out a request that is past its deadline. The error is deadline_exceeded if the client set that deadline, and
   /// timeout if it is this member's own limit.
   std::optional<Expired> take_expired(Instant now);
+  /// Makes `now` the client's deadline of those of `ids` that wait.   Bounds: O(size()).
+  void expire(const absl::btree_set<RequestId>& ids, Instant now);
 
   Instant next_deadline() const { return next().first; }
   std::size_t size() const { return requests_.size(); }

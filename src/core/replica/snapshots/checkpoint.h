@@ -30,21 +30,15 @@ struct Row {
   std::optional<BytesView> value;  ///< None: delete the row. It need not exist.
 };
 
-/// With Config::erases_wait, the host may move erases of records into later checkpoints, in their order.
-enum class Erases : std::uint8_t {
-  may_wait,
-  must_wait,  ///< A backup reads the records.
-  are_due,    ///< A backup or Defragment follows, which must not copy compacted records.
-};
-
 /// One atomic change of the engine's tables. Rows take effect in their order.
 struct Checkpoint {
-  LogIndex applied_index;          ///< Once this is durable, the engine holds the state after this entry.
-  Bytes rows;                      ///< Written by RowWriter, read by RowReader.
-  std::uint64_t erases_bytes = 0;  ///< So many bytes at the end of the rows erase records that a compaction has freed.
-  Erases erases = Erases::may_wait;
+  LogIndex applied_index;  ///< Once this is durable, the engine holds the state after this entry.
+  Bytes rows;              ///< Written by RowWriter, read by RowReader.
+  /// So many bytes at the end of the rows erase records that a compaction has freed. With Config::erases_wait, the host
+  /// may move them into later checkpoints, in their order.
+  std::uint64_t erases_bytes = 0;
   bool operator==(const Checkpoint&) const = default;
-  METASTORE_FIELDS(applied_index, rows, erases_bytes, erases);
+  METASTORE_FIELDS(applied_index, rows, erases_bytes);
 };
 
 class RowWriter {

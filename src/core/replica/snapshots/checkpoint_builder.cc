@@ -63,11 +63,12 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
     put_members(rows_, members);
   }
   const std::size_t before_erases = rows_.size();
-  for (; !keeps_erases_ && !kept_erases_.empty(); kept_erases_.pop_front()) {
+  for (; !kept_erases_.empty() && first_kept_ < keeps_from_.value_or(UINT64_MAX); ++first_kept_) {
     rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
+    kept_erases_.pop_front();
   }
   const Bytes rows = rows_.take();
-  return {emitted_, rows, rows.size() - before_erases, keeps_erases_ ? Erases::must_wait : Erases::may_wait};
+  return {emitted_, rows, rows.size() - before_erases};
 }
 
 }  // namespace metastore

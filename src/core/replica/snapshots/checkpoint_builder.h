@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -41,13 +42,15 @@ class CheckpointBuilder {
   /// Whether too many changes wait for the checkpoint under way, so that new proposals must be refused.
   bool is_overdue(const mvcc::Store& store) const;
 
-  /// While this is on, checkpoints erase no records, so that a reader of the engine finds all that it began with. The
-  /// first checkpoint after that erases them. Requires, to turn it on: nothing was applied or freed since take().
-  void keep_erases(bool is_on) { keeps_erases_ = is_on; }
+  /// Erases are numbered from 0. This is the number of the first one that take() has not seen.
+  std::uint64_t next_erase() const { return first_kept_ + kept_erases_.size(); }
+  /// Checkpoints leave out the erases from `first` on, so that a reader of the engine finds all that it began with.
+  /// Requires, if none were kept: nothing was applied or freed since take().
+  void keep_erases(std::optional<std::uint64_t> first) { keeps_from_ = first; }
   /// Whether a compaction may free records. While erases are kept, a tombstone must be in a checkpoint before it is
   /// freed. Otherwise the engine would keep the records before it without it, and a restart would bring the key back.
   bool may_free(const mvcc::Store& store, bool do_erases_wait = false) const {
-    return (!keeps_erases_ && !do_erases_wait) || store.compact_revision() <= revision_;
+    return (!keeps_from_.has_value() && !do_erases_wait) || store.compact_revision() <= revision_;
   }
 
   /// Requires: !is_under_way().
@@ -62,13 +65,14 @@ class CheckpointBuilder {
   Instant emitted_at_;
   bool is_under_way_ = false;
   Revision revision_;  ///< Of the last checkpoint.
-  bool keeps_erases_ = false;
+  std::optional<std::uint64_t> keeps_from_;
+  std::uint64_t first_kept_ = 0;
   std::deque<mvcc::RevisionPair> kept_erases_;
   RowWriter rows_;
   std::uint64_t members_version_ = 0;
   std::string cluster_version_;
   // Empty between turns: rows_.
-  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, keeps_erases_, kept_erases_,
+  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, keeps_from_, first_kept_, kept_erases_,
                    members_version_, cluster_version_);
 };
 

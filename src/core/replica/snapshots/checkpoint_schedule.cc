@@ -16,7 +16,6 @@ void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
 bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
   if (!is_allowed() || is_under_way() || state_.applied_index == LogIndex()) return false;
   take(now, effects);
-  if (effects.checkpoint->erases == Erases::may_wait) effects.checkpoint->erases = Erases::are_due;
   return true;
 }
 

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "core/base/fields.h"
 #include "core/replica/effects.h"
@@ -28,7 +29,8 @@ class CheckpointSchedule {
   bool is_paused() const { return is_paused_; }
 
   /// For a reader of the engine's rows; see CheckpointBuilder.
-  void keep_erases(bool is_on) { checkpoints_.keep_erases(is_on); }
+  std::uint64_t next_erase() const { return checkpoints_.next_erase(); }
+  void keep_erases(std::optional<std::uint64_t> first) { checkpoints_.keep_erases(first); }
   bool may_free() const { return checkpoints_.may_free(state_.store(), state_.config.erases_wait); }
 
   LogIndex written() const { return checkpoints_.written(); }

@@ -1,0 +1,116 @@
+// How a replica serves reads: at the end of a turn, once they are confirmed, and within the budget of a step.
+#include <algorithm>
+#include <utility>
+
+#include "core/replica/replica.h"
+#include "core/replica/reply_cost.h"
+#include "core/replica/requests/responses.h"
+
+namespace metastore {
+
+void Replica::take_confirmed_reads() {
+  for (Read& read : calls_.reads.take_ready(state_.applied_index)) {
+    if (read.is_barrier) {
+      admitted_.push_back(read.key);
+      continue;
+    }
+    if (read.request.method() == kv::Method::lease_keep_alive) {
+      if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
+      continue;
+    }
+    calls_.reads.serve_later(std::move(read));
+  }
+  if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
+  calls_.reads.take_early([&](const Read& read) {
+    const auto* asked = get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
+    if (asked == nullptr || !state_.lessor().exists(LeaseId(asked->id))) return false;
+    if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
+    return true;
+  });
+}
+
+void Replica::serve_reads(Instant now, Effects& effects) {
+  std::uint64_t bytes_left = state_.config.limits.range_bytes_a_step;
+  while (calls_.reads.has_ready() && bytes_left > 0) {
+    Read read = calls_.reads.take_next();
+    const ReplyCost cost(effects, *state_.applier);
+    const kv::Method method = read.request.method();
+    if (state_.applier->is_half_applied() &&
+        (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
+      // The keys of leases would show that entry. Another round waits for it.
+      calls_.reads.gather(std::move(read));
+    } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
+      calls_.answer(read.key, *denial, effects);
+    } else if (!read.leaders_answer.empty()) {
+      calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
+    } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
+      parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
+    } else if (const auto id = calls_.waiting.take(read.key)) {
+      // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
+      // take turns with lists, on the budget of those.
+      if (reads_are_behind_ && is_large_get(read.request)) {
+        list(read.request, *id, read.deadline, effects);
+        bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
+        continue;
+      }
+      serve(now, read.request, *id, read.deadline, effects);
+    }
+    bytes_left -= std::min(bytes_left, cost.bytes());
+  }
+  reads_are_behind_ = calls_.reads.has_ready();
+}
+
+bool Replica::is_large_get(const kv::Request& request) const {
+  const auto* get = get_if<kv::RangeRequest>(&request.body());
+  if (get == nullptr || !get->range.is_single()) return false;
+  const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
+  return record && record.encoded().size() > state_.config.limits.range_chunk_bytes;
+}
+
+void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
+  const auto reply = [&](Bytes response) { effects.replies.push_back({id, std::move(response)}); };
+  switch (request.method()) {
+    case kv::Method::member_list:
+      return reply(members_response(state_.header(), state_.members));
+    case kv::Method::status:
+      return reply(status_response(state_.header(), status()));
+    case kv::Method::health_check:
+      if (!get_as<kv::HealthCheckRequest>(request.body()).service.empty()) {
+        return calls_.refuse(id, ErrorCode::unknown_service, effects);
+      }
+      return reply(health_response(parts_.defragmentation.health()));
+    case kv::Method::txn:
+    case kv::Method::range_stream:
+      return list(request, id, deadline, effects);
+    case kv::Method::range:
+      if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
+      return list(request, id, deadline, effects);
+    case kv::Method::hash:
+      return reply(hash_response(state_.header(), state_.store().current_revision(), hash()));
+    case kv::Method::downgrade:
+      if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
+      // A downgrade is refused, because no earlier release can read this one's data.
+      if (get_as<kv::DowngradeRequest>(request.body()).action != kv::DowngradeAction::cancel) {
+        return calls_.refuse(id, ErrorCode::invalid_downgrade_target_version, effects);
+      }
+      return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
+    case kv::Method::move_leader:
+      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, deadline, effects);
+    default:
+      break;
+  }
+  Result<Bytes> response = state_.applier->read(request, state_.header(), now);
+  if (!response) return effects.replies.push_back({id, response.error()});
+  reply(std::move(response).value());
+}
+
+void Replica::list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
+  if (calls_.large_answers.size() - calls_.large_answers.of_proposals() >= state_.config.limits.reads_pending_max) {
+    return calls_.refuse_at(&Limits::reads_pending_max, id, effects);
+  }
+  Result<kv::Answer> answer = state_.applier->list(request, state_.header());
+  if (!answer) return effects.replies.push_back({id, answer.error()});
+  calls_.large_answers.begin(state_.store(), {id, deadline}, std::move(answer).value(), effects);
+}
+
+}  // namespace metastore
