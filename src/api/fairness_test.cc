@@ -215,7 +215,7 @@ TEST_CASE("a connection that ends while its requests wait leaves nothing behind"
   socket.user->on_bytes(asked);
   member.close(socket);
   CHECK(member.inbox.requests.size() == 1);
-  CHECK(member.inbox.stream_events.empty());
+  CHECK(member.inbox.stream_events == std::vector<Event>{RequestCanceled{RequestId(1)}});
   member.answer(RequestId(1), Bytes());
   TestClient other(member);
   other.http2.call(range, Bytes(), std::nullopt);

@@ -473,8 +473,8 @@ TEST_CASE("a unary call may be answered in chunks, and the replica learns how mu
   client.http2.cancel(canceled, client.results);
   client.results.clear();
   client.exchange();
-  CHECK(taken() == std::vector<Event>{StreamClosed{RequestId(2)}});
-  // The third had no chunk before it was canceled: the replica learns that with the first one.
+  CHECK(taken() == std::vector<Event>{StreamClosed{RequestId(2)}, RequestCanceled{RequestId(3)}});
+  // The third had no chunk before it was canceled. If it gets one all the same, it is closed.
   member.gateway.stream({{RequestId(3), 7, {Bytes::copy_of("ans")}}, {RequestId(1), 0, {Bytes::copy_of("wer!")}}},
                         {{RequestId(1), std::nullopt}, {RequestId(3), std::nullopt}});
   client.exchange();

@@ -118,7 +118,7 @@ struct ActionPrinter {
   std::string operator()(const CallLockService& call) const {
     return std::string(lock_calls[static_cast<std::size_t>(call.kind)]) + " " + quoted_word(call.name) +
            " lease=" + std::to_string(call.lease) + named("contender", call.lock_client) +
-           named("member", call.member) + " within=" + duration_text(call.patience);
+           named("member", call.member) + " within=" + duration_text(call.patience) + flag("late", call.is_late);
   }
 };
 
@@ -240,7 +240,8 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
                            static_cast<CallLockService::Kind>(call - lock_calls.begin()),
                            words.take(),
                            words.take_number("lease", 1),
-                           words.take_duration("within", Duration::seconds(5))};
+                           words.take_duration("within", Duration::seconds(5)),
+                           words.take_flag("late")};
   }
   if (verb == "renew") return parse_renew(words);
   if (verb == "close_keeper") return CloseLeaseClient{words.take_count("keeper", 1)};

@@ -205,6 +205,7 @@ struct CallLockService {
   std::string name;
   std::int64_t lease = 0;
   Duration patience;
+  bool is_late = false;  ///< It names the caller's term of office before the last one.
 };
 
 using ActionKind =

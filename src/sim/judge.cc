@@ -33,6 +33,7 @@ void Judge::count(Counts& counts) const {
     counts.add("judged: locks held", locks_.claims);
     counts.add("judged: locks that passed on", locks_.passed_on);
     counts.add("judged: holders that the services named", locks_.reported);
+    counts.add("judged: keys that the services deleted", locks_.releases);
   }
   if (plan_.has_users()) access_.count(counts);
   if (!is_cluster) return;

@@ -141,6 +141,7 @@ class Judge {
     for (const HolderReport& report : history.reports()) {
       if (!violation_) take(check_report(report, truth.model, history.newest_compaction(), locks_));
     }
+    if (!violation_) take(check_releases(history, truth.model, locks_));
     take(check_retention(history, {plan_.retention_period, plan_.retention_revisions, plan_.clock_pace_ppm}));
   }
   /// The reference stays valid.

@@ -1,4 +1,5 @@
-// Measures how much of a step's budget was used since its construction, in bytes of replies or their equivalent.
+// Measures how much of a step's budget was used since its construction. The unit is a byte of a reply, and other
+// work counts by its equivalent.
 #ifndef METASTORE_CORE_REPLICA_REPLY_COST_H_
 #define METASTORE_CORE_REPLICA_REPLY_COST_H_
 

@@ -1,15 +1,13 @@
 #include "sim/backups/backup_client.h"
 
-#include <utility>
-
-#include "backup/etcd_database.h"
-#include "backup/snapshot_file.h"
-#include "core/kv/fields.h"
-#include "sim/backups/restored_cluster.h"
 #include "sim/draw_scaled.h"
-#include "storage/files_memory.h"
 
 namespace metastore::sim {
+namespace {
+
+constexpr std::size_t calls_at_once = 3;
+
+}  // namespace
 
 BackupClient::BackupClient(Stage& stage, ClientTransports& transports,
                            const std::vector<std::unique_ptr<Machine>>& machines)
@@ -19,10 +17,7 @@ BackupClient::BackupClient(Stage& stage, ClientTransports& transports,
       prng_(stage.plan.seed, "backups"),
       left_(stage.plan.is_scripted ? 0 : stage.plan.backups) {}
 
-BackupClient::~BackupClient() {
-  stage_.world.cancel(begin_ticket_);
-  stage_.world.cancel(read_ticket_);
-}
+BackupClient::~BackupClient() { stage_.world.cancel(begin_ticket_); }
 
 void BackupClient::on_event() {
   if (left_ == 0 || stage_.operations_left > stage_.plan.operations * left_ / (stage_.plan.backups + 1)) return;
@@ -33,65 +28,29 @@ void BackupClient::on_event() {
 
 void BackupClient::begin() {
   if (stage_.is_final) return;
-  const SaveSnapshot save{1 + prng_.below(machines_.size()),
-                          draw_scaled(prng_, Duration::microseconds(100), stage_.plan.election_timeout)};
+  // Calls that overlap matter most on one member.
+  if (!is_followed_ || prng_.chance(1, 4)) member_ = 1 + prng_.below(machines_.size());
+  const SaveSnapshot save{member_, draw_scaled(prng_, Duration::microseconds(100), stage_.plan.election_timeout)};
   stage_.actions.add(stage_.world.now(), save);
   perform(save);
+  is_followed_ = prng_.chance(1, 2);
+  if (is_followed_) begin_ticket_ = stage_.world.after(draw_odd_pause(prng_, Duration(), save.pause * 4), beginning_);
 }
 
 void BackupClient::perform(const SaveSnapshot& save) {
   if (!transports_.of(save.member).is_open()) return;
   ++asked_;
-  pause_ = save.pause;
-  applied_when_asked_ = machines_[save.member - 1]->status().applied_index;
-  file_.clear();
-  remaining_bytes_.reset();
-  call_.emplace(transports_.of(save.member), kv::Method::snapshot, StreamCall::Terms(), news_);
-  if (!call_->is_over()) call_->send("");
-}
-
-void BackupClient::on_news() {
-  if (!stage_.world.is_pending(read_ticket_)) read_ticket_ = stage_.world.after(pause_, reading_);
-}
-
-void BackupClient::read() {
-  std::string fault = call_->fault();
-  for (const std::string& message : call_->take_messages()) {
-    if (fault.empty()) fault = take(message);
-  }
-  if (!fault.empty()) stage_.judge.fail({"backup", stage_.world.now(), fault});
-  call_->read_on(true);
-}
-
-std::string BackupClient::take(BytesView message) {
-  std::uint64_t remaining = 0;
-  BytesView blob;
-  if (!kv::read_fields(message, kv::field(2, remaining), kv::field(3, blob))) return "a message cannot be read";
-  if (blob.empty() || blob.size() > 32'768) return "a message has " + std::to_string(blob.size()) + " bytes";
-  file_ += blob;
-  const std::uint64_t before = remaining_bytes_.value_or(remaining + blob.size());
-  remaining_bytes_ = remaining;
-  if (before == 0 && remaining == 0) return judge_file();
-  return before == remaining + blob.size() ? "" : "remaining_bytes does not count down";
-}
-
-std::string BackupClient::judge_file() {
-  storage::MemoryFiles files;
-  files.contents.emplace("file", std::exchange(file_, {}));
-  const auto file = files.open("file", port::OpenMode::read);
-  auto reader = backup::open_snapshot(*file.value(), "the file", backup::HashCheck::required, nullptr);
-  if (!reader) return reader.error().message;
-  const auto database = backup::load_database(std::move(reader).value(), 0);
-  if (!database) return database.error().message;
-  if (database.value().applied < applied_when_asked_) return "the file lacks entries that its member had applied";
-  const auto expected = stage_.judge.backed_up().find(database.value().applied);
-  if (expected == stage_.judge.backed_up().end()) return "no backup began at the file's entry";
-  return judge_restored_cluster(*database.value().state, expected->second, stage_.plan.seed + ++restored_);
+  calls_.remove_if([](const BackupCall& call) { return call.is_over(); });
+  overlaps_ += !calls_.empty();
+  if (calls_.size() == calls_at_once) calls_.pop_front();
+  calls_.emplace_back(stage_, transports_.of(save.member), save.pause,
+                      machines_[save.member - 1]->status().applied_index, restored_);
 }
 
 void BackupClient::count(Counts& counts) const {
   if (stage_.plan.backups == 0) return;
   counts.add("done: backups asked for", asked_);
+  counts.add("mark: backups that began beside another one", overlaps_);
   counts.add("judged: backup, clusters restored", restored_);
 }
 

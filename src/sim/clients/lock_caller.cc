@@ -1,5 +1,7 @@
 #include "sim/clients/lock_caller.h"
 
+#include <utility>
+
 #include "server/logging/log_lines.h"
 #include "sim/clients/client_transport.h"
 #include "sim/clients/wire.h"
@@ -8,6 +10,7 @@ namespace metastore::sim {
 
 void LockCaller::perform(const CallLockService& action) {
   call_.reset();
+  end_record();
   last_ = action;
   has_succeeded_ = false;
   report_ = nullptr;
@@ -17,7 +20,24 @@ void LockCaller::perform(const CallLockService& action) {
   own_.value = "call " + std::to_string(++calls_);
   call_ = std::make_unique<StreamCall>(transport, method_of(action.kind),
                                        StreamCall::Terms{.patience = action.patience}, news_);
-  call_->send(encode_lock_call(action, own_));
+  KeyValue named = own_;
+  if (action.is_late) named.create_revision = former_create_revision_;
+  begin_record(named);
+  call_->send(encode_lock_call(action, named));
+}
+
+void LockCaller::begin_record(KeyValue own) {
+  using enum CallLockService::Kind;
+  if (last_.kind == proclaim || last_.kind == leader || last_.kind == observe) return;
+  if (last_.kind != campaign) own.value.clear();
+  const LockCall::Kind kind = last_.kind == unlock   ? LockCall::Kind::unlock
+                              : last_.kind == resign ? LockCall::Kind::resign
+                                                     : LockCall::Kind::acquire;
+  record_ = &stage_.history.begin_lock_call({kind, last_.name, std::move(own), last_.member, stage_.world.now()});
+}
+
+void LockCaller::end_record() {
+  if (record_ != nullptr) std::exchange(record_, nullptr)->ended = stage_.world.now();
 }
 
 void LockCaller::take_news() {
@@ -26,16 +46,20 @@ void LockCaller::take_news() {
   for (const std::string& bytes : call_->take_messages()) {
     const LockMessage message = decode_lock_message(last_.kind, bytes);
     has_succeeded_ = true;
+    if (record_ != nullptr) record_->revision = message.revision;
     stage_.history.saw_revision(message.revision);
     if (!message.holder) continue;
     const bool is_campaign = last_.kind == CallLockService::Kind::campaign;
-    if (is_campaign) own_.create_revision = message.holder->create_revision;
+    if (is_campaign && own_.create_revision != message.holder->create_revision) {
+      former_create_revision_ = std::exchange(own_.create_revision, message.holder->create_revision);
+    }
     if ((is_campaign || last_.kind == CallLockService::Kind::lock) && message.holder->key != own_.key) {
       stage_.judge.fail({"locks", now, action_text(last_) + " got the key " + message.holder->key});
     }
     if (report_ == nullptr) report_ = &stage_.history.begin_report({last_.name, message.revision, now});
     report_->holders.push_back(*message.holder);
   }
+  if (call_->is_over()) end_record();
   call_->is_over() ? ended_.run() : call_->read_on(true);
 }
 

@@ -29,6 +29,9 @@ class LockCaller {
 
  private:
   void take_news();
+  /// Adds the latest call to the history, if it takes or releases a lock.
+  void begin_record(KeyValue own);
+  void end_record();
 
   Stage& stage_;
   ClientTransports& transports_;
@@ -37,8 +40,10 @@ class LockCaller {
   std::unique_ptr<StreamCall> call_;
   CallLockService last_;
   bool has_succeeded_ = false;
-  HolderReport* report_ = nullptr;  ///< Of the latest call.
-  KeyValue own_;                    ///< Its create_revision is that of the last campaign that it won.
+  HolderReport* report_ = nullptr;           ///< Of the latest call.
+  KeyValue own_;                             ///< Its create_revision is that of the last campaign that it won.
+  std::int64_t former_create_revision_ = 0;  ///< Of the term of office before.
+  LockCall* record_ = nullptr;               ///< Of the call under way.
   std::uint64_t calls_ = 0;
 };
 

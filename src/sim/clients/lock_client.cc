@@ -345,13 +345,13 @@ void LockClient::observe() {
   turn_within(until_ - stage_.world.now());
 }
 
-void LockClient::call(CallLockService::Kind kind, const std::string& name) {
+void LockClient::call(CallLockService::Kind kind, const std::string& name, bool is_late) {
   transport_ = &transports_.next(*transport_, prng_);
   if (!transport_->is_open()) return turn_within(Duration::milliseconds(200));
   --stage_.operations_left;
   step_ = Step::calling;
   const Duration patience = prng_.between(Duration::microseconds(1), wait_max);
-  decide(CallLockService{id_, transport_->number(), kind, name, session_, patience});
+  decide(CallLockService{id_, transport_->number(), kind, name, session_, patience, is_late});
   // It cancels a call that is still open at its next turn. Some are canceled during their first step.
   turn_within(prng_.chance(1, 8) ? stage_.plan.network.delay_max : wait_max * 2);
 }
@@ -360,6 +360,7 @@ void LockClient::call_next() {
   using enum CallLockService::Kind;
   const CallLockService last = caller_.last();
   if (last.kind == observe && caller_.is_busy()) return call(cancel, last.name);
+  if (last.is_late) return call(resign, last.name);
   if (last.kind != lock && last.kind != campaign && last.kind != proclaim) return begin();
   if (!caller_.has_succeeded()) {
     // A retry races with the clean-up of the former call.
@@ -367,6 +368,7 @@ void LockClient::call_next() {
     return call(choices[prng_.below(std::size(choices))], last.name);
   }
   if (prng_.chance(1, 3)) return turn_within(stage_.plan.hold_max);
+  if (last.kind != lock && prng_.chance(1, 4)) return call(resign, last.name, true);
   const bool stays = prng_.chance(1, 3);
   call(last.kind == lock ? (stays ? lock : unlock) : (stays ? proclaim : resign), last.name);
 }

@@ -89,7 +89,7 @@ class LockClient final : private port::Task {
   void hold();
   void leave();
   void observe();
-  void call(CallLockService::Kind kind, const std::string& name);
+  void call(CallLockService::Kind kind, const std::string& name, bool is_late = false);
   void call_next();
   void end_session();
   void keep();

@@ -13,9 +13,7 @@ void RecipeSteps::on_request(const ClientRequest& request, Instant now) {
   if (request.method != kv::Method::txn && request.method != kv::Method::delete_range) return;
   auto decoded = decode_request(request.method, request.message.view());
   if (!decoded) return;
-  // A number that no real client has.
-  const std::uint64_t client = 1'000 + member_;
-  Operation& operation = history_.begin(client, member_, std::move(*decoded), now);
+  Operation& operation = history_.begin(first_service_client + member_, member_, std::move(*decoded), now);
   open_.emplace(request.id, &operation);
   judge_.on_invoked(operation);
 }

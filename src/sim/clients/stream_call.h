@@ -21,7 +21,7 @@ namespace metastore::sim {
 
 class ClientTransport;
 
-inline constexpr std::uint64_t watches_a_stream_max = 4;
+inline constexpr std::uint64_t watches_a_stream_max = 6;
 
 class StreamCall {
  public:

@@ -16,8 +16,8 @@ constexpr Duration final_pause = Duration::milliseconds(20);
 constexpr Duration deadline_max = Duration::seconds(4);
 /// Leases may end long after everything else has, and cause more events.
 constexpr Duration concluded_pause = Duration::milliseconds(500);
-/// Ids that clients pick start here, above those that the member picks.
-constexpr std::int64_t first_picked_id = 1'000;
+/// No watch has this id.
+constexpr std::int64_t unused_id = 999;
 /// The watch id of a response for all watches of its stream.
 constexpr std::int64_t every_watch = -1;
 
@@ -103,12 +103,13 @@ AddWatch Watcher::draw_watch() {
   watch.without_deletes = prng_.chance(1, 8);
   watch.wants_fragments = prng_.chance(1, 3);
   watch.wants_progress = prng_.chance(1, 3);
-  if (prng_.chance(1, 4)) watch.id = first_picked_id + static_cast<std::int64_t>(watches_asked_);
+  // The member picks such ids, too.
+  if (prng_.chance(1, 4)) watch.id = prng_.between(std::int64_t{1}, std::int64_t{4});
   return watch;
 }
 
 void Watcher::make_mistake() {
-  if (mistakes_.chance(1, 4)) return decide(CancelWatch{id_, first_picked_id - 1});
+  if (mistakes_.chance(1, 4)) return decide(CancelWatch{id_, unused_id});
   AddWatch watch{.watcher = id_, .keys = all_keys()};
   const auto picked =
       std::find_if(watches_.begin(), watches_.end(), [](const Watch& other) { return other.id.value_or(0) != 0; });
@@ -127,7 +128,7 @@ void Watcher::open() {
   const bool has_deadline = !stage_.is_final && deadlines_.chance(1, 4);
   decide(OpenStream{id_, transport_->number(), is_eager, leader_prng_.chance(1, 2),
                     has_deadline ? deadlines_.between(Duration::milliseconds(1), deadline_max) : Duration()});
-  const std::uint64_t count = prng_.chance(1, 2) ? 1 : prng_.between(std::uint64_t{1}, watches_a_stream_max);
+  const std::uint64_t count = prng_.chance(1, 2) ? 1 : prng_.between(std::uint64_t{1}, watches_a_stream_max - 2);
   while (watches_asked_ < count) decide(draw_watch());
 }
 
@@ -143,6 +144,7 @@ void Watcher::perform(const OpenStream& open) {
   responses_ = 0;
   revision_ = 0;
   watches_asked_ = 0;
+  next_id_ = 0;
 }
 
 void Watcher::perform(const AddWatch& add) {
@@ -170,7 +172,8 @@ void Watcher::perform(const CancelWatch& cancel) {
   if (!id) return;
   for (const Watch& watch : watches_) {
     // By the time the request arrives, a watch that is not created yet may have this id.
-    if (watch.id.value_or(watch.session->asked_id) == *id) watch.session->is_cancel_asked = true;
+    const bool may_get_it = !watch.id && watch.session->asked_id == 0 && *id >= next_id_ && *id != unused_id;
+    if (may_get_it || watch.id.value_or(watch.session->asked_id) == *id) watch.session->is_cancel_asked = true;
   }
   call_->send(encode_watch_cancel(*id));
 }
@@ -207,8 +210,9 @@ void Watcher::act() {
     decide(AskProgress{id_});
   } else if (prng_.chance(1, 20) && watches_asked_ < watches_a_stream_max) {
     decide(draw_watch());
-  } else if (prng_.chance(1, 40) && watches_.front().id) {
+  } else if (prng_.chance(1, 30) && watches_.front().id) {
     decide(CancelWatch{id_});
+    if (prng_.chance(1, 2) && watches_asked_ < watches_a_stream_max) decide(draw_watch());
   }
   decide(ReadStream{id_, !is_slow});
 }
@@ -283,6 +287,11 @@ void Watcher::on_message(WatchMessage message) {
     if (find(message.watch_id) != nullptr) return wrong("two watches have one id");
     if (session.asked_id != 0 && message.watch_id != session.asked_id)
       return wrong("a watch has another id than it asked for");
+    if (session.asked_id == 0) {
+      // Source: etcd's watchStream.Watch. A client could take late events of an ended watch for those of a new one.
+      while (find(next_id_) != nullptr) ++next_id_;
+      if (message.watch_id != next_id_++) return wrong("the member picked another id than the next free one");
+    }
     next->id = message.watch_id;
     session.created_revision = message.revision;
     return;

@@ -98,6 +98,7 @@ class Watcher final : private port::Task {
   std::uint64_t responses_ = 0;
   std::int64_t revision_ = 0;        ///< The largest revision in the headers of this stream.
   std::uint64_t watches_asked_ = 0;  ///< On this stream.
+  std::int64_t next_id_ = 0;         ///< The member picks no lower id on this stream.
   bool is_slow_ = false;
   bool is_eager_ = false;  ///< It asks for progress after every event.
 };

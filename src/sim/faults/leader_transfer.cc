@@ -76,6 +76,10 @@ void LeaderTransfer::run() {
     --moves_left_;
     return decide(MoveLeader{*leading, draw_successor(*leading)});
   }
+  if (prng_.chance(1, 4)) {
+    --moves_left_;
+    return begin_in_vain(*leading, draw_successor(*leading));
+  }
   const bool is_granted = stage_.history.leases().end() !=
                           std::find(stage_.history.leases().begin(), stage_.history.leases().end(), lease_);
   if (is_granted && prng_.chance(3, 4)) {
@@ -114,6 +118,16 @@ void LeaderTransfer::begin_contest(std::uint64_t leader, std::uint64_t successor
     if (other != leader) cut.links.emplace_back(other, leader);
   }
   decide(cut);
+  decide(MoveLeader{leader, successor});
+  go_on(*contest_);
+}
+
+void LeaderTransfer::begin_in_vain(std::uint64_t leader, std::uint64_t successor) {
+  if (successor == leader) return;
+  stage_.world.cancel(turn_);
+  const Duration timeout = stage_.plan.election_timeout;
+  contest_ = Contest{leader, stage_.world.now() + draw_odd_pause(prng_, timeout, timeout * 3), true};
+  decide(CutLinks{{{leader, successor}}});
   decide(MoveLeader{leader, successor});
   go_on(*contest_);
 }

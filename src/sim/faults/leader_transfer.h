@@ -1,6 +1,6 @@
 // Moves leadership without a crash, by asking the leader now and then to transfer it to another member. In some seeds
 // the old leader is cut off from its successor. Until it notices, there are two leaders, and a client may renew a lease
-// at the old one after the new one has ended it.
+// at the old one after the new one has ended it. In others the successor cannot be reached, so the transfer fails.
 #ifndef METASTORE_SIM_FAULTS_LEADER_TRANSFER_H_
 #define METASTORE_SIM_FAULTS_LEADER_TRANSFER_H_
 
@@ -59,6 +59,8 @@ class LeaderTransfer final : private port::Task {
 
   void run() override;
   void begin_contest(std::uint64_t leader, std::uint64_t successor);
+  /// Asks for a transfer to a member that the leader cannot reach, while clients go on writing.
+  void begin_in_vain(std::uint64_t leader, std::uint64_t successor);
   /// Whether the successor's log is up to date. Only then is it told to take over, although the leader no longer
   /// receives messages.
   bool is_level(std::uint64_t leader, std::uint64_t successor) const;

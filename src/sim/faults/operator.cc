@@ -100,7 +100,8 @@ std::optional<ChangeMembers> Operator::draw_change() {
   const bool learns = member != nullptr && member->is_learner;
   if (learns && (is_learner || !is_removal)) return ChangeMembers{asked, Change::promote, target};
   if (!is_removal) return std::nullopt;
-  return ChangeMembers{asked, Change::remove, target};
+  return ChangeMembers{asked, Change::remove,
+                       prng_.chance(1, 3) ? leading_machine(machines_).value_or(target) : target};
 }
 
 void Operator::perform(const ChangeMembers& change) {

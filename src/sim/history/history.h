@@ -53,6 +53,18 @@ struct HolderReport {
   std::vector<KeyValue> holders = {};
 };
 
+/// A call of Lock, Campaign, Unlock or Resign, as its client saw it.
+struct LockCall {
+  enum class Kind : std::uint8_t { acquire, unlock, resign };
+  Kind kind = Kind::acquire;
+  std::string name;
+  KeyValue own;  ///< The caller's key. A campaign also has a value of its own, and a resignation a create_revision.
+  std::uint64_t member = 0;
+  Instant began = {};
+  Instant ended = Instant::never();  ///< When it was answered, failed, or was given up.
+  std::int64_t revision = 0;         ///< Of its response; 0 without one.
+};
+
 /// A compaction that no client asked for.
 struct UnaskedCompaction {
   std::int64_t revision = 0;
@@ -86,6 +98,8 @@ class History {
   void began_unasked_compaction(std::int64_t revision, Instant now);
   /// The reference stays valid.
   HolderReport& begin_report(HolderReport report) { return reports_.emplace_back(std::move(report)); }
+  /// The reference stays valid.
+  LockCall& begin_lock_call(LockCall call) { return lock_calls_.emplace_back(std::move(call)); }
   void add_claim(Claim claim) { claims_.push_back(std::move(claim)); }
   /// The member with this number was started. It may know less than before.
   void booted(std::uint64_t member, Instant now) { boots_[member].push_back(now); }
@@ -101,6 +115,7 @@ class History {
   /// In order of time.
   const std::vector<Claim>& claims() const { return claims_; }
   const std::deque<HolderReport>& reports() const { return reports_; }
+  const std::deque<LockCall>& lock_calls() const { return lock_calls_; }
   /// Start times by member.
   const std::map<std::uint64_t, std::vector<Instant>>& boots() const { return boots_; }
   const std::vector<Instant>& renewals() const { return renewals_; }
@@ -145,6 +160,7 @@ class History {
   std::vector<UnaskedCompaction> unasked_compactions_;
   std::vector<Claim> claims_;
   std::deque<HolderReport> reports_;
+  std::deque<LockCall> lock_calls_;
   std::map<std::uint64_t, std::vector<Instant>> boots_;
   std::vector<Instant> renewals_;
   std::map<std::uint64_t, std::vector<Stretch>> learners_;  ///< By member.

@@ -15,10 +15,14 @@
 
 namespace metastore::sim {
 
+/// In the history, the requests of a member's services are those of this client plus the member's number.
+inline constexpr std::uint64_t first_service_client = 1'000;
+
 struct LockCounts {
   std::uint64_t claims = 0;
   std::uint64_t passed_on = 0;  ///< Claims that follow a claim of another client.
   std::uint64_t reported = 0;   ///< Responses of the services that name a holder.
+  std::uint64_t releases = 0;   ///< Keys that the services deleted.
 };
 
 /// Requires: `truth` contains all writes and all ends of leases.
@@ -28,6 +32,10 @@ std::optional<Violation> check_locks(const std::vector<Claim>& claims, const Mod
 /// values that the holders had next, in order. Some may be left out only if `compacted` lies behind the first.
 std::optional<Violation> check_report(const HolderReport& report, const Model& truth, std::int64_t compacted,
                                       LockCounts& counts);
+
+/// The services delete the key of a call that has succeeded, or of a campaign that still waits, only for an Unlock, or
+/// for a Resign of the same term of office. So the clean-up or the Resign of an earlier call never harms a later one.
+std::optional<Violation> check_releases(const History& history, const Model& truth, LockCounts& counts);
 
 }  // namespace metastore::sim
 

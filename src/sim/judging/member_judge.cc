@@ -47,6 +47,8 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   leases_.on_booted();
   judge_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
   answers_.on_booted();
+  waiters_.on_booted();
+  handover_.on_booted();
   subject_.replica().check_invariants();
   raft_.on_booted();
   judge_.service().on_started(subject_.world.now(), subject_.id);
@@ -59,6 +61,8 @@ void MemberJudge::on_input(const Input& input, BytesView encoded) {
   leases_.on_input(input);
   service_.on_input(input);
   answers_.on_input(input);
+  waiters_.on_input(input);
+  handover_.on_input(input);
   judge_.promptness().on_input(subject_.world.now(), subject_.id, input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
     judge_.take(judge_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
@@ -99,6 +103,8 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
   if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});
   answers_.on_turn(effects);
+  waiters_.on_turn(effects);
+  handover_.on_turn(status);
   recipe_steps_.on_turn(effects, now);
   judge_.promptness().on_turn(now, subject_.id, status.is_leader, effects);
   half_applied_ += replica.applier().is_half_applied();
@@ -130,6 +136,7 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
 void MemberJudge::on_resumed(Duration paused) {
   // The time of the pause does not count against the member.
   judge_.replies_of(subject_.id).on_paused(paused);
+  waiters_.on_resumed();
   judge_.service().on_fault(subject_.world.now());
 }
 
@@ -272,6 +279,8 @@ void MemberJudge::count(Counts& counts) const {
   twin_.count(counts);
   leases_.count(counts);
   answers_.count(counts);
+  waiters_.count(counts);
+  handover_.count(counts);
   counts.add("mark: turns that ended within an entry", half_applied_);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());
   counts.add("judged: leaderless, streams that outlived an election", leaderless_.saved());

@@ -14,10 +14,12 @@
 #include "sim/clients/recipe_steps.h"
 #include "sim/judge.h"
 #include "sim/judging/answer_judge.h"
+#include "sim/judging/handover_judge.h"
 #include "sim/judging/lease_judge.h"
 #include "sim/judging/raft_judge.h"
 #include "sim/judging/service_judge.h"
 #include "sim/judging/subject.h"
+#include "sim/judging/waiter_judge.h"
 #include "sim/recordings/twin.h"
 
 namespace metastore::sim {
@@ -61,6 +63,8 @@ class MemberJudge {
   LeaseJudge leases_{subject_, judge_};
   ServiceJudge service_{subject_, judge_};
   AnswerJudge answers_{subject_, judge_};
+  WaiterJudge waiters_{subject_, judge_};
+  HandoverJudge handover_{subject_, judge_};
   Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
              judge_.recordings(), subject_.machine};
   RecipeSteps recipe_steps_{subject_.history, judge_, subject_.machine};

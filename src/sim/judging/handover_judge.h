@@ -1,0 +1,40 @@
+// The oracle "handover". A leader that hands over takes no writes. So it must lead on one election timeout after it was
+// last asked, if the transfer has not finished. A leader that has removed itself steps down with the commit of that
+// change, however many writes follow it.
+#ifndef METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
+#define METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
+
+#include <cstdint>
+
+#include "core/replica/input.h"
+#include "sim/judge.h"
+#include "sim/judging/subject.h"
+
+namespace metastore::sim {
+
+class HandoverJudge {
+ public:
+  HandoverJudge(const Subject& subject, Judge& judge) : subject_(subject), judge_(judge) {}
+
+  void on_booted() {
+    successor_ = MemberId();
+    was_leaving_ = false;
+  }
+  void on_input(const Input& input);
+  void on_turn(const ReplicaStatus& status);
+  void count(Counts& counts) const;
+
+ private:
+  const Subject& subject_;
+  Judge& judge_;
+  Instant now_;  ///< By the member's clock, like the next one.
+  Instant asked_at_;
+  MemberId successor_;
+  bool was_leaving_ = false;  ///< It led, and its log had its own removal.
+  std::uint64_t given_up_ = 0;
+  std::uint64_t left_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
