@@ -4,7 +4,7 @@
 verify_stages=(format lint build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
-  long_runs production_bug mutants upgrade ecosystem crash docs_deep)
+  long_runs production_bug mutants upgrade ecosystem console crash docs_deep)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -204,6 +204,11 @@ stage_upgrade() {
 stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
 # Clients and tools that need other toolchains. A missing one is a skip.
 stage_ecosystem() { tests_in gcc ecosystem; }
+stage_console() {
+  # Another build of Node than Debian's does not look there.
+  NODE_PATH=/usr/share/nodejs /usr/bin/eslint -f unix -c src/api/console/eslintrc.json src/api/console/page
+  tests_in gcc console
+}
 stage_crash() {
   compile gcc tests/crash/crash
   check kills crash --kills 300

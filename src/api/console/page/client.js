@@ -14,7 +14,8 @@ export class Failure extends Error {
     this.code = code;
   }
   get needsLogin() { return this.code === 16 || loginReasons.includes(this.message); }
-  get isDenied() { return this.message === 'permission denied'; }
+  /** A certificate can name a user that does not exist. */
+  get isDenied() { return ['permission denied', 'user name not found'].includes(this.message); }
   get isCompacted() { return this.message.endsWith('has been compacted'); }
   get lacksQuorum() { return this.code === 4 || this.code === 14; }
 }

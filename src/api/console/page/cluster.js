@@ -3,8 +3,13 @@
 import {accounting, call} from './client.js';
 import {hexId} from './format.js';
 
-/** `facts` is the last answer. `isRoot` tells whether the accounting is open to the user. */
-export const cluster = {facts: null, isRoot: true};
+/** `facts` is the last answer, and `trouble` the failure since. `isRoot` tells whether the accounting is open. */
+export const cluster = {facts: null, trouble: null, isRoot: true};
+
+export function currentFacts() {
+  if (cluster.trouble) throw cluster.trouble;
+  return cluster.facts;
+}
 
 /** The part of the facts that every user may know. */
 async function commonFacts() {

@@ -3,7 +3,7 @@
 import {fromPercent, fromText} from './bytes.js';
 import {charts} from './chart.js';
 import {accounting} from './client.js';
-import {cluster} from './cluster.js';
+import {cluster, currentFacts} from './cluster.js';
 import {address, bar, h, name, note, panel, prefixLink, table, tag} from './dom.js';
 import {count, duration, percent, plural, rate, size} from './format.js';
 import {clientName} from './load_view.js';
@@ -20,19 +20,18 @@ function stateTiles(facts) {
   const used = facts.size_bytes / facts.quota_bytes;
   const tone = used > 0.9 ? 'bad' : used > 0.7 ? 'warn' : '';
   const alarms = [...new Set(facts.alarms.map(({alarm}) => alarm))];
+  const state = !facts.leader_id ? h('span.bad', 'No quorum') : alarms.length ? h('span.bad', alarms.join(', '))
+    : !cluster.isRoot ? 'Serving' : reached < voters.length ? h('span.warn', 'Degraded') : 'Healthy';
   return [
-    tile('Leader', leader ? memberName(leader) : facts.leader_id ?? h('span.bad', 'none'), `term ${count(facts.term)}`,
-      cluster.isRoot && [' · ', h(reached < voters.length ? 'span.bad' : 'span',
-        `${reached} of ${plural(voters.length, 'voter')} reached`)]),
-    tile('Alarms', alarms.length ? h('span.bad', alarms.join(', ')) : 'none',
-      cluster.isRoot && `${plural(facts.proposals_pending, 'write')} under way`),
+    tile('State', state, plural(alarms.length, 'alarm'),
+      cluster.isRoot && ` · ${reached} of ${plural(voters.length, 'voter')} reached`),
+    tile('Leader', leader ? memberName(leader) : facts.leader_id ?? 'none', `term ${count(facts.term)}`,
+      cluster.isRoot && ` · ${plural(facts.proposals_pending, 'write')} under way`),
     tile('Size', [size(facts.size_bytes), facts.quota_bytes && bar(used, tone)],
       facts.quota_bytes ? `${percent(used)} of ${size(facts.quota_bytes)}` : 'no quota',
       ` · ${size(facts.size_in_use_bytes)} in use`),
-    cluster.isRoot && tile('Keys', count(facts.keys), 'history of ',
-      plural(facts.revision - Math.max(facts.compact_revision, 1), 'revision')),
-    cluster.isRoot && tile('Connections', count(facts.connections),
-      `${plural(facts.watchers, 'watcher')} · ${plural(facts.leases, 'lease')}`)];
+    cluster.isRoot && tile('Keys', count(facts.keys), [plural(facts.leases, 'lease'), plural(facts.watchers, 'watcher'),
+      plural(facts.connections, 'connection')].join(' · '))];
 }
 
 /** The first row of each table of the load. */
@@ -40,8 +39,8 @@ async function firstRows() {
   const top = await accounting('top', {limit: 5});
   const seconds = top.window_us / 1e6;
   const traffic = row => row.received_bytes + row.sent_bytes;
-  const loadOf = row => row && `${rate(row.requests / seconds)}/s · ${size(traffic(row) / seconds)}/s · ` +
-    `${percent(traffic(row) / (traffic(top.total) || 1))} of the traffic`;
+  const loadOf = row => row && `${rate(row.requests / seconds)} requests/s · ${size(traffic(row) / seconds)}/s · ` +
+    `${percent(traffic(row) / (traffic(top.total) || 1))} of traffic`;
   const prefix = row => row ? prefixLink(fromPercent(row.prefix)) : '–';
   const [client] = top.clients, [watcher] = top.watchers;
   const busiest = top.prefixes.find(row => row.prefix), largest = top.largest.find(row => row.prefix);
@@ -60,13 +59,16 @@ async function graphs(element) {
   const rates = await accounting('rates');
   const line = (label, values, tone) => ({label, values, tone});
   const latency = values => values.map(us => us ? us / 1e6 : null);
+  const others = rates.requests.map((all, at) => all - rates.reads[at] - rates.writes[at]);
   return charts(element, [
-    {title: 'Requests/s', format: rate, least: 2, series: [line('reads', rates.reads, 'color0'),
-      line('writes', rates.writes, 'color1'), line('errors', rates.errors, 'bad')]},
+    {title: 'Requests a second', format: rate, least: 2, series: [line('reads', rates.reads, 'color0'),
+      line('writes', rates.writes, 'color1'), line('others', others, 'plain')]},
     {title: 'Latency', format: duration, least: 0.001,
       series: [line('median', latency(rates.p50_us), 'color0'), line('p99', latency(rates.p99_us), 'color2')]},
-    {title: 'Traffic/s', format: size, base: 1024, least: 2048,
+    {title: 'Traffic a second', format: size, base: 1024, least: 2048,
       series: [line('out', rates.sent_bytes, 'color0'), line('in', rates.received_bytes, 'color1')]},
+    {title: 'Errors a second', format: rate, least: 10,
+      series: [line('errors', rates.errors, rates.errors.some(Boolean) ? 'bad' : 'plain')]},
   ], {endMs: rates.end_ms, stepMs: rates.step_ms, points: Math.max(rates.reads.length, 60)});
 }
 
@@ -86,13 +88,14 @@ function members(facts) {
     ['Client URLs', member => member.client_urls.map(text => [url(text), ' ']), 'wide']];
   const knowsLag = !cluster.isRoot || facts.leader_id === facts.member_id;
   return panel('Members', `${knowsLag ? '' : 'Only the leader knows all lags · '}cluster ${facts.cluster_id}`,
-    table(columns, facts.members, 'A learner does not list the members.'));
+    table(columns, facts.members.toSorted((a, b) => a.name.localeCompare(b.name, 'en', {numeric: true})),
+      'A learner does not list the members.'));
 }
 
 export function clusterView(_, signal) {
-  const plots = h('div.tiles.charts');
+  const plots = h('div.columns');
   if (cluster.isRoot) repeat(signal, () => load(plots, () => graphs(plots)));
-  return [live('div.tiles', signal, () => stateTiles(cluster.facts)),
+  return [live('div.tiles', signal, () => stateTiles(currentFacts())),
     cluster.isRoot ? [live('div.tiles.names', signal, firstRows), plots] : note('Load and graphs need the role root.'),
-    live('div', signal, () => members(cluster.facts))];
+    live('div', signal, () => members(currentFacts()))];
 }

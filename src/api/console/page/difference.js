@@ -29,9 +29,11 @@ function edits(a, b) {
   const rows = [];
   for (let i = 0, j = 0; i < a.length || j < b.length;) {
     const at = i * width + j;
-    if (a[i] === b[j]) rows.push({line: a[i++]}), ++j;
-    else if (j === b.length || (i < a.length && common[at + width] >= common[at + 1])) rows.push(removed(a[i++]));
-    else rows.push(added(b[j++]));
+    const row = a[i] === b[j] ? {line: a[i]}
+      : j === b.length || (i < a.length && common[at + width] >= common[at + 1]) ? removed(a[i]) : added(b[j]);
+    rows.push(row);
+    if (row.kind !== 'ins') ++i;
+    if (row.kind !== 'del') ++j;
   }
   return rows;
 }

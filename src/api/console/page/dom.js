@@ -55,7 +55,9 @@ export const marked = (bytes, hasLines = false) =>
 /** A key or a name on one line. Its direction of writing does not reach its neighbours. */
 export function name(bytes, lengthMax = 300) {
   const shown = bytes.length > lengthMax ? bytes.slice(0, boundary(bytes, lengthMax)) : bytes;
-  return h('bdi.name', {dir: 'ltr'}, marked(shown.replaceAll('\\', '\\\\')), shown !== bytes && '…');
+  // A table may cut a long one short.
+  return h('bdi.name', {dir: 'ltr', title: shown.length > 24 && toNotation(shown)},
+    marked(shown.replaceAll('\\', '\\\\')), shown !== bytes && '…');
 }
 
 /** The address of a view. The values of `parameters` are bytes or numbers. */
@@ -76,10 +78,11 @@ export const bar = (share, tone = '') =>
 export const panel = (title, remark, ...content) =>
   h('section.panel', {'aria-label': title}, h('div.heading', h('h2', title), h('div.remark', remark)), content);
 
-/** The path to a key or prefix. Each folder on it is a link. */
+/** The path to a key or prefix. Each of its first folders is a link. */
 export function crumbs(path) {
+  const folders = path.split('/').slice(0, -1).slice(0, 20).map(folder => folder + '/');
   let prefix = '';
-  return h('h1.crumbs', prefixLink(''), (path.match(/[^/]*\/|[^/]+/g) ?? []).map(part => {
+  return h('h1.crumbs', prefixLink(''), [...folders, path.slice(folders.join('').length)].map(part => {
     prefix += part;
     return prefix === path ? name(part) : h('a', {href: address('keys', {prefix})}, name(part));
   }));

@@ -8,14 +8,13 @@ import {explain, problem} from './refresh.js';
 import {differenceListing, formatsOf, valueListing} from './value.js';
 
 const historyPage = 20;
-const shownBytes = 1 << 16;
+const shownBytes = 1 << 15;
 
 /** The records of a key, newest first. A deletion has the version 0. */
 class History {
   records = [];
   /** Why there is no older record, once that is known. */
   end = '';
-  #deletions;
 
   constructor(key, signal) { Object.assign(this, {key, signal}); }
 
@@ -33,15 +32,7 @@ class History {
   /** Adds the next older record. */
   async extend() {
     const before = (this.records.at(-1)?.revision ?? this.revision + 1) - 1;
-    if (this.needsSearch) {
-      this.#deletions ??= await deletions(oneKey(this.key), 1, this.signal);
-      const {records, from, isCut} = this.#deletions;
-      const deletion = !isCut && records.find(record => record.revision <= before);
-      if (deletion) this.records.push(deletion);
-      else if (isCut) this.end = 'The key was deleted too often to search its history.';
-      else this.end = from > 1 ? `Revisions before ${count(from)} are compacted.` : 'Nothing is older.';
-      return;
-    }
+    if (this.needsSearch) return this.search(before);
     try {
       const [record] = (await range(oneKey(this.key), {revision: before})).records;
       if (record) this.records.push(record);
@@ -49,6 +40,18 @@ class History {
     } catch (failure) {
       if (!failure.isCompacted) throw failure;
       this.end = 'Older revisions are compacted.';
+    }
+  }
+
+  /** Adds the last deletion up to the revision `before`. A watch reads the changes of all keys, so it begins near. */
+  async search(before) {
+    for (let span = 1000; !this.end && !this.signal.aborted; span *= 30) {
+      const {records, from, isCut} = await deletions(oneKey(this.key), before - span, this.signal);
+      const deletion = records.find(record => record.revision <= before);
+      if (isCut && records[0].revision <= before) this.end = 'The key was deleted too often to search its history.';
+      else if (deletion) return this.records.push(deletion);
+      else if (from === 1) this.end = 'Nothing is older.';
+      else if (from > before - span) this.end = `Revisions before ${count(from)} are compacted.`;
     }
   }
 }
@@ -68,7 +71,7 @@ class KeyView {
     this.loadOlder();
   }
 
-  /** The search for a deletion reads the store's whole history, so only the first step may start one. */
+  /** The search for a deletion may read the store's whole history, so only the first step may start one. */
   async loadOlder(maySearch = !this.history.current) {
     const {history} = this;
     if (history.isLoading) return;
@@ -98,7 +101,8 @@ class KeyView {
   }
 
   absentPanel() {
-    return panel('Value', button('Create', () => this.edit()), note('This key does not exist.'));
+    return panel('Value', button('Create', () => this.edit()),
+      note('This key does not exist. ', this.history.isLoading && 'Searching the history for it…'));
   }
 
   valuePanel(record) {
@@ -112,7 +116,7 @@ class KeyView {
     const compare = h('select', {'aria-label': 'Compare', disabled: !others.length || this.isRestoring,
       onchange: ({target}) => this.set({base: others.find(other => String(other.revision) === target.value)})},
     h('option', {value: 'none'}, 'Compare with…'),
-    others.map(other => h('option', {value: other.revision}, `Revision ${count(other.revision)}`)));
+    others.map(other => h('option', {value: other.revision}, `With revision ${count(other.revision)}`)));
     queueMicrotask(() => {
       const select = this.value.querySelector('select');
       if (select) select.value = this.base?.revision ?? 'none';
@@ -166,6 +170,7 @@ class KeyView {
   }
 
   edit() {
+    if (this.editor.firstChild) return this.editor.querySelector('textarea').focus();
     // What the user edits is fixed here: a reload of the history must not hide a change from the transaction.
     let seen = this.history.current;
     const value = seen?.value ?? '';
@@ -177,9 +182,7 @@ class KeyView {
       this.value.querySelector('.remark > :last-child').focus();
     };
     const save = button('Save', async () => {
-      save.disabled = true;
       const outcome = await this.write(isPlain ? fromText(field.value) : fromNotation(field.value), seen);
-      save.disabled = false;
       if (outcome === 'written') close();
       if (outcome !== 'changed') return;
       seen = this.history.current;
@@ -193,9 +196,13 @@ class KeyView {
   }
 
   async write(value, seen = this.history.current) {
+    // A second click would fail on the change of the first.
+    if (this.isWriting) return 'failed';
+    this.isWriting = true;
+    update(this.message, h('p.banner.plain', 'Saving…'));
     try {
       const isWritten = await putUnlessChanged(this.key, value, seen);
-      await this.open();
+      await this.reload();
       update(this.message, isWritten ? h('p.banner.good', 'Saved.')
         : h('p.banner.warn', 'Not saved: the key has changed meanwhile. Its new state is shown below.'));
       return isWritten ? 'written' : 'changed';
@@ -204,6 +211,8 @@ class KeyView {
       update(this.message, h('p.banner.bad', isUnknown ? 'It may have been saved or not. ' : 'Not saved. ',
         explain(failure, 'Your user may not write this key.')));
       return 'failed';
+    } finally {
+      this.isWriting = false;
     }
   }
 }

@@ -3,6 +3,7 @@
 
 import {fromBase64, fromPercent} from './bytes.js';
 import {accounting, callLeader, keysBelow, range} from './client.js';
+import {cluster} from './cluster.js';
 import {address, bar, button, h, keyLink, name, note, panel, searchForm, table, tag} from './dom.js';
 import {count, duration, hexId, plural} from './format.js';
 import {live, load} from './refresh.js';
@@ -21,13 +22,13 @@ const remaining = ({TTL = 0, grantedTTL}) =>
 async function leasePage(from) {
   const page = await accounting('leases', {from, limit: leasesAPage});
   // Only a leader knows the times.
-  const times = await Promise.allSettled(page.leases.map(lease => timeToLive(lease.id)));
+  const times = await Promise.allSettled(page.leases.map(lease => cluster.facts.leader_id && timeToLive(lease.id)));
   const rows = page.leases.map((lease, at) => ({...lease, time: times[at].value}));
   const columns = [['Lease', lease => leaseLink(lease.id)],
     ['Granted', lease => duration(lease.ttl_seconds), 'number'],
     ['Remaining', lease => lease.time ? remaining(lease.time) : 'unknown', 'number'],
     ['Keys', lease => count(lease.keys), 'number'],
-    ['', lease => lease.first_keys.slice(0, 3).map(key => [keyLink(fromPercent(key)), '\u2003']), 'wide']];
+    ['First keys', lease => lease.first_keys.slice(0, 3).map(key => [keyLink(fromPercent(key)), '\u2003']), 'wide']];
   const turn = (label, id) => h('a.button', {href: address('leases', {from: id})}, label);
   return panel('Leases', [h('span', plural(page.count, 'lease')), from && turn('First'),
     page.next && turn('Next', page.next)], table(columns, rows, 'There are no leases.'));
@@ -110,7 +111,7 @@ async function lockPage(from) {
     ['Holder\'s lease', ({records: [holder]}) => holder.lease ? leaseLink(hexId(holder.lease)) : tag('none', 'warn')],
     ['Holder\'s value', ({records: [holder]}) => name(holder.value, 100), 'half'],
     ['Since revision', ({records: [holder]}) => count(holder.created), 'number']];
-  return panel('Locks', [h('span', `in ${count(searched)} of ${plural(page.count, 'lease')}`),
+  return panel('Locks', [h('span', `${count(searched)} of ${plural(page.count, 'lease')} searched`),
     next && h('a.button', {href: address('locks', {from: next})}, 'Search on')],
   table(columns, queues, 'None is held.'));
 }

@@ -3,10 +3,11 @@
 import {fromPercent} from './bytes.js';
 import {accounting} from './client.js';
 import {address, bar, h, name, panel, prefixLink, table} from './dom.js';
-import {clock, count, duration, plural, rate, size} from './format.js';
+import {clock, count, duration, rate, size} from './format.js';
 import {live} from './refresh.js';
 
 const windows = {10: '10 s', 60: '1 min', 300: '5 min'};
+const withoutOverlap = 'A row leaves out the longer prefixes';
 const waits = ['queue', 'leader', 'disk', 'quorum', 'apply', 'answer'];
 
 export function clientName({user, certificate, address: host}) {
@@ -27,28 +28,32 @@ function loadColumns({total, window_us: windowUs}) {
     ['In/s', row => size(aSecond(row.received_bytes)), 'number'],
     ['Out/s', row => size(aSecond(row.sent_bytes)), 'number'],
     ['Errors', row => alarming(row.errors, count(row.errors)), 'number'],
-    ['Mean time', row => duration(row.time_us / (row.requests || 1) / 1e6), 'number']];
+    ['Mean', row => duration(row.time_us / (row.requests || 1) / 1e6), 'number']];
 }
 
 function clients(top) {
-  const ports = ({connections}) => connections.map(one => /:\d+$/.exec(one.address)?.[0]).filter(Boolean).join(' ');
-  const columns = [['Client', clientName, 'half'], ['Busiest ports', row => h('span.name.quiet', ports(row)), 'half']];
-  return panel('Clients', '', table([...columns, ...loadColumns(top)], top.clients, 'No requests.'));
+  const ports = ({connections}) => connections.map(one => /:\d+$/.exec(one.address)?.[0] ?? '').join(' ');
+  const client = row => h('span', {title: `Its busiest connections: ${ports(row)}`},
+    clientName(row), h('span.name.quiet', ports(row)));
+  return panel('Clients', '', table([['Client', client, 'wide'], ...loadColumns(top)], top.clients, 'No requests.'));
 }
 
-function largest({largest: rows}) {
+const busiest = top => panel('Busiest prefixes', withoutOverlap,
+  table([['Prefix', prefixName, 'wide'], ...loadColumns(top)], top.prefixes, 'No requests.'));
+
+function largest({largest: rows, cluster}) {
   const bytes = row => row.live_bytes + row.history_bytes;
-  const sum = rows.reduce((before, row) => before + bytes(row), 0);
-  return panel('Largest prefixes', '', table([['Prefix', prefixName, 'wide'], ['Share', row => bar(bytes(row) / sum)],
+  return panel('Largest prefixes', withoutOverlap, table([
+    ['Prefix', prefixName, 'wide'], ['Share', row => bar(bytes(row) / cluster.size_in_use_bytes)],
     ['Keys', row => count(row.keys), 'number'], ['Live', row => size(row.live_bytes), 'number'],
     ['History', row => size(row.history_bytes), 'number']], rows, 'The store is empty.'));
 }
 
-const watchers = top => panel('Watchers', '', table([
-  ['Client', clientName, 'half'],
-  ['Furthest behind', row => row.key && prefixLink(fromPercent(row.key)), 'half'],
+const watchers = top => panel('Watchers', 'The lag is in revisions', table([
+  ['Client', clientName],
+  ['Furthest behind', row => row.key && prefixLink(fromPercent(row.key)), 'wide'],
   ['Watchers', row => count(row.watchers), 'number'],
-  ['Lag', row => alarming(row.lag_revisions, plural(row.lag_revisions, 'revision')), 'number'],
+  ['Lag', row => alarming(row.lag_revisions, count(row.lag_revisions)), 'number'],
   ['Unsent', row => size(row.unsent_bytes), 'number']], top.watchers, 'Nobody watches.'));
 
 function slowest({slowest: rows}) {
@@ -68,10 +73,7 @@ export function loadView({seconds}, signal) {
   if (!Object.hasOwn(windows, seconds)) seconds = '60';
   const tables = async () => {
     const top = await accounting('top', {seconds, limit: 10});
-    return [clients(top),
-      panel('Busiest prefixes', '', table([['Prefix', prefixName, 'wide'], ...loadColumns(top)], top.prefixes,
-        'No requests.')),
-      h('div.columns', largest(top), watchers(top)), slowest(top)];
+    return [h('div.columns', clients(top), busiest(top)), slowest(top), h('div.columns', watchers(top), largest(top))];
   };
   const choice = Object.entries(windows).map(([length, label]) =>
     h('a.button', {href: address('load', {seconds: length}), 'aria-current': length === seconds && 'true'}, label));

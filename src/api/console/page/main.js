@@ -24,7 +24,7 @@ const tokenRenewalMs = 30000;
 const element = id => document.getElementById(id);
 const titleOf = tab => tab[0].toUpperCase() + tab.slice(1);
 let ending = new AbortController();
-let trouble = null, answeredAt = null;
+let answeredAt = null;
 
 function showView() {
   ending.abort();
@@ -41,7 +41,7 @@ function showView() {
 }
 
 function showState() {
-  const {facts} = cluster;
+  const {facts, trouble} = cluster;
   const self = facts?.members.find(member => member.id === facts.member_id);
   const role = trouble ? tag('no answer', 'bad') : !facts?.leader_id ? tag('no leader', 'bad')
     : tag(facts.leader_id === facts.member_id ? 'leader' : self?.is_learner ? 'learner' : 'follower', 'good');
@@ -107,11 +107,11 @@ async function poll() {
   const isFirst = !cluster.facts;
   try {
     await readCluster();
-    [trouble, answeredAt] = [null, Date.now()];
+    [cluster.trouble, answeredAt] = [null, Date.now()];
     if (isFirst) showView();
   } catch (failure) {
     if (failure.needsLogin) askForLogin();
-    else trouble = failure;
+    else cluster.trouble = failure;
   }
   showState();
 }
@@ -134,6 +134,8 @@ function onKey(event) {
     return;
   }
   const action = shortcuts.get(event.key);
+  // A slip of a finger must not end an edit.
+  if (document.querySelector('textarea')) return;
   if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
   action();

@@ -18,14 +18,18 @@ export function explain(failure, ifDenied = 'Your user has no permission for thi
 export const problem = (failure, ifDenied) =>
   h(failure.isDenied ? 'p.note' : 'p.note.bad', {role: 'status'}, explain(failure, ifDenied));
 
+const loaded = new WeakSet();
+
 /** Shows in `element` what `content` returns. If the member is silent, its last answer stays, greyed out. */
 export async function load(element, content, ifDenied) {
   try {
     update(element, await content());
+    loaded.add(element);
     element.classList.remove('stale');
   } catch (failure) {
-    if (failure instanceof Failure && failure.code === undefined && element.firstChild) element.classList.add('stale');
-    else update(element, problem(failure, ifDenied));
+    const isStale = failure instanceof Failure && failure.code === undefined && loaded.has(element);
+    element.classList.toggle('stale', isStale);
+    if (!isStale) update(element, problem(failure, ifDenied));
   }
 }
 

@@ -56,10 +56,13 @@ class TreeView {
     const nested = this.largest.children.slice(0, nestedMax).filter(child => child.isPrefix);
     const parts = new Map(await Promise.all(nested.map(async child => [child, await readLevel(child.name, 'size')])));
     const items = (level, prefix, tone) => {
-      const rest = level.children.reduce((left, child) => left - bytesOf(child), bytesOf(level));
-      return [{bytes: rest, label: h('span', 'smaller ones'), remark: size(rest), tone: `${tone ?? 'plain'}.rest`,
-        href: address('keys', {prefix, order: 'key'})},
-      ...level.children.map(child => ({bytes: bytesOf(child), label: name(labelOf(child), 80),
+      // A sample would look as if it were the largest.
+      const shown = level.children.filter(child => level.isComplete || bytesOf(child) >= bytesOf(level) / 100);
+      const rest = figure => shown.reduce((left, child) => left - child[figure], level[figure]);
+      const bytes = rest('live') + rest('history');
+      return [{bytes, label: h('span', plural(rest('keys'), shown.length ? 'other key' : 'key')), remark: size(bytes),
+        faded: rest('history') / bytes, tone: tone ?? 'plain', href: address('keys', {prefix, order: 'key'})},
+      ...shown.map(child => ({bytes: bytesOf(child), label: name(labelOf(child), 80),
         remark: size(bytesOf(child)), href: addressOf(child), faded: child.history / bytesOf(child),
         title: `${toNotation(child.name.slice(0, 300))}\n${size(child.live)} live, ${size(child.history)} of history`,
         tone: tone ?? this.toneOf(child.name),
@@ -95,10 +98,13 @@ class TreeView {
       row.isOpen = child.isPrefix && this.open.has(child.name);
       return row.isOpen ? [row, ...this.rows(child.name, depth + 1, row.tone)] : row;
     });
-    const more = level.next ? button('More', () => this.after(() => this.extend(prefix)), {class: 'link'})
-      : this.order === 'size' && !level.isComplete &&
-        h('a', {href: address('keys', {prefix, order: 'key'})}, 'There are more. List all by name');
-    return more ? [...rows, {more, depth}] : rows;
+    if (level.next) {
+      rows.push({more: button('More', () => this.after(() => this.extend(prefix)), {class: 'link'}), depth});
+    } else if (this.order === 'size' && !level.isComplete) {
+      rows.unshift({more: [h('span.quiet', 'Those above 1%, and a sample. '),
+        h('a', {href: address('keys', {prefix, order: 'key'})}, 'List all')], depth});
+    }
+    return rows;
   }
 
   nameCell(row) {

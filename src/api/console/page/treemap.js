@@ -33,8 +33,8 @@ function squarify(items, width, height) {
 const labelHeight = 22;
 
 /**
- * Items are {bytes, label, remark, href, tone, faded, parts}. `faded` is the share that is hatched, and `parts` are the
- * items within. The links are left out of the tab order, because the table beside the map has them too.
+ * Items are {bytes, label, remark, title, href, tone, faded, parts}. `faded` is the share that is hatched, and `parts`
+ * are the items within. The links are left out of the tab order, because the table beside the map has them too.
  */
 export function treemap(items, width, height) {
   const sorted = items.filter(item => item.bytes > 0).sort((a, b) => b.bytes - a.bytes);
@@ -43,11 +43,13 @@ export function treemap(items, width, height) {
     const {item} = cell;
     const hasParts = item.parts && cell.width > 80 && cell.height > 3 * labelHeight;
     const hasLabel = cell.width > 44 && cell.height >= labelHeight;
+    const hasRemark = cell.width > 160 || (cell.width > 60 && cell.height > 2 * labelHeight);
     const style = `left: ${percent(cell.x, width)}; top: ${percent(cell.y, height)}; ` +
       `width: ${percent(cell.width, width)}; height: ${percent(cell.height, height)}`;
     return h(`div.cell.${item.tone}`, {style},
       !hasParts && h('span.faded', {style: `height: ${percent(item.faded ?? 0, 1)}`}),
-      h('a', {href: item.href, tabindex: -1, title: item.title}, hasLabel && [item.label, h('small', item.remark)]),
+      h('a', {href: item.href, tabindex: -1, title: item.title},
+        hasLabel && [item.label, hasRemark && h('small', item.remark)]),
       hasParts && h('div.parts', treemap(item.parts, cell.width - 6, cell.height - labelHeight - 3)));
   });
 }

@@ -17,9 +17,9 @@ function jsonLines(value) {
   let depth = 0;
   const newLine = () => '\n' + '  '.repeat(Math.min(depth, 40));
   return value.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, token => {
-    if (token === '{' || token === '[') return ++depth, token + newLine();
-    if (token === '}' || token === ']') return --depth, newLine() + token;
-    if (token === ',') return token + newLine();
+    const step = {'{': 1, '[': 1, ',': 0, '}': -1, ']': -1}[token];
+    depth += step ?? 0;
+    if (step !== undefined) return step < 0 ? newLine() + token : token + newLine();
     return token === ':' ? ': ' : token[0] === '"' ? token : token.replace(/\s/g, '');
   }).split('\n');
 }
@@ -32,7 +32,18 @@ function hexLines(value) {
   });
 }
 
-const formats = {Kubernetes: kubernetesLines, JSON: jsonLines, Text: value => value.split('\n'), Hex: hexLines};
+/** Keeps the last two results, because a view asks again at each change, and a megabyte takes long. */
+function remembering(format) {
+  let known = [];
+  return value => {
+    const entry = known.find(one => one.value === value) ?? {value, lines: format(value)};
+    known = [entry, ...known.filter(one => one !== entry)].slice(0, 2);
+    return entry.lines;
+  };
+}
+
+const formats = {Kubernetes: remembering(kubernetesLines), JSON: remembering(jsonLines),
+  Text: value => value.split('\n'), Hex: remembering(hexLines)};
 /** What a line begins with, to be shown in another colour. */
 const labels = {Kubernetes: /^ *\w+(?=:| \{)/, JSON: /^ *"[^"]*"(?=:)/, Hex: /^\w+/};
 
@@ -73,8 +84,11 @@ function listing(rows, format, bytesMax, more) {
   return [h('div.listing', {tabindex: 0, role: 'group', 'aria-label': 'Value'}, shown), room < 0 && more];
 }
 
-export const valueListing = (value, format, ...cut) =>
-  value ? listing(linesOf(value, format).map(line => ({line})), format, ...cut) : note('The value is empty.');
+export function valueListing(value, format, bytesMax, more) {
+  if (!value) return note('The value is empty.');
+  const lines = linesOf(format === 'Hex' ? value.slice(0, bytesMax) : value, format);
+  return listing(lines.slice(0, bytesMax).map(line => ({line})), format, bytesMax, more);
+}
 
 export function differenceListing(before, after, format, ...cut) {
   if (before === after) return note('The values are equal.');

@@ -22,11 +22,11 @@ export function watchView({prefix = '', run}, signal) {
   const content = h('div');
   const form = searchForm('Prefix; empty for all keys', prefix,
     {Watch: bytes => address('watch', {prefix: bytes, run: !bytes && 'all'})});
-  let events = [], total = 0, state = '', stopper = null, isDue = false;
+  let events = [], total = 0, state = [], stopper = null, isDue = false;
 
   function show() {
     isDue = false;
-    const actions = [state, `${plural(total, 'event')}${total > rowsMax ? `, the last ${rowsMax} shown` : ''}`,
+    const actions = [tag(...state), `${plural(total, 'event')}${total > rowsMax ? `, the last ${rowsMax} shown` : ''}`,
       stopper ? button('Stop', () => stopper.abort()) : button('Start again', follow)];
     update(content, panel('Changes', actions.map(part => h('span', part)),
       table(columns, events.toReversed(), stopper ? 'Waiting for a change…' : 'No change was seen.')));
@@ -42,25 +42,31 @@ export function watchView({prefix = '', run}, signal) {
   async function follow() {
     stopper = new AbortController();
     const ending = AbortSignal.any([signal, stopper.signal]);
-    let next = 0, fragments = [], second = 0, bytes = 0, reason;
+    const nothing = {count: 0, last: []};
+    let next = 0, partial = nothing, second = 0, bytes = 0, reason;
     const onResponse = (response, length) => {
       const time = Date.now();
       if (response.compact_revision) return 'Stopped: changes that were not seen yet have been compacted.';
       if (time - second > 1000) [second, bytes] = [time, 0];
       if ((bytes += length) > bytesASecondMax) return 'Stopped: too many changes for a page. Try a longer prefix.';
-      if (response.created) state = tag('live', 'good'), fragments = [], showSoon();
+      if (response.created) {
+        [state, partial] = [['live', 'good'], nothing];
+        showSoon();
+      }
       if (response.watch_id === '-1' || !next) next = Number(response.header.revision) + 1;
       if (!response.events) return;
-      fragments = fragments.concat(response.events);
+      // A revision is shown once it is whole, because a new connection would send all of it again.
+      partial = {count: partial.count + response.events.length,
+        last: partial.last.concat(response.events).slice(-rowsMax)};
       if (response.fragment) return;
-      events = [...events, ...fragments.slice(-rowsMax).map(({kv}) => ({...recordOf(kv), time}))].slice(-rowsMax);
-      total += fragments.length;
+      events = [...events, ...partial.last.map(({kv}) => ({...recordOf(kv), time}))].slice(-rowsMax);
+      total += partial.count;
       next = events.at(-1).revision + 1;
-      fragments = [];
+      partial = nothing;
       showSoon();
     };
     while (!ending.aborted && !reason) {
-      state = tag('connecting', 'warn');
+      state = ['connecting', 'warn'];
       show();
       try {
         reason = await watch({...keysBelow(prefix), start_revision: next}, ending, onResponse);
@@ -69,7 +75,7 @@ export function watchView({prefix = '', run}, signal) {
         else reason = explain(failure, 'Your user may not read all keys with this prefix.');
       }
     }
-    state = reason ? tag(reason, 'warn') : tag('stopped');
+    state = reason ? [reason, 'warn'] : ['stopped'];
     stopper = null;
     show();
   }

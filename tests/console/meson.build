@@ -1,0 +1,2 @@
+test('console routes', python_test, args: [files('routes_test.py'), metastore], suite: 'integration', timeout: 120)
+test('console in a browser', python_test, args: [files('page_test.py'), metastore], suite: 'console', timeout: 300)
