@@ -145,6 +145,21 @@ class OneMember(unittest.TestCase):
         server.start().terminate()
         self.assertEqual(list(self.folder.rglob("*.trace")), [])
 
+    def test_anchors_do_not_wait_for_a_moment_without_lists(self):
+        server = self.start("--trace-size=4194304", "--limits=stream_credit_bytes=65536")
+        for number in range(10):
+            self.http.put_all([f"large/{number}"], "v" * 1_000_000)
+        ring, lists = ring_of(server), []
+        anchors = set(ring.glob("*.trace"))
+        for _ in range(2):
+            lists.append(self.http.open("POST", "/v3/kv/range", {"key": b64("large/"), "range_end": b64("large0")}))
+            self.compact()
+            wait_until(lambda before=anchors: self.load(1_000) or set(ring.glob("*.trace")) - before)
+            anchors = set(ring.glob("*.trace"))
+        self.assertEqual([len(json.load(one)["kvs"]) for one in lists], [10] * 2)
+        server.terminate()
+        self.assertIn("BIT-EXACT", replay(server.data_directory))
+
     def test_payloads_stay_in_the_log(self):
         server = self.start()
         self.load(5_000)

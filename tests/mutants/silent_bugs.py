@@ -77,6 +77,11 @@ class SilentBugs(unittest.TestCase):
                         watch.send_signal(signal.SIGKILL)
                 self.check(trace_of(member), "O5",
                            r"watcher \S+ \(key a\) of \S+ misses the delete of key a at revision 4")
+                # A fork from before the loss meets the bug with its own clients. Not every seed has such a watcher.
+                fork = self.folder / "metastore-sim", "fork", Path(member.directory, "trace"), "--at", "1", "--calm"
+                runs = (subprocess.run([*fork, "--seed", str(seed)], capture_output=True, text=True, check=False)
+                        for seed in range(1, 20))
+                self.assertTrue(any(re.search(r"FAIL .* oracle=O5 .*\n.* misses", one.stdout) for one in runs))
 
     def test_a_lease_that_ends_early(self) -> None:
         for engine, flags in ENGINES.items():

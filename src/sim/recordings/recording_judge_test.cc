@@ -130,6 +130,14 @@ TEST_CASE("a replay finds what a watcher misses, or gets wrongly, even if it is 
     CHECK(member.found == "");
     CHECK(member.judge->judged().events == 1);
   }
+  SUBCASE("nothing, while the member has no room for answers") {
+    member.turn({AnswersBackedUp{true}});
+    member.ask(put);
+    CHECK(member.judge->judged().events == 0);
+    member.turn({AnswersBackedUp{false}});
+    CHECK(member.found == "");
+    CHECK(member.judge->judged().events == 1);
+  }
   SUBCASE("the last event") {
     member.ask(put, [](auto&, Effects& effects) { effects.chunks.clear(); });
     member.expect("O5", "misses the put of key a at revision 3");

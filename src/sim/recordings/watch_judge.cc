@@ -237,7 +237,8 @@ std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::spa
     for (const Bytes& part : chunk.parts) stream->second.undrained_bytes += static_cast<std::int64_t>(part.size());
   }
   const Instant now = inputs.back().now;
-  if (effects.wake_at <= now) return std::nullopt;
+  // Without room for answers, watchers pause together with the large answers.
+  if (effects.wake_at <= now || replica.calls().large_answers.is_paused()) return std::nullopt;
   for (const RequestId id : std::exchange(owed_, {})) {
     const auto found = streams_.find(id);
     if (found == streams_.end() || found->second.owed.empty() || is_excused(replica, found->second)) continue;
