@@ -126,7 +126,7 @@ void CallTable::send_request(StreamRequest request) {
 std::pair<BytesView, std::uint64_t> CallTable::backlog_of(RequestId stream) const {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return {};
-  return {found->second.client.view(), found->second.unsent_bytes};
+  return {found->second.client.name.view(), found->second.unsent_bytes};
 }
 
 void CallTable::end_requests(const StreamRequestsEnded& end) {
@@ -142,7 +142,8 @@ CallTable::Call& CallTable::unary(RequestId id) {
 CallTable::Call CallTable::take_unary(RequestId id) {
   Call& call = unary(id);
   ASSERT(!call.is_ended);
-  Call taken = std::exchange(call, {.is_ended = true});
+  Call taken = std::move(call);
+  unary(id).is_ended = true;
   budget_.on_answered(taken.request_bytes);
   if (taken.account != nullptr) taken.account->remove(Pool::answers, std::exchange(taken.answer_bytes, 0));
   while (!unary_.empty() && unary_.front().is_ended) {
@@ -288,7 +289,8 @@ void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) 
   const bool has_given_up =
       status == StatusCode::canceled || status == StatusCode::deadline_exceeded || status == StatusCode::unavailable;
   if (awaited == port::Awaited::entry && !call.is_open && !has_given_up) awaited = port::Awaited::applied_entry;
-  ledger_.add_slow({now, call.method, status, call.client, call.prefix, load, facts_.waits(awaited, call.began, now)});
+  ledger_.add_slow(
+      {now, call.method, status, call.client.name, call.prefix.name, load, facts_.waits(awaited, call.began, now)});
 }
 
 port::Awaited CallTable::awaited_by(const Call& call) {

@@ -131,8 +131,8 @@ class CallTable final : private port::Task {
     std::optional<port::Awaited> awaited = {};  ///< Set when `repeatable` is dropped.
     std::uint32_t received_bytes = 0;
     std::uint64_t sent_bytes = 0;
-    Bytes client = {};
-    Bytes prefix = {};
+    Label client = {};
+    Label prefix = {};
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.

@@ -208,6 +208,11 @@ class Accounting(unittest.TestCase):
         root.call("auth/user/changepw", name="root", password="another")
         self.assertEqual([self.status("top", headers) for headers in (ROOT, root.headers)], [401, 401])
 
+    def test_the_pages_do_not_prolong_a_token(self):
+        self.serve("--auth-token-ttl=1")
+        ann = self.client.enable_auth("/ann/")
+        wait_until(lambda: self.status("cluster", ann) == 401)
+
     def test_the_pages_work_without_a_quorum_and_say_where_requests_wait(self):
         with Cluster(METASTORE, arguments=["--bcrypt-cost=4"]) as cluster:
             self.member = cluster.leader()

@@ -37,11 +37,12 @@ ClientParts::ClientParts(BytesView label) {
 }
 
 BytesView without_port(BytesView label) {
-  const std::size_t end = label.find_last_not_of("0123456789");
-  return end != BytesView::npos && label[end] == ':' ? label.substr(0, end) : label;
+  BytesView host = label;
+  while (!host.empty() && host.back() >= '0' && host.back() <= '9') host.remove_suffix(1);
+  return host.ends_with(':') ? host.substr(0, host.size() - 1) : label;
 }
 
-const Bytes& ClientLabel::renew(const port::Credentials& credentials, const port::MemberFacts& facts) {
+const Label& ClientLabel::renew(const port::Credentials& credentials, const port::MemberFacts& facts) {
   const bool has_password = credentials.auth_revision != 0;
   const std::string& secret = has_password ? credentials.user : credentials.token;
   // A connection has one certificate, but a request of a web page may not use it.
@@ -55,7 +56,8 @@ const Bytes& ClientLabel::renew(const port::Credentials& credentials, const port
   for (const BytesView name : {BytesView(user), BytesView(credentials.common_name)}) {
     label.append(url_encoded(name.substr(0, label_name_bytes_max))).append(" ");
   }
-  return label_ = Bytes::copy_of(label.append(credentials.address.view()));
+  label += credentials.address.view();
+  return label_ = {Bytes::copy_of(label), mvcc::hash_of(label)};
 }
 
 BytesView first_key(kv::Method method, BytesView request) {

@@ -1,5 +1,5 @@
 // The names under which the load of a call is counted: its client, and the prefix of its key. They are shared bytes, so
-// a call that has the same ones as the last costs no copy.
+// a call costs no copy if a recent one had the same.
 #ifndef METASTORE_API_ACCOUNTING_LABELS_H_
 #define METASTORE_API_ACCOUNTING_LABELS_H_
 
@@ -12,6 +12,11 @@
 #include "core/kv/method.h"
 
 namespace metastore::api {
+
+struct Label {
+  Bytes name;
+  std::uint64_t hash = 0;
+};
 
 /// The parts of a client's label, as text. Either name may be empty; both are percent-encoded.
 struct ClientParts {
@@ -27,15 +32,15 @@ BytesView without_port(BytesView label);
 /// The label of one connection's client. It changes if calls come with other credentials.
 class ClientLabel {
  public:
-  const Bytes& of(const port::Credentials& credentials, const port::MemberFacts& facts) {
+  const Label& of(const port::Credentials& credentials, const port::MemberFacts& facts) {
     const bool has_secret = credentials.auth_revision != 0 || !credentials.token.empty();
     return !has_secret && proof_ == 2 * credentials.common_name.size() ? label_ : renew(credentials, facts);
   }
 
  private:
-  const Bytes& renew(const port::Credentials& credentials, const port::MemberFacts& facts);
+  const Label& renew(const port::Credentials& credentials, const port::MemberFacts& facts);
 
-  Bytes label_;
+  Label label_;
   std::optional<std::uint64_t> proof_;  ///< A hash of the credentials that `label_` was made for.
 };
 

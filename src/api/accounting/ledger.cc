@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/accounting/labels.h"
+#include "core/mvcc/hash.h"
 #include "core/mvcc/prefixes.h"
 
 namespace metastore::api {
@@ -48,30 +49,34 @@ LoadsByName disjoint_rows(const LoadsByName& loads, const Load& all) {
 
 }  // namespace
 
-const Bytes& Ledger::prefix_of(BytesView key) {
-  const BytesView last = last_prefix_.view();
-  if (key.starts_with(last) && key.find('/', last.size()) == BytesView::npos) return last_prefix_;
+Label Ledger::prefix_of(BytesView key) {
   const BytesView prefix = row_prefix(key);
-  if (prefix != last) last_prefix_ = Bytes::copy_of(prefix);
-  return last_prefix_;
+  const std::uint64_t hash = mvcc::hash_of(prefix);
+  Run& run = prefix_runs_[hash % runs];
+  if (prefix != run.name.view()) end_prefix_run(run).name = Bytes::copy_of(prefix);
+  return {run.name, hash};
 }
 
-void Ledger::end_client_run() {
-  const Load load = std::exchange(client_run_.load, {});
-  slices_.back().total += load;
-  rates_.add(load);
-  if (load == Load() || client_run_.label.empty()) return;
-  connections_.add(client_run_.label.view(), load);
-  hosts_.add(without_port(client_run_.label.view()), load);
-}
-
-void Ledger::end_prefix_run() {
-  const Load load = std::exchange(prefix_run_.load, {});
-  if (load.requests == 0) return;
-  slices_.back().of_keys += load;
-  for (BytesView prefix = prefix_run_.label.view(); !prefix.empty(); prefix = parent_prefix(prefix)) {
-    prefixes_.add(prefix, load);
+Ledger::Run& Ledger::end_client_run(Run& run) {
+  if (run.load == Load()) return run;
+  slices_.back().total += run.load;
+  // A call that is canceled before it is submitted has no label.
+  if (!run.name.empty()) {
+    connections_.add(run.name.view(), run.load);
+    hosts_.add(without_port(run.name.view()), run.load);
   }
+  run.load = {};
+  return run;
+}
+
+Ledger::Run& Ledger::end_prefix_run(Run& run) {
+  if (run.load.requests == 0) return run;
+  slices_.back().of_keys += run.load;
+  for (BytesView prefix = run.name.view(); !prefix.empty(); prefix = parent_prefix(prefix)) {
+    prefixes_.add(prefix, run.load);
+  }
+  run.load = {};
+  return run;
 }
 
 void Ledger::add_slow(SlowCall call) {
@@ -83,8 +88,8 @@ void Ledger::add_slow(SlowCall call) {
 }
 
 void Ledger::summarize() {
-  end_client_run();
-  end_prefix_run();
+  for (Run& run : client_runs_) end_client_run(run);
+  for (Run& run : prefix_runs_) end_prefix_run(run);
   Slice& slice = slices_.back();
   slice.hosts = hosts_.heaviest(slice_rows);
   slice.connections = connections_.heaviest(slice_rows);
@@ -95,7 +100,6 @@ void Ledger::summarize() {
 void Ledger::end_seconds(Instant now) {
   const std::int64_t seconds = (now - second_ends_).milliseconds() / 1'000 + 1;
   second_ends_ = second_ends_ + Duration::seconds(seconds);
-  end_client_run();
   rates_.end_seconds(seconds);
   const std::int64_t number = (now - began_).milliseconds() / 1'000 / slice_seconds;
   if (number == slices_.back().number) return;

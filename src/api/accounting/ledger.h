@@ -4,6 +4,7 @@
 #ifndef METASTORE_API_ACCOUNTING_LEDGER_H_
 #define METASTORE_API_ACCOUNTING_LEDGER_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -50,29 +51,26 @@ class Ledger {
   explicit Ledger(Instant now) : began_(now), second_ends_(now + Duration::seconds(1)) {}
 
   /// The label for a request with this key.
-  const Bytes& prefix_of(BytesView key);
+  Label prefix_of(BytesView key);
 
   /// Must come before all that follows.
   void advance(Instant now) {
     if (now >= second_ends_) end_seconds(now);
   }
-  void add_unary(kv::Method method, const Bytes& client, const Bytes& prefix, const Load& load) {
+  void add_unary(kv::Method method, const Label& client, const Label& prefix, const Load& load) {
     rates_.add_unary(method, load.nanoseconds);
     add(client, load);
     if (!has_keys(method)) return;
-    if (prefix.data() != prefix_run_.label.data()) {
-      end_prefix_run();
-      prefix_run_.label = prefix;
-    }
-    prefix_run_.load += load;
+    Run& run = prefix_runs_[prefix.hash % runs];
+    if (prefix.name.data() != run.name.data()) end_prefix_run(run).name = prefix.name;
+    run.load += load;
   }
   /// What happens on a stream.
-  void add(const Bytes& client, const Load& load) {
-    if (client.data() != client_run_.label.data()) {
-      end_client_run();
-      client_run_.label = client;
-    }
-    client_run_.load += load;
+  void add(const Label& client, const Load& load) {
+    rates_.add(load);
+    Run& run = client_runs_[client.hash % runs];
+    if (client.name.data() != run.name.data()) end_client_run(run).name = client.name;
+    run.load += load;
   }
   /// Whether a call is one of the slowest of this slice.
   bool is_slow(const Load& load) const { return load.nanoseconds >= slow_nanoseconds_; }
@@ -100,24 +98,24 @@ class Ledger {
     std::vector<NamedLoad> prefixes;  ///< Each includes those below it.
     std::vector<SlowCall> slowest;
   };
-  /// Calls that follow each other with the same label. They are tallied together.
+  /// The calls of a label until another one takes its place. They are tallied together, which is far cheaper.
   struct Run {
-    Bytes label;
+    Bytes name;
     Load load;
   };
+  static constexpr std::size_t runs = 1'024;
 
   void end_seconds(Instant now);
-  void end_client_run();
-  void end_prefix_run();
+  Run& end_client_run(Run& run);
+  Run& end_prefix_run(Run& run);
   /// Brings the tables of the current slice up to date.
   void summarize();
 
   const Instant began_;
   Instant second_ends_;
   Rates rates_;
-  Bytes last_prefix_;
-  Run client_run_;
-  Run prefix_run_;
+  std::array<Run, runs> client_runs_;
+  std::array<Run, runs> prefix_runs_;
   Tally hosts_;
   Tally connections_;
   Tally prefixes_;

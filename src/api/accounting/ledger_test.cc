@@ -7,6 +7,7 @@
 
 #include "api/accounting/labels.h"
 #include "api/store_messages.h"
+#include "core/mvcc/hash.h"
 
 namespace metastore::api::ledger_test {
 
@@ -15,7 +16,8 @@ struct Books {
             std::uint64_t microseconds = 0) {
     const Load load{.requests = 1, .received_bytes = bytes, .nanoseconds = microseconds * 1'000};
     ledger.advance(now);
-    ledger.add_unary(kv::Method::put, Bytes::copy_of("  " + client), ledger.prefix_of(key), load);
+    ledger.add_unary(kv::Method::put, {Bytes::copy_of("  " + client), mvcc::hash_of(client)}, ledger.prefix_of(key),
+                     load);
     if (ledger.is_slow(load)) ledger.add_slow({.ended = now, .load = load});
   }
   void wait(std::int64_t seconds) { now = now + Duration::seconds(seconds); }
