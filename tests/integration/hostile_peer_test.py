@@ -237,5 +237,15 @@ class RealEtcd(unittest.TestCase):
             self.assertEqual((0, "OK\n", ""), etcdctl(member.endpoint, "put", "a", "1"))
 
 
+class LateRequest(unittest.TestCase):
+    def test_a_request_after_the_refusal_of_a_silent_caller_gets_no_answer(self):
+        with Server(METASTORE, ["--limits=peer_hello_ms=500"]) as member:
+            with socket.create_connection((HOST, member.peer_port), READY_SECONDS) as caller:
+                self.assertIn(b"no hello came in time", caller.makefile("rb").read())
+                caller.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
+                self.assertEqual(etcdctl(member.endpoint, "put", "k", "v")[0], 0)
+            self.assertEqual(member.terminate(), 0)
+
+
 if __name__ == "__main__":
     unittest.main(argv=ARGUMENTS)

@@ -51,7 +51,8 @@ void PeerAcceptor::IncomingConnection::run() {
 }
 
 void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
-  const bool is_request = !std::exchange(has_spoken_, true) && is_http(bytes);
+  // A caller that was refused for its silence cannot be answered any more.
+  const bool is_request = !std::exchange(has_spoken_, true) && state_ == State::silent && is_http(bytes);
   if (is_request && is_from_etcd(bytes)) {
     return refuse({RefusalReason::not_a_peer, "the caller runs etcd, which cannot exchange messages with MetaStore"});
   }
