@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "api/accounting/labels.h"
@@ -14,8 +15,8 @@ namespace {
 using LoadsByName = std::map<BytesView, Load>;
 
 void keep_slowest(std::vector<SlowCall>& calls, std::size_t limit) {
-  std::ranges::stable_sort(
-      calls, [](const SlowCall& a, const SlowCall& b) { return a.load.nanoseconds > b.load.nanoseconds; });
+  // This is not a total order, but only people see it.
+  std::ranges::sort(calls, std::ranges::greater(), [](const SlowCall& call) { return call.load.nanoseconds; });
   calls.resize(std::min(calls.size(), limit));
 }
 
@@ -32,9 +33,9 @@ std::vector<NamedLoad> heaviest_of(const LoadsByName& loads, std::size_t limit) 
 LoadsByName disjoint_rows(const LoadsByName& loads, const Load& all) {
   std::vector<const LoadsByName::value_type*> order;
   for (const auto& entry : loads) order.push_back(&entry);
-  // Parents come before their children, and heavy children before light ones.
-  std::ranges::stable_sort(order, {}, [](const auto* entry) {
-    return std::pair(std::ranges::count(entry->first, '/'), UINT64_MAX - entry->second.weight());
+  // Parents come before their children, and heavy children before light ones. The names make it a total order.
+  std::ranges::sort(order, {}, [](const auto* entry) {
+    return std::tuple(std::ranges::count(entry->first, '/'), UINT64_MAX - entry->second.weight(), entry->first);
   });
   LoadsByName rows = {{"", all}};
   for (const auto* entry : order) {

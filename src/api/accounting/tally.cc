@@ -1,6 +1,7 @@
 #include "api/accounting/tally.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/mvcc/hash.h"
 
@@ -15,8 +16,9 @@ Load& Load::operator-=(const Load& part) {
 }
 
 void keep_heaviest(std::vector<NamedLoad>& rows, std::size_t limit) {
-  std::ranges::stable_sort(rows,
-                           [](const NamedLoad& a, const NamedLoad& b) { return a.load.weight() > b.load.weight(); });
+  // The names make it a total order.
+  std::ranges::sort(
+      rows, {}, [](const NamedLoad& row) { return std::pair(UINT64_MAX - row.load.weight(), BytesView(row.name)); });
   rows.resize(std::min(rows.size(), limit));
   rows.shrink_to_fit();
 }

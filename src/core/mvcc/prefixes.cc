@@ -25,7 +25,8 @@ TreeNode child_with(const KeyIndex& index, BytesView prefix, Record newest) {
 }
 
 void sort_by_bytes(std::vector<TreeNode>& nodes) {
-  std::ranges::stable_sort(nodes, [](const TreeNode& a, const TreeNode& b) { return a.sums.bytes() > b.sums.bytes(); });
+  // The names make it a total order.
+  std::ranges::sort(nodes, {}, [](const TreeNode& node) { return std::pair(-node.sums.bytes(), node.name); });
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -48,8 +49,9 @@ std::vector<ClientWatchers> watchers_by_client(const AccountingSources& sources,
   }
   std::vector<ClientWatchers> rows;
   for (const auto& [client, row] : clients) rows.push_back(row);
-  std::ranges::stable_sort(rows, [](const ClientWatchers& a, const ClientWatchers& b) {
-    return std::pair(a.lag_revisions, a.watchers) > std::pair(b.lag_revisions, b.watchers);
+  // The clients make it a total order.
+  std::ranges::sort(rows, [](const ClientWatchers& a, const ClientWatchers& b) {
+    return std::tie(b.lag_revisions, b.watchers, a.client) < std::tie(a.lag_revisions, a.watchers, b.client);
   });
   rows.resize(std::min(rows.size(), limit));
   return rows;
