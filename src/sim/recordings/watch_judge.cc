@@ -97,6 +97,8 @@ void WatchJudge::remove(Stream& stream, std::int64_t id) {
 std::optional<Finding> WatchJudge::on_line(const Replica& replica, const Dialogue::Line& line) {
   using enum Dialogue::Line::Kind;
   const Dialogue::Call& call = *line.call;
+  // Its queued responses may be for former watchers with the ids of today's.
+  if (call.was_sending) return std::nullopt;
   if (line.kind == opened) {
     const auto undrained = call.is_older ? replica.calls().watches.undrained_bytes(call.id) : 0;
     streams_[call.id] = {call, static_cast<std::int64_t>(undrained)};
@@ -118,7 +120,7 @@ std::optional<Finding> WatchJudge::on_response(const Replica& replica, Stream& s
   const std::optional<WatchMessage> told = decode_watch_message(line.message.view(), records);
   if (!told) return Finding{"protocol", client_text(call) + " gets a watch response that cannot be decoded", call.id};
   if (line.watch == nullptr) {
-    if (!told->events.empty() && !call.was_sending) {
+    if (!told->events.empty()) {
       return Finding{"O5",
                      client_text(call) + " gets " + change_text({told->events[0].is_delete, *told->events[0].kv}) +
                          " for a watcher that does not exist",
@@ -133,8 +135,7 @@ std::optional<Finding> WatchJudge::on_response(const Replica& replica, Stream& s
   }
   const Dialogue::Watch& watch = *line.watch;
   if (told->is_created) {
-    if (watch.is_older) return std::nullopt;
-    if (stream.creates_asked.empty()) return about_watcher(call, watch, "is created twice");
+    if (watch.is_older || stream.creates_asked.empty()) return about_watcher(call, watch, "is created twice");
     const Bytes request = std::move(stream.creates_asked.front());
     stream.creates_asked.pop_front();
     const bool is_denied = told->cancel_reason.ends_with(text(ErrorCode::permission_denied));
@@ -168,8 +169,6 @@ std::string WatchJudge::on_events(Stream& stream, Watcher& watcher, const WatchM
   for (const WatchEvent& event : told.events) {
     const Model::Change sent{event.is_delete, *event.kv};
     const std::int64_t revision = sent.kv.mod_revision;
-    // It was queued before the anchor.
-    if (stream.call.was_sending && watcher.watch.is_older && revision < watcher.watch.first_revision) continue;
     ++judged_;
     const Model::Change* const due = watcher.owed != no_change ? &ledger_.changes()[watcher.owed] : nullptr;
     if (due == nullptr || watcher.is_overtaken || sent != *due) {
