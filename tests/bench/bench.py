@@ -2,7 +2,7 @@
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
 the median of the rounds. Prints a table and writes it as JSON.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [recovery | growth | recorder] [--quick | --smoke]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | recovery | growth | recorder] [--quick | --smoke]
                 [--only=WORD] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
@@ -25,12 +25,13 @@ sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
 from cluster_rows import ClusterRows
 from growth_rows import GrowthRows
+from kubernetes_rows import KubernetesRows
 from login_rows import add_login_rows
+from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk, resident_megabytes
 from recorder_rows import SIDES, add_recorder_rows
 from tls_rows import TlsRows
 
 VALUE_BYTES = 256
-TICK = os.sysconf("SC_CLK_TCK")
 OURS, ETCD = "ours", "etcd"
 QUIET_SYNC_US = 150
 
@@ -42,6 +43,7 @@ class Invalid(Exception):
 class Settings:
     def __init__(self, words):
         self.recovery = "recovery" in words
+        self.is_kubernetes = "kubernetes" in words
         self.is_growth = "growth" in words
         self.is_recorder = "recorder" in words
         self.quick = "--quick" in words
@@ -56,13 +58,7 @@ class Settings:
         self.growth = (self.keys * 50, self.keys)
 
 
-# --- figures of a process from /proc ---------------------------------------------------------------------------------
-
-def cpu_seconds(pid):
-    with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as stat:
-        fields = stat.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICK
-
+# --- the machine -----------------------------------------------------------------------------------------------------
 
 def first_in_line():
     """Gives both servers and the clients a higher priority than the machine's other work, if that is allowed."""
@@ -100,17 +96,6 @@ def sync_us(path, syncs=40):
     finally:
         os.close(descriptor)
     return statistics.median(taken) * 1e6
-
-
-def bytes_to_disk(pid):
-    with open(f"/proc/{pid}/io", encoding="ascii") as lines:
-        return int(re.findall(r"^write_bytes: (\d+)", lines.read(), re.M)[0])
-
-
-def resident_megabytes(pid):
-    with open(f"/proc/{pid}/status", encoding="ascii", errors="replace") as lines:
-        status = lines.read()
-    return sum(int(re.findall(rf"^{name}:\s+(\d+) kB", status, re.M)[0]) for name in ("RssAnon", "RssFile")) / 1024
 
 
 # --- load ------------------------------------------------------------------------------------------------------------
@@ -350,9 +335,7 @@ class Bench:
                 self.client(server, "fill", keys=self.settings.many_keys, in_flight=8)
                 found["fresh"][side] = resident_megabytes(server.process.pid)
                 server.terminate(seconds=120)
-                found["disk"][side] = sum(
-                    os.stat(os.path.join(folder, name)).st_blocks * 512 / 2**20
-                    for folder, _, names in os.walk(server.data_directory) for name in names)
+                found["disk"][side] = megabytes_on_disk(server.data_directory)
                 seconds = []
                 for _ in range(1 if self.settings.smoke else 3):
                     began = time.monotonic()
@@ -396,6 +379,9 @@ class Bench:
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
         print(LAYOUT.format("metric", *self.columns, "", "ratio", "target", "met"))
+        if self.settings.is_kubernetes:
+            KubernetesRows(self).run()
+            return
         if self.settings.is_growth:
             GrowthRows(self).run()
             return

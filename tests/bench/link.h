@@ -139,16 +139,18 @@ class Link {
 
 using Links = std::vector<std::unique_ptr<Link>>;
 
-/// Sends on all links, waits until one is readable, and receives. `AnyLinks` holds pointers of any kind.
+/// Sends on all links, waits until one is readable, and receives. `AnyLinks` holds pointers of any kind. With
+/// `wait_ms` other than -1, it returns after that time at the latest.
 template <typename AnyLinks>
-void turn(AnyLinks& links) {
+void turn(AnyLinks& links, int wait_ms = -1) {
   static std::vector<pollfd> wanted;
   wanted.clear();
   for (const auto& link : links) {
     link->send();
     wanted.push_back(link->wanted());
   }
-  if (poll(wanted.data(), wanted.size(), 60'000) <= 0) die("no answer for 60 seconds");
+  const int ready = poll(wanted.data(), wanted.size(), wait_ms < 0 ? 60'000 : wait_ms);
+  if (ready <= 0 && wait_ms < 0) die("no answer for 60 seconds");
   for (std::size_t i = 0; i < links.size(); ++i) {
     if ((wanted[i].revents & (POLLIN | POLLHUP | POLLERR)) != 0) links[i]->receive();
     if (links[i]->hung_up) die("the server hung up " + std::string(links[i]->client.goaway_reason()));

@@ -1,0 +1,140 @@
+"""The benchmark's rows for Kubernetes' load: three members with mutual TLS, one product after the other."""
+
+import json
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from authority import Authority
+from cluster_rows import end
+from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk
+from servers import HOST, Cluster, free_ports
+
+FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
+P99_MAX_MS = 100
+HALVINGS = 3
+# The name, the unit, and the largest ratio to etcd that meets the target.
+ROWS = (
+    *((f"{kind}: {percentile}", "ms", 1) for kind, percentiles in (
+        ("writes", ("p50", "p99", "p99.9")), ("events", ("p50", "p99")), ("pages of 500 pods", ("p50",)))
+      for percentile in percentiles),
+    ("CPU of all members", "cores", 1),
+    ("anonymous memory of a member", "MiB", None),
+    ("bytes written for a byte of values", "", 1),
+    ("disk of a member", "MiB", 1),
+    ("disk of a member, of that for the recorder", "MiB", None),
+    ("list of all pods", "ms", 1),
+)
+
+
+class KubernetesRows:
+    def __init__(self, bench: Any) -> None:
+        self.bench = bench
+        settings = bench.settings
+        self.client = os.path.join(os.path.dirname(bench.load_client), "kubernetes_client")
+        self.sizes = ({"nodes": 50, "pods": 50, "types": 4, "list_ms": 200, "status_ms": 200, "compact_ms": 200}
+                      if settings.smoke else {"pods": 2_000 if settings.quick else 10_000})
+        self.fixed_seconds = 0.5 if settings.smoke else 10 if settings.quick else 30
+        self.trial_seconds = 2 if settings.quick else 6
+        self.authority = Authority(bench.scratch)
+        for name in ("member", "apiserver"):
+            self.authority.issue(name, (f"IP:{HOST}", "IP:127.0.0.1"))  # Members call from the second one.
+        self.certificate = Path(bench.scratch, "apiserver.both")
+        self.certificate.write_bytes(b"".join(Path(self.authority.path(f"apiserver.{kind}")).read_bytes()
+                                              for kind in ("pem", "key")))
+
+    def run(self) -> None:
+        found = {side: self.measure(side) for side in self.bench.binaries}
+        for name, unit, target in ROWS:
+            self.bench.add(f"{FIXED_RATE} writes/s: {name}", {side: found[side][name] for side in found}, unit, target,
+                           smaller_is_better=True)
+        if not self.bench.settings.smoke:
+            rates = {side: found[side]["rate"] for side in found}
+            self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", rates, "/s", 1)
+
+    def measure(self, side: str) -> dict[str, float]:
+        cluster, endpoints = self.cluster(side)
+        try:
+            cluster.__enter__()
+            self.say(f"{side}: filling the store")
+            self.succeeding(endpoints, "fill")
+            self.say(f"{side}: {FIXED_RATE} writes a second for {self.fixed_seconds} s")
+            figures = self.at_fixed_rate(cluster, endpoints)
+            figures["list of all pods"] = self.succeeding(endpoints, "list")["lists"]["p50"]
+            if not self.bench.settings.smoke:
+                figures["rate"] = self.highest_rate(side, endpoints)
+            return figures
+        finally:
+            end(cluster)
+
+    def cluster(self, side: str) -> tuple[Cluster, str]:
+        """etcd serves gRPC faster on a port without HTTP, so both products get that where they have the flag."""
+        binary, authority = self.bench.binaries[side], self.authority
+        usage = subprocess.run([binary, "--help"], capture_output=True, text=True, check=False)
+        has_http_port = "--listen-client-http-urls" in usage.stdout + usage.stderr
+        flags = [f"--quota-backend-bytes={8 << 30}"]
+        for prefix in ("--", "--peer-"):
+            flags += [*authority.flags("member", prefix), f"{prefix}client-cert-auth",
+                      f"{prefix}trusted-ca-file={authority.path('ca.pem')}"]
+        cluster = Cluster(binary, arguments=flags, peer_scheme="https",
+                          directory=tempfile.mkdtemp(prefix=side + "-kubernetes-", dir=self.bench.scratch))
+        endpoints = [f"https://{HOST}:{port}" for port in free_ports(len(cluster.members))]
+        for member, encrypted in zip(cluster.members, endpoints, strict=True):
+            plain = f"http://{member.endpoint}"
+            member.arguments += ([f"--listen-client-urls={encrypted}", f"--listen-client-http-urls={plain}"]
+                                 if has_http_port else [f"--listen-client-urls={encrypted},{plain}"])
+            member.arguments.append(f"--advertise-client-urls={encrypted}")
+        return cluster, ",".join(endpoints)
+
+    def say(self, text: str) -> None:
+        print(f"  {text}", flush=True)
+
+    def load(self, endpoints: str, phase: str, **numbers: int) -> dict[str, Any]:
+        words = [f"{name}={number}" for name, number in {**self.sizes, **numbers}.items()]
+        done = subprocess.run([self.client, endpoints, phase, *words], capture_output=True, text=True, timeout=900,
+                              env={**os.environ, "CLIENT_CERTIFICATE": str(self.certificate)}, check=False)
+        return json.loads(done.stdout) if done.returncode == 0 else {"errors": 1, "first_error": done.stderr.strip()}
+
+    def succeeding(self, endpoints: str, phase: str, **numbers: int) -> dict[str, Any]:
+        seen = self.load(endpoints, phase, **numbers)
+        if seen["errors"]:
+            raise SystemExit(f"bench: {phase} failed: {seen['first_error']}")
+        return seen
+
+    def at_fixed_rate(self, cluster: Cluster, endpoints: str) -> dict[str, float]:
+        members = cluster.members
+        pids = [member.process.pid for member in members]
+        before = sum(map(cpu_seconds, pids)), sum(map(bytes_to_disk, pids))
+        # Only a trial of a rate gives up when it is far behind.
+        seen = self.succeeding(endpoints, "run", rate=FIXED_RATE, milliseconds=int(self.fixed_seconds * 1000),
+                               lag_ms=600_000)
+        figures = {f"{name}: {percentile}": milliseconds
+                   for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"))
+                   for percentile, milliseconds in seen[kind].items()}
+        written = (sum(map(bytes_to_disk, pids)) - before[1]) / len(members)
+        return figures | {
+            "CPU of all members": (sum(map(cpu_seconds, pids)) - before[0]) / self.fixed_seconds,
+            "anonymous memory of a member": max(member.resident("RssAnon") for member in members) / 2**20,
+            "bytes written for a byte of values": written / seen["value_bytes"],
+            "disk of a member": max(megabytes_on_disk(member.data_directory) for member in members),
+            "disk of a member, of that for the recorder": max(
+                megabytes_on_disk(member.data_directory) - megabytes_on_disk(member.data_directory, "trace")
+                for member in members)}
+
+    def highest_rate(self, side: str, endpoints: str) -> int:
+        """Doubles the rate until a trial fails, then halves the gap."""
+        def holds(rate: int) -> bool:
+            seen = self.load(endpoints, "run", rate=rate, milliseconds=self.trial_seconds * 1000)
+            worst = 0 if seen["errors"] else max(seen[kind]["p99"] for kind in ("writes", "events"))
+            self.say(f"{side}: {rate} writes a second: {seen['first_error'] or f'p99 {worst:.0f} ms'}")
+            return not seen["errors"] and worst < P99_MAX_MS
+
+        good, bad = 0, FIXED_RATE
+        while holds(bad):
+            good, bad = bad, 2 * bad
+        for _ in range(HALVINGS):
+            middle = (good + bad) // 2
+            good, bad = (middle, bad) if holds(middle) else (good, middle)
+        return good
