@@ -199,6 +199,30 @@ TEST_CASE("a compaction pauses between its steps") {
   CHECK(driver.replica.metrics().records_compacted == 9);
 }
 
+TEST_CASE("a physical compaction and Defragment may take any time, up to the client's deadline") {
+  Config config = testing::test_config();
+  config.limits.compact_records_a_step = 1;
+  config.compaction_pause = Duration::seconds(5);
+  Driver driver(config);
+  driver.lead();
+  for (std::uint64_t id = 1; id <= 10; ++id) driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(11);
+  request.set_physical(true);
+  driver.turn({driver.request(11, kv::Method::compact, encoded(request)),
+               driver.request(12, kv::Method::defragment, {}),
+               driver.request(13, kv::Method::defragment, {}, driver.now + Duration::seconds(20))});
+  driver.settle();
+  for (int step = 0; step < 100 && !driver.has_answered(11); ++step) {
+    driver.now = driver.wake_at;
+    driver.settle();
+  }
+  driver.turn({Defragmented{}});
+  CHECK(driver.answer<etcdserverpb::CompactionResponse>(11).has_value());
+  CHECK(driver.answer<etcdserverpb::DefragmentResponse>(12).has_value());
+  CHECK(driver.error(13) == ErrorCode::deadline_exceeded);
+}
+
 TEST_CASE("a number of changed records starts a checkpoint before its interval is over") {
   Config config = testing::test_config();
   config.checkpoint_records = 3;

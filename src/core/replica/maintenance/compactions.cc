@@ -35,6 +35,7 @@ void Compactions::run(Instant now, Effects& effects) {
 
 void Compactions::free_some(Instant now, Effects& effects) {
   const mvcc::Store& store = state_.store();
+  for (Reply& reply : waiting_) reply.key = calls_.waiting.prolong(reply.key, now);
   if (revision_ != store.compact_revision()) {
     revision_ = store.compact_revision();
     began_ = now;

@@ -19,6 +19,7 @@ void Defragmentation::begin(Instant now, const ClientRequest& client, Effects& e
 }
 
 void Defragmentation::run(Instant now, Effects& effects) {
+  for (Waiting::Key& key : waiting_) key = calls_.waiting.prolong(key, now);
   if (!is_under_way_ || is_engine_told_ || !checkpoints_.take_now(now, effects)) return;
   effects.defragment = is_engine_told_ = true;
 }

@@ -45,6 +45,14 @@ std::optional<Waiting::Expired> Waiting::take_expired(Instant now) {
   return expired;
 }
 
+Waiting::Key Waiting::prolong(Key key, Instant now) {
+  const auto found = requests_.find(key);
+  if (found == requests_.end() || now < found->second.since + request_timeout_) return key;
+  const Request request = found->second;
+  erase(found);
+  return add(request.id, request.what, now, request.client_deadline);
+}
+
 void Waiting::expire(const absl::btree_set<RequestId>& ids, Instant now) {
   for (auto& [key, request] : requests_) {
     if (!ids.contains(request.id)) continue;

@@ -46,6 +46,9 @@ class Waiting {
   /// Takes out a request that is past its deadline. The error is deadline_exceeded if the client set that deadline, and
   /// timeout if it is this member's own limit.
   std::optional<Expired> take_expired(Instant now);
+  /// For work of any length: this member's own limit begins anew, and only the client's deadline stays. Returns the
+  /// request's new key. It must be called in each turn, before take_expired().
+  [[nodiscard]] Key prolong(Key key, Instant now);
   /// Makes `now` the client's deadline of those of `ids` that wait.   Bounds: O(size()).
   void expire(const absl::btree_set<RequestId>& ids, Instant now);
 
