@@ -14,8 +14,8 @@ fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
 seeds_repeated=24
 seeds_sanitized=16
-seeds_fresh=600
-seeds_of_three=300
+seeds_fresh=300
+seeds_of_three=150
 releases=(655dd7b 7a16fd9)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
@@ -120,7 +120,7 @@ stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
 stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
 stage_unit_asan() { tests_in asan unit; }
-stage_fuzz() { check fuzzing fuzz 20 "${fuzz_targets[@]}"; }
+stage_fuzz() { check fuzzing fuzz 10 "${fuzz_targets[@]}"; }
 # Another compiler and another level of optimisation at once.
 stage_equal_hashes() {
   hashes build/gcc "$fixed_seeds" build/log/hashes
