@@ -158,7 +158,7 @@ std::size_t Timeline::place_of(std::size_t moment) const {
 
 bool Timeline::is_kept(std::size_t moment) const { return moments_[place_of(moment)].number == moment; }
 
-void Timeline::thin_out_moments(std::size_t kept) {
+void Timeline::thin_out_moments() {
   std::set<std::size_t> landmarks = {0, moments_.back().number};
   for (const Happening& happening : happenings_) {
     if (happening.is_landmark) landmarks.insert(happening.moment);
@@ -169,16 +169,28 @@ void Timeline::thin_out_moments(std::size_t kept) {
     // The end gets more, because a failed run ends with its failure.
     return std::min({before, after, (next_moment_ - moment.number) / 16});
   };
-  std::vector<std::size_t> distances;
-  for (const Moment& moment : moments_) distances.push_back(distance(moment));
-  std::sort(distances.begin(), distances.end());
-  const std::size_t too_far = std::max<std::size_t>(distances[kept], 1);
+  // The moments and the marks at each distance.
+  std::map<std::size_t, std::pair<std::size_t, std::size_t>> counts;
+  std::vector<std::size_t> marks_at(moments_.size());
+  for (const Happening& happening : happenings_) ++marks_at[place_of(happening.moment)];
+  for (const Arrow& arrow : arrows_) ++marks_at[place_of(arrow.from_moment)];
+  for (std::size_t place = 0; place < moments_.size(); ++place) {
+    auto& [moments, marks] = counts[distance(moments_[place])];
+    ++moments;
+    marks += marks_at[place];
+  }
+  auto next = counts.begin();
+  for (std::size_t moments = 0, marks = 0; next != counts.end(); ++next) {
+    moments += next->second.first;
+    marks += next->second.second;
+    if (moments > moments_kept || marks > marks_kept) break;
+  }
+  const std::size_t too_far = std::max<std::size_t>(next->first, 1);
   std::erase_if(moments_, [&](const Moment& moment) { return distance(moment) >= too_far; });
 }
 
 void Timeline::thin_out() {
-  const std::size_t kept = std::min(moments_kept, moments_.size() * marks_kept / std::max<std::size_t>(marks(), 1));
-  if (moments_.size() > kept) thin_out_moments(kept);
+  if (moments_.size() > moments_kept || marks() > marks_kept) thin_out_moments();
   // The last state of each member in a gap moves to the moment after it.
   for (Happening& happening : std::exchange(happenings_, {})) {
     const std::size_t moment = moments_[place_of(happening.moment)].number;

@@ -87,7 +87,7 @@ struct Band {
 
 /// A page shows about this many moments, and this many happenings and arrows, because browsers draw them without delay.
 inline constexpr std::size_t moments_kept = 50'000;
-inline constexpr std::size_t marks_kept = 250'000;
+inline constexpr std::size_t marks_kept = 200'000;
 
 /// Moments are named by their numbers. Of a long run, only those near a landmark or near the end are kept.
 class Timeline {
@@ -148,7 +148,8 @@ class Timeline {
 
   std::size_t marks() const { return happenings_.size() + arrows_.size(); }
   bool is_kept(std::size_t moment) const;
-  void thin_out_moments(std::size_t kept);
+  /// Requires: there are too many moments or marks.
+  void thin_out_moments();
   void look_at_clients(const Simulation& simulation);
   void look_at_watches(const Simulation& simulation);
 

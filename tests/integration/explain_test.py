@@ -1,6 +1,6 @@
 """`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members.
 
-Usage: explain_test.py METASTORE SIMULATOR"""
+Usage: explain_test.py METASTORE SIMULATOR LOAD_CLIENT"""
 
 import http.client
 import json
@@ -21,7 +21,7 @@ from servers import Cluster, Server, etcdctl, eventually
 sys.path.append(str(Path(__file__).parents[1] / "sim"))
 import browser
 
-METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+METASTORE, SIMULATOR, LOAD_CLIENT = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
 # It would color a terminal, end the page's script and reverse a line.
 MARKUP = "\x1b[31m</script><script>document.title='run'</script>\u202eключ"
 
@@ -68,6 +68,16 @@ class Case(unittest.TestCase):
         address, stream = self.ask_without_reading(server, "watch", body, headers)
         self.assertTrue(json.loads(stream.readline())["result"]["created"])
         return address, stream
+
+    def open_page(self, *words):
+        page = self.folder / "page.html"
+        run(SIMULATOR, "merge", *words, "-o", page)
+        if browser.find() is None:
+            self.skipTest("there is no Chromium to open the page with")
+        chromium = browser.Browser(browser.find(), tempfile.mkdtemp(dir=self.folder))
+        self.addCleanup(chromium.close)
+        chromium.open(page.as_uri())
+        return chromium
 
 
 class OneMember(Case):
@@ -193,6 +203,18 @@ class OneMember(Case):
         for path in (self.folder / "redacted").iterdir():
             self.assertNotIn(host.encode() + b":", path.read_bytes())
 
+    def test_a_long_page_says_what_it_leaves_out_and_shows_it_on_request(self):
+        server = self.start()
+        run(LOAD_CLIENT, server.endpoint, "watch", "requests=450", "watchers=500", "in_flight=1")
+        server.terminate()
+        chromium = self.open_page(self.trace)
+        self.assertIn("are left out", chromium.evaluate("element('omitted').textContent"))
+        first, last = chromium.evaluate("[-1, 0].map(step => model.clock(data.moments[model.cuts[0] + step][0]))")
+        chromium = self.open_page(self.trace, "--from", first, "--to", last)
+        self.assertEqual(chromium.evaluate("element('omitted').textContent"), "")
+        self.assertGreater(chromium.evaluate("model.moments"), 10)
+        self.assertEqual(chromium.evaluate("model.clock(0)"), first)
+
     def test_keys_stay_text_and_mistakes_are_named(self):
         server = self.start()
         self.watch(server, MARKUP)
@@ -266,13 +288,7 @@ class ThreeMembers(Case):
         read, = (fact for fact in explain(*traces, "--slower-than", "1us", "--client", reader) if "method" in fact)
         self.assertGreater(read["quorum_us"], read["disk_us"] + read["client_us"])
 
-        page = self.folder / "page.html"
-        run(SIMULATOR, "merge", *traces, "-o", page)
-        if browser.find() is None:
-            self.skipTest("there is no Chromium to open the page with")
-        chromium = browser.Browser(browser.find(), self.folder / "profile")
-        self.addCleanup(chromium.close)
-        chromium.open(page.as_uri())
+        chromium = self.open_page(*traces)
         unplanned = next(fact for fact in elections.values() if not fact["planned"])
         self.assertIn(unplanned["time"], chromium.evaluate("element('place').textContent"))
         self.assertIn(unplanned["text"], chromium.evaluate("element('now').textContent"))

@@ -71,6 +71,7 @@ void ElectionQuestion::see_leader(const Scene& scene, Reign& reign) {
 }
 
 void ElectionQuestion::see_follower(const Scene& scene, Reign& reign, View& view, bool has_lost) const {
+  if (scene.frozen >= timeout_ / 2) view.thawed = scene.at.wall;
   for (const Input& input : scene.inputs) {
     const auto* gone = get_if<PeerUnreachable>(&input.event);
     if (has_lost && gone != nullptr && gone->peer == reign.leader) {
@@ -80,7 +81,10 @@ void ElectionQuestion::see_follower(const Scene& scene, Reign& reign, View& view
     const auto* envelope = get_if<Envelope>(&input.event);
     if (envelope == nullptr) continue;
     const auto* append = get_if<raft::AppendRequest>(&envelope->message);
-    if (append != nullptr && append->term == view.term) reign.heard_until = view.heard = scene.at.wall;
+    if (append != nullptr && append->term == view.term) {
+      view.heard = scene.at.wall;
+      if (scene.at.wall - view.thawed > timeout_) reign.heard_until = scene.at.wall;
+    }
     const auto* vote = get_if<raft::VoteRequest>(&envelope->message);
     if (has_lost &&
         (holds_alternative<raft::TimeoutNow>(envelope->message) || (vote != nullptr && vote->leader_transfer)))
@@ -111,7 +115,7 @@ void ElectionQuestion::see_end(const Scene& scene, View& view) {
 
 void ElectionQuestion::add_cause(Election& election, const Reign& former, const Reign& reign) const {
   Fact& fact = election.fact;
-  // A member that was frozen or cut off may hear of the former leader after the election.
+  // A member that was cut off may hear of the former leader after the election.
   const WallTime last_seen = std::min(former.heard_until.value_or(former.led_until), reign.began);
   const Clue* best = nullptr;
   std::vector<const Clue*> fitting;
@@ -125,7 +129,7 @@ void ElectionQuestion::add_cause(Election& election, const Reign& former, const 
   }
   // The others stand below. That of a hand-over adds nothing to its reason.
   for (const Clue* clue : fitting) {
-    if (clue != best && clue->cause != Cause::handed_over) fact.details.push_back(clue->fact);
+    if (clue->fact.text != best->fact.text && clue->cause != Cause::handed_over) fact.details.push_back(clue->fact);
   }
   sort_by_time(fact.details);
   election.is_planned = best != nullptr && (best->cause <= Cause::removed || best->cause == Cause::handed_over);

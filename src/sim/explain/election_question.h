@@ -59,6 +59,7 @@ class ElectionQuestion {
     bool has_leader = false;
     WallTime heard;
     WallTime lost;
+    WallTime thawed;  ///< What it reads soon after a freeze may be old.
   };
 
   static void add_clue(Reign& reign, Cause cause, const Scene& scene, std::string text);
