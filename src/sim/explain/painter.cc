@@ -43,7 +43,7 @@ void Painter::begin(const Scene& scene) {
   }
 }
 
-void Painter::see(const Scene& scene, const std::optional<Violation>& violation) {
+void Painter::see(const Scene& scene, const Finding* violation) {
   elections_.see(scene);
   Recording& recording = recordings_[scene.trace];
   if (scene.at.wall > window_.to) return;
@@ -61,7 +61,7 @@ void Painter::see(const Scene& scene, const std::optional<Violation>& violation)
                     scene.name + " follows " + scene.name_of(scene.replica->raft().leader()));
   }
   if (origin_ && scene.kind == Scene::Kind::turn) draw_turn(scene);
-  if (origin_ && violation) draw_violation(scene, *violation);
+  if (origin_ && violation != nullptr) draw_violation(scene, *violation);
   scene.kind == Scene::Kind::end ? draw_end(scene, recording) : follow_watchers(scene, recording, origin_.has_value());
   if (!origin_) return;
   if (!scene.note.empty()) {
@@ -195,7 +195,7 @@ void Painter::draw_end(const Scene& scene, Recording& recording) {
   timeline_.add(member_lane_of(scene.trace), kind, scene.ending_text);
 }
 
-void Painter::draw_violation(const Scene& scene, const Violation& violation) {
+void Painter::draw_violation(const Scene& scene, const Finding& violation) {
   auto& watchers = recordings_[scene.trace].watchers;
   const auto watcher = watchers.find({violation.call, violation.watch_id});
   timeline_.add(watcher != watchers.end() ? lane_of(watcher->second, true) : member_lane_of(scene.trace),

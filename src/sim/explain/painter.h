@@ -7,23 +7,18 @@
 #include <set>
 
 #include "sim/explain/election_question.h"
+#include "sim/recordings/finding.h"
 #include "sim/timeline.h"
 
 namespace metastore::sim {
 
 class Painter {
  public:
-  /// What an oracle has found in a scene.
-  struct Violation {
-    std::string text;
-    RequestId call;
-    std::int64_t watch_id = -1;
-  };
-
   Painter(Timeline& timeline, Window window) : timeline_(timeline), window_(window), elections_(window) {}
   /// Requires: for each trace, before the first scene.
   void introduce(std::uint64_t trace, MemberId id, const std::string& name);
-  void see(const Scene& scene, const std::optional<Violation>& violation);
+  /// `violation`: what an oracle has found in this scene, or null.
+  void see(const Scene& scene, const Finding* violation);
   /// Adds what only the end shows: the causes of elections.
   void finish();
 
@@ -52,7 +47,7 @@ class Painter {
   void answer(const Scene& scene, RequestId id, const std::string& text);
   void follow_watchers(const Scene& scene, Recording& recording, bool is_shown);
   void draw_end(const Scene& scene, Recording& recording);
-  void draw_violation(const Scene& scene, const Violation& violation);
+  void draw_violation(const Scene& scene, const Finding& violation);
   const std::string& lane_of(Watcher& watcher, bool needs_own = false);
   void end_watcher(Watcher& watcher);
   std::uint64_t number_of(const Scene& scene, MemberId id);

@@ -25,14 +25,13 @@ int merge_traces(const Options& options) {
     title += (title.empty() ? "" : ", ") + shown(head.name);
   }
   std::optional<WallTime> began;
+  std::set<std::uint64_t> drawn_findings;
   while (const std::optional<Scene> scene = scenes.next()) {
     if (!began) began = scene->at.wall;
     if (Instant() + (scene->at.wall - *began) >= options.until) break;
     const std::optional<Finding>& finding = traces->tracks()[scene->trace - 1].replayer->finding();
-    const bool is_found_here = finding && scene->kind == Scene::Kind::turn && finding->at.event == scene->at.event;
-    painter.see(*scene, is_found_here
-                            ? std::optional(Painter::Violation{finding->text, finding->call, finding->watch_id})
-                            : std::nullopt);
+    const bool is_new = finding && drawn_findings.insert(scene->trace).second;
+    painter.see(*scene, is_new ? &*finding : nullptr);
   }
   painter.finish();
   if (timeline.moments().empty()) {
