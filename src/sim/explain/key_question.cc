@@ -99,6 +99,7 @@ void KeyQuestion::on_watch(const Scene& scene, const Dialogue::Line& line) {
     watchers_.push_back({watch.request, watch.first_revision, watch_text(*line.call, watch), watch_fields(line)});
   const WatchReport report = WatchReport::of(line.message.view());
   for (const WatchReport::Event& event : report.events) {
+    watchers_[place].sent_revision = event.revision;
     const auto found = changes_.find({event.revision, std::string(event.key)});
     if (found == changes_.end() || !window_.contains(found->second.fact.at)) continue;
     found->second.sent_to.insert(place);
@@ -129,8 +130,11 @@ void KeyQuestion::add_unsent() {
       Change& change = next->second;
       const bool is_wanted = watcher.request.range().contains(next->first.second) &&
                              !(change.is_delete ? watcher.request.no_delete : watcher.request.no_put);
-      if (is_wanted && window_.contains(change.fact.at) && !change.sent_to.contains(place))
-        change.fact.details.push_back(watcher.unsent);
+      if (!is_wanted || !window_.contains(change.fact.at) || change.sent_to.contains(place)) continue;
+      Fact& unsent = change.fact.details.emplace_back(watcher.unsent);
+      if (watcher.sent_revision <= next->first.first) continue;
+      unsent.kind = "skipped";
+      unsent.text = "NOT sent to " + watcher.text + ", although it was sent later events";
     }
   }
 }

@@ -30,6 +30,7 @@ class KeyQuestion {
     std::int64_t first_revision = 0;
     std::string text;
     JsonFields fields;
+    std::int64_t sent_revision = 0;  ///< Of its last event.
     // Once it has ended:
     std::int64_t last_revision = 0;
     Fact unsent = {};

@@ -40,7 +40,7 @@ void SlowQuestion::see(const Scene& scene) {
   Recording& recording = recordings_[scene.trace];
   if (scene.kind == Scene::Kind::end) {
     for (auto& [id, wait] : recording.waits)
-      end(scene, recording, wait, "no answer: " + scene.name + " " + scene.ending_text);
+      add_if_slow(scene, recording, wait, "no answer: " + scene.name + " " + scene.ending_text);
     recording = {};
     return;
   }
@@ -73,6 +73,11 @@ void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
     const Stage stage = method == kv::Method::defragment ? Stage::disk : needs_peers ? Stage::quorum : Stage::apply;
     recording.waits.emplace(line.call->id, Wait{*line.call, clock, stage});
   }
+  for (const Input& input : scene.inputs) {
+    const auto* canceled = get_if<RequestCanceled>(&input.event);
+    Wait* const wait = canceled != nullptr ? recording.find(canceled->id) : nullptr;
+    if (wait != nullptr) finish(scene, recording, *wait, "its client left");
+  }
   follow_reads(scene, recording);
   follow_log(scene, recording);
   follow_answers(scene, recording);
@@ -80,12 +85,8 @@ void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
     Wait* const wait = line.kind == answered || line.kind == left ? recording.find(line.call->id) : nullptr;
     if (wait == nullptr) continue;
     wait->call.user = line.call->user;
-    end(scene, recording, *wait,
-        line.kind == left ? "its client left"
-        : line.error      ? "error: " + std::string(text(*line.error))
-                          : "ok");
-    recording.waits.erase(line.call->id);
-    recording.sending.erase(line.call->id);
+    const std::string outcome = line.error ? "error: " + std::string(text(*line.error)) : "ok";
+    finish(scene, recording, *wait, line.kind == left ? "its client left" : outcome);
   }
 }
 
@@ -158,7 +159,14 @@ void SlowQuestion::follow_answers(const Scene& scene, Recording& recording) {
   }
 }
 
-void SlowQuestion::end(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome) {
+void SlowQuestion::finish(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome) {
+  const RequestId id = wait.call.id;
+  add_if_slow(scene, recording, wait, outcome);
+  recording.waits.erase(id);
+  recording.sending.erase(id);
+}
+
+void SlowQuestion::add_if_slow(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome) {
   const Dialogue::Call& call = wait.call;
   const Duration took = recording.clock.now - call.began.now;
   if (took <= limit_ || !window_.overlaps(call.began.wall, scene.at.wall)) return;

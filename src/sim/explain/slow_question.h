@@ -62,7 +62,8 @@ class SlowQuestion {
   static void follow_log(const Scene& scene, Recording& recording);
   static void follow_reads(const Scene& scene, Recording& recording);
   static void follow_answers(const Scene& scene, Recording& recording);
-  void end(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome);
+  void finish(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome);
+  void add_if_slow(const Scene& scene, Recording& recording, Wait& wait, const std::string& outcome);
 
   const Duration limit_;
   const std::string_view client_;

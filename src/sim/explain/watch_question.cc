@@ -44,8 +44,13 @@ void WatchQuestion::see(const Scene& scene) {
   for (const Dialogue::Line& line : scene.dialogue->lines()) {
     if (line.call->method == kv::Method::watch) on_line(scene, line, recording);
   }
-  const auto installs = [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); };
-  if (std::ranges::any_of(scene.inputs, installs)) {
+  bool concerns_all = recording.is_paused;
+  for (const Input& input : scene.inputs) {
+    const auto* backlog = get_if<AnswersBackedUp>(&input.event);
+    if (backlog != nullptr) recording.is_paused = backlog->is_on;
+    concerns_all = concerns_all || backlog != nullptr || holds_alternative<ImageInstalled>(input.event);
+  }
+  if (concerns_all) {
     for (const auto& [id, stream] : recording.streams) recording.unsettled.insert(id);
   }
   std::erase_if(recording.unsettled, [&](RequestId id) {
@@ -113,9 +118,11 @@ bool WatchQuestion::look_for_lag(const Scene& scene, RequestId id, Stream& strea
     if (watcher.lags_since && (watcher.is_blocked || !is_full)) continue;
     if (!watcher.lags_since) watcher.lags_since = scene.at.wall;
     watcher.is_blocked = is_full;
-    const std::string why = is_full              ? "its client has not taken " + count_text(undrained_bytes, "byte")
-                            : hub.has_outbox(id) ? "its stream is sending a large revision"
-                                                 : "it reads older revisions";
+    std::string why = "it reads older revisions";
+    if (state->state == watch::WatcherState::blocked)
+      why = "the member holds too many answers that clients have not taken";
+    if (hub.has_outbox(id)) why = "its stream is sending a large revision";
+    if (is_full) why = "its client has not taken " + count_text(undrained_bytes, "byte");
     add_detail(watcher, {scene.at.wall, scene.name, "lagging",
                          "lags at revision " + std::to_string(state->next.value()) + " of " +
                              std::to_string(scene.replica->store().current_revision().value()) + ": " + why,

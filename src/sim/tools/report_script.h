@@ -130,7 +130,9 @@ const laneHeight = data.origin ? 42 : 34, left = data.origin ? 170 : 90, top_ = 
 const colors = ['#1a7f37', '#24292f', '#8250df', '#0969da', '#0969da', '#0e7c86', '#9a6700', '#57606a', '#d1001f',
                 '#00a3cc', '#0b4f1f', '#0b4f1f'];
 const isLarge = kind => kind === 1 || kind === 6 || kind >= 8;
-let spacing = 14, moment = 0, isDrawing = false;
+// Few moments fill the width.
+let spacing = Math.max(14, Math.min(39, (scroller.clientWidth - left - 220) / model.moments));
+let moment = 0, isDrawing = false;
 let rows = new Map();  // The row of each lane that is shown.
 const span = time => time < 1e9 ? (time / 1e6).toFixed(1) + ' ms' : (Math.floor(time / 1e7) / 100).toFixed(2) + ' s';
 const y = lane => top_ + rows.get(lane) * laneHeight + laneHeight / 2;
@@ -144,8 +146,10 @@ const overview = element('overview');
 const duration = data.moments.at(-1)?.[0] || 1;
 const timeX = time => left + Math.max(0, time) / duration * (overview.width - left - 40);
 const overviewX = at => timeX(data.moments[at]?.[0] || 0);
-const landmarkText = ([at, lane, kind, text]) =>
-  `${model.clock(data.moments[at][0])} ${kind >= 10 ? '' : laneName(lane) + ': '}${text}`;
+// Elections, and the violations of watchers, name their subject themselves.
+const markText = ([, lane, kind, text]) =>
+  kind >= 10 || (kind === 8 && text.startsWith('watcher')) ? text : laneName(lane) + ': ' + text;
+const landmarkText = mark => model.clock(data.moments[mark[0]][0]) + ' ' + markText(mark);
 
 function paintOverview() {
   const ink = overview.getContext('2d'), bottom = overview.height - 4, end = overviewX(model.moments - 1);
@@ -175,7 +179,8 @@ function paintOverview() {
   ink.textAlign = 'center';
   for (let i = 0; i <= 10; ++i) {
     const time = duration * i / 10;
-    write(data.origin ? model.clock(time).slice(0, 10) : (time / 1e9).toFixed(1) + 's', '#57606a', timeX(time), bottom);
+    const text = data.origin ? model.clock(time).slice(0, duration < 2e9 ? 12 : 10) : (time / 1e9).toFixed(1) + 's';
+    write(text, '#57606a', timeX(time), bottom);
   }
   ink.font = 'bold 14px system-ui';
   const marks = [...model.landmarks.filter(happening => happening[2] && signs[happening[2]]), ...model.elections];
@@ -347,9 +352,7 @@ function go(to, isCentered) {
   }
   const now = element('now');
   now.textContent = '';
-  for (const [, lane, kind, text] of model.at[moment] || []) {
-    if (text) line(now, (kind >= 10 ? '' : laneName(lane) + ': ') + text, colors[kind]);
-  }
+  for (const mark of model.at[moment] || []) if (mark[3]) line(now, markText(mark), colors[mark[2]]);
   for (const [from, to, fromLane, toLane, text] of data.arrows) {
     if (fromLane === toLane || (from !== moment && to !== moment)) continue;
     const fate = to >= 0 ? '' : data.origin ? '  (no arrival was found)' : '  (lost)';
