@@ -238,6 +238,9 @@ class OneMember(Case):
         path, = Path(self.trace, "member/trace").glob("*.trace")
         path.write_bytes(path.read_bytes()[:-1])
         self.assertIn("DAMAGED", run(SIMULATOR, "explain", self.trace, "--elections", status=1))
+        path.write_bytes(path.read_bytes()[:40])
+        self.assertRegex(run(SIMULATOR, "explain", self.trace, "--elections", status=2),
+                         "no usable anchor: .*truncated")
 
 
 class ThreeMembers(Case):

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "sim/recordings/texts.h"
+
 namespace metastore::sim {
 namespace {
 
@@ -88,9 +90,13 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
     Track track{all.tracks_.size() + 1, Replayer::open(path, options, out)};
     if (track.replayer == nullptr) return std::nullopt;
     track.replayer->shift_clock(Duration::nanoseconds(shift));
-    while (!track.replayer->has_begun() && track.found != Replayer::Found::end) track.found = track.replayer->next();
+    std::string why;
+    while (!track.replayer->has_begun() && track.found != Replayer::Found::end) {
+      track.found = track.replayer->next();
+      if (!track.replayer->playback().text().empty()) why = ": " + visible(track.replayer->playback().text());
+    }
     if (!track.replayer->has_begun()) {
-      std::fprintf(stderr, "%s has no usable anchor\n", path.c_str());
+      std::fprintf(stderr, "%s has no usable anchor%s\n", path.c_str(), why.c_str());
       return std::nullopt;
     }
     all.tracks_.push_back(std::move(track));
