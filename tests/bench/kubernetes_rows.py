@@ -105,7 +105,7 @@ class KubernetesRows:
 
     def at_fixed_rate(self, cluster: Cluster, endpoints: str) -> dict[str, float]:
         members = cluster.members
-        pids = [member.process.pid for member in members]
+        pids = [member.process.pid for member in members if member.process]
         before = sum(map(cpu_seconds, pids)), sum(map(bytes_to_disk, pids))
         # Only a trial of a rate gives up when it is far behind.
         seen = self.succeeding(endpoints, "run", rate=FIXED_RATE, milliseconds=int(self.fixed_seconds * 1000),

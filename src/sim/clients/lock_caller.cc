@@ -29,7 +29,8 @@ void LockCaller::perform(const CallLockService& action) {
 void LockCaller::begin_record(KeyValue own) {
   using enum CallLockService::Kind;
   if (last_.kind == proclaim || last_.kind == leader || last_.kind == observe) return;
-  if (last_.kind != campaign) own.value.clear();
+  // Over the network, a call has failed and is cleaned up before its client knows that. So only its success counts.
+  if (last_.kind != campaign || stage_.plan.is_over_http2) own.value.clear();
   const LockCall::Kind kind = last_.kind == unlock   ? LockCall::Kind::unlock
                               : last_.kind == resign ? LockCall::Kind::resign
                                                      : LockCall::Kind::acquire;
