@@ -96,7 +96,7 @@ struct Crowd {
 
 TEST_CASE("the others rest while a small request is under way, but for no more than their share of the time") {
   const Limits limits;
-  const auto rested_percent = [&](int interval_us, int answered_after_us) {
+  const auto rested_percent = [&](int interval_us, int answered_after_us, bool is_large = true) {
     ReadScheduler scheduler(limits);
     scheduler.queue(2, ReadScheduler::Waiting::arrived);
     int rested_us = 0;
@@ -105,18 +105,18 @@ TEST_CASE("the others rest while a small request is under way, but for no more t
       if (us % interval_us == 0) REQUIRE(scheduler.admits(1, true, 100, now));
       if (us % interval_us == answered_after_us) scheduler.on_answered(1, now);
       scheduler.begin_turn(now);
-      const auto share = scheduler.share_of_front(false);
+      const auto share = scheduler.share_of_front(is_large);
       rested_us += share.has_value() ? 0 : 10;
       if (!share.has_value()) continue;
-      REQUIRE(*share <= limits.light_read_bytes);
-      REQUIRE(scheduler.share_of_front(true) == limits.turn_read_bytes);
+      REQUIRE((is_large ? *share == limits.turn_read_bytes : *share <= limits.light_read_bytes));
       scheduler.charge(*share);
     }
     return (rested_us + 2'500) / 5'000;
   };
-  CHECK(rested_percent(1'000, 50) == 15);
-  CHECK(rested_percent(5'000, 400) == 7);
+  CHECK(rested_percent(1'000, 60) == 8);
+  CHECK(rested_percent(5'000, 400) == 5);
   CHECK(rested_percent(500, 450) == 50);
+  CHECK(rested_percent(5'000, 400, false) == 50);
 }
 
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {

@@ -13,11 +13,11 @@ namespace {
 constexpr Duration interactive_time = Duration::milliseconds(10);
 /// The size of those pieces.
 constexpr std::uint64_t yielding_share_bytes = 1'024;
-/// After a small request the others rest until it is answered, so that it has the loop to itself, but no longer than
+/// After a small request large ones rest until it is answered, so that it has the loop to itself, but no longer than
 /// this.
 constexpr Duration rest_time_max = Duration::milliseconds(2);
 /// The rest ends this long after the answer, because the next request may follow at once.
-constexpr Duration rest_after_answer = Duration::microseconds(250);
+constexpr Duration rest_after_answer = Duration::microseconds(100);
 /// The others rest only after so many bytes without a pause. So the first request of a new client does not wait.
 constexpr std::uint64_t short_burst_bytes = 32'768;
 
@@ -62,7 +62,10 @@ void ReadScheduler::pop_front() {
 
 std::optional<std::uint64_t> ReadScheduler::share_of_front(bool is_in_large_request) {
   const bool must_yield = yields(front(), now_);
-  if (must_yield && burst_bytes_ > short_burst_bytes) next_turn_at_ = rest_end(now_, rest_until_, limits_);
+  // A flood of small requests keeps the loop so busy that the next small request may never be sent in time. So it rests
+  // for all of the quiet time.
+  const Instant busy_until = is_in_large_request ? rest_until_ : Instant::never();
+  if (must_yield && burst_bytes_ > short_burst_bytes) next_turn_at_ = rest_end(now_, busy_until, limits_);
   if (next_turn_at_ > now_) return std::nullopt;
   // The bytes of a large request are only copied, which costs far less than as many bytes of small ones.
   const std::uint64_t bytes_max = must_yield && !is_in_large_request

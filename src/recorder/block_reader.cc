@@ -100,7 +100,7 @@ class BlockReader : public Decoder {
       if (place == targets.size()) place = place_of(newer_name(name), names);
       if (place < targets.size()) {
         targets[place].read(*this, targets[place].field);
-      } else if (is_retired_limit(name) || name == "txn_keys_read_") {
+      } else if (is_retired_limit(name) || name == "txn_keys_read_" || name == "keeps_erases_") {
         u64();
       } else if (name == "held_back_until_") {
         Instant unused;

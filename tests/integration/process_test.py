@@ -136,7 +136,8 @@ class Process(unittest.TestCase):
 
     @needs_storage
     def test_defragment_shrinks_the_file_and_keeps_all_keys(self):
-        with Server(METASTORE) as server:
+        # The flight recorder would keep the compacted records.
+        with Server(METASTORE, ["--trace-size=0"]) as server:
             path = os.path.join(server.data_directory, "member", "db", "data.mdb")
             for i in range(5):
                 etcdctl(server.endpoint, "put", f"k{i}", stdin="x" * 1000000)

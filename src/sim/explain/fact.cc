@@ -47,7 +47,7 @@ JsonFields& JsonFields::add(const JsonFields& others) {
   return *this;
 }
 
-void sort_by_time(std::vector<Fact>& facts) { std::ranges::stable_sort(facts, {}, &Fact::at); }
+void sort_by_time(std::vector<Fact>& facts) { sort_stably(facts, &Fact::at); }
 
 std::string lines_of(const Fact& fact) {
   constexpr std::size_t each_end = 5;

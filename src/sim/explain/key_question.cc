@@ -140,7 +140,7 @@ void KeyQuestion::add_unsent() {
 }
 
 void KeyQuestion::add_gaps() {
-  std::ranges::stable_sort(stretches_, {}, &Stretch::after);
+  sort_stably(stretches_, &Stretch::after);
   std::int64_t shown_to = stretches_.empty() ? 0 : stretches_.front().after;
   for (const Stretch& stretch : stretches_) {
     if (stretch.after > shown_to && stretch.began >= window_.from) {

@@ -18,7 +18,7 @@ constexpr std::uint64_t yields_a_step = 16;
 /// How long after a proposal clients count as proposing.
 constexpr Duration proposing = Duration::milliseconds(2);
 /// How long after a proposal they also rest, in the quiet time. A slower proposal waits for the disk, not for the loop.
-constexpr Duration rest_time = Duration::microseconds(400);
+constexpr Duration rest_time = Duration::milliseconds(1);
 /// An answer of this size is served, however much the other answers hold.
 constexpr std::uint64_t small_answer_bytes = 4'096;
 /// Looking at this many keys costs about as much as the request itself.
