@@ -26,6 +26,18 @@ void compact(Driver& driver, std::uint64_t id, std::int64_t revision) {
   driver.settle();
 }
 
+Bytes physical_compaction(std::int64_t revision) {
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(revision);
+  request.set_physical(true);
+  return encoded(request);
+}
+
+/// The requests have the ids 1 to `times`.
+void overwrite_one_key(Driver& driver, std::uint64_t times) {
+  for (std::uint64_t id = 1; id <= times; ++id) driver.turn({driver.request(id, kv::Method::put, put("k", "v"))});
+}
+
 void put_keys(Driver& driver, int count) {
   for (int i = 0; i < count; ++i) {
     driver.turn({driver.request(1'000 + static_cast<std::uint64_t>(i), kv::Method::put,
@@ -184,11 +196,8 @@ TEST_CASE("a compaction pauses between its steps") {
   config.compaction_pause = Duration::milliseconds(10);
   Driver driver(config);
   driver.lead();
-  for (std::uint64_t id = 1; id <= 10; ++id) driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
-  etcdserverpb::CompactionRequest request;
-  request.set_revision(11);
-  request.set_physical(true);
-  driver.turn({driver.request(11, kv::Method::compact, encoded(request))});
+  overwrite_one_key(driver, 10);
+  driver.turn({driver.request(11, kv::Method::compact, physical_compaction(11))});
   driver.settle();
   REQUIRE(!driver.has_answered(11));
   for (int step = 0; step < 20 && !driver.has_answered(11); ++step) {
@@ -205,11 +214,8 @@ TEST_CASE("a physical compaction and Defragment may take any time, up to the cli
   config.compaction_pause = Duration::seconds(5);
   Driver driver(config);
   driver.lead();
-  for (std::uint64_t id = 1; id <= 10; ++id) driver.turn({driver.request(id, kv::Method::put, testing::put("k", "v"))});
-  etcdserverpb::CompactionRequest request;
-  request.set_revision(11);
-  request.set_physical(true);
-  driver.turn({driver.request(11, kv::Method::compact, encoded(request)),
+  overwrite_one_key(driver, 10);
+  driver.turn({driver.request(11, kv::Method::compact, physical_compaction(11)),
                driver.request(12, kv::Method::defragment, {}),
                driver.request(13, kv::Method::defragment, {}, driver.now + Duration::seconds(20))});
   driver.settle();
