@@ -42,9 +42,11 @@ TEST_CASE("many calls at once on one connection are spread over turns, and do no
   // The first calls have used up the share of this turn.
   member.loop.turn();
   member.loop.turn();
+  CHECK(!small.socket.paused);
   CHECK(member.inbox.requests.size() == 22);
   member.loop.turn();
   CHECK(member.inbox.requests.size() == 27);
+  CHECK(!flood.socket.paused);
   for (std::uint64_t id = 1; id <= 27; ++id) member.answer(RequestId(id), Bytes::copy_of("answer"));
   flood.exchange();
   small.exchange();
@@ -108,7 +110,8 @@ TEST_CASE("the others rest while a small request is under way, but for no more t
       const auto share = scheduler.share_of_front(is_large);
       rested_us += share.has_value() ? 0 : 10;
       if (!share.has_value()) continue;
-      REQUIRE((is_large ? *share == limits.turn_read_bytes : *share <= limits.light_read_bytes));
+      REQUIRE(scheduler.share_of_front(true).value_or(0) == limits.turn_read_bytes);
+      REQUIRE(*share == (is_large ? limits.turn_read_bytes : 1'024));
       scheduler.charge(*share);
     }
     return (rested_us + 2'500) / 5'000;
