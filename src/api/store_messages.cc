@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/mvcc/prefixes.h"
 
 namespace metastore::api {
 namespace {
@@ -58,10 +59,8 @@ ErrorCode cancellation(std::string_view reason) {
 
 Keys with_prefix(BytesView prefix) {
   const std::string unbounded(1, '\0');
-  std::string end(prefix);
-  while (end.ends_with('\xff')) end.pop_back();
+  const std::string end = mvcc::key_behind(prefix);
   if (end.empty()) return {prefix.empty() ? unbounded : std::string(prefix), unbounded};
-  end.back() = static_cast<char>(end.back() + 1);
   return {std::string(prefix), end};
 }
 

@@ -10,13 +10,6 @@ namespace {
 /// largest_prefixes() looks at about so many children, which keeps it near 1 ms.
 constexpr std::size_t children_searched = 400;
 
-/// The first key behind all that begin with `prefix`. Empty if there is none.
-std::string key_behind(BytesView prefix) {
-  std::string end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
-  if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-  return end;
-}
-
 TreeNode child_with(const KeyIndex& index, BytesView prefix, Record newest) {
   const std::size_t slash = newest.key().find('/', prefix.size());
   if (slash == BytesView::npos) return {newest.key(), false, sums_of(newest)};
@@ -30,6 +23,12 @@ void sort_by_bytes(std::vector<TreeNode>& nodes) {
 }
 
 }  // namespace
+
+std::string key_behind(BytesView prefix) {
+  std::string end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+  if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
+  return end;
+}
 
 Sums sums_below(const KeyIndex& index, BytesView prefix) {
   const std::string end = key_behind(prefix);

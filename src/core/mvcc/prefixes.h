@@ -6,12 +6,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/mvcc/key_index.h"
 
 namespace metastore::mvcc {
+
+/// The first key behind all that begin with `prefix`. Empty if there is none.
+std::string key_behind(BytesView prefix);
 
 /// A key or a prefix. The name is a view into a record, and is valid until the store changes.
 struct TreeNode {

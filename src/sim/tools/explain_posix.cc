@@ -2,6 +2,7 @@
 #include <charconv>
 #include <map>
 
+#include "api/store_messages.h"
 #include "sim/explain/key_question.h"
 #include "sim/explain/lease_question.h"
 #include "sim/explain/slow_question.h"
@@ -17,12 +18,8 @@ namespace {
 /// The options of the question.
 class Asked {
  public:
-  explicit Asked(const Options& options) : asked_(options.asked), key_end_(value("--key")) {
-    if (!has("--key")) key_end_ = value("--watch");
-    // As in etcdctl: the first key behind all with the prefix.
-    key_end_.erase(key_end_.find_last_not_of('\xff') + 1);
-    key_end_.empty() ? void(key_end_.push_back('\0')) : void(++key_end_.back());
-  }
+  explicit Asked(const Options& options)
+      : asked_(options.asked), key_end_(api::with_prefix(value(has("--key") ? "--key" : "--watch")).end) {}
 
   bool has(std::string_view name) const { return asked_.contains(name); }
   std::string_view value(std::string_view name) const {
