@@ -38,10 +38,10 @@ void Store::check_invariants() const {
       ASSERT(!newer || newer.ordinal() == record.ordinal() + 1);
       ASSERT(record.mod_revision() <= current_ || open_);
       if (record.mod_revision() <= current_) {
-        held_bytes += bytes_of(record);
-        if (retained) retained_bytes += bytes_of(record);
+        held_bytes += record.counted_bytes();
+        if (retained) retained_bytes += record.counted_bytes();
       }
-      const auto bytes = static_cast<std::int64_t>(bytes_of(record));
+      const auto bytes = static_cast<std::int64_t>(record.counted_bytes());
       sums += newer || record.tombstone() ? Sums{0, 0, bytes} : Sums{1, bytes, 0};
       allocated_bytes += record.allocation_size();
       if (record.revision() >= oldest_in_history) recent.push_back(record);

@@ -33,7 +33,7 @@ bool Restoration::settle(RevisionPair revision, BytesView message) {
   char* const memory = store_.arena_.allocate(Record::allocation_size(fields, Record()));
   const Record record = Record::write(memory, fields, Record(), store_.compacted_);
   store_.index_.insert(position, record);
-  store_.written_bytes_ += Store::bytes_of(record);
+  store_.written_bytes_ += record.counted_bytes();
   store_.live_hash_ += hash_of(record);
   ++store_.live_keys_;
   return true;

@@ -148,7 +148,7 @@ void Store::erase_tombstone(Record tombstone) {
 void Store::free_record(Record record) {
   ++freed_records_;
   has_freed_ = true;
-  freed_bytes_ += bytes_of(record);
+  freed_bytes_ += record.counted_bytes();
   const RevisionPair revision = record.revision();
   if (revision.main <= saved_) {
     freed_.push_back(revision);

@@ -213,7 +213,6 @@ class Store {
 
   /// The size of an empty store. It is a fixed estimate, so that it is equal on all members.
   static constexpr std::uint64_t base_bytes = 16 * 1024;
-  static std::uint64_t bytes_of(Record record) { return record.counted_bytes(); }
 
   /// The newest record of the chain that `moment` shows, if any.
   Record newest_at(Record newest, Moment moment) const;

@@ -47,13 +47,13 @@ Record Transaction::append(RecordFields fields, Record previous) {
   fields.mod = {revision(), next_sub_++};
   const std::size_t size = Record::allocation_size(fields, previous);
   const Record record = Record::write(store_.arena_.allocate(size), fields, previous, store_.compacted_);
-  const std::uint64_t bytes = Store::bytes_of(record);
+  const std::uint64_t bytes = record.counted_bytes();
   written_bytes_ += bytes;
   if (previous && !previous.tombstone()) {
     live_hash_ -= hash_of(previous);
     --live_keys_;
     // A compaction retains everything written at its own revision. Only a later compaction releases it.
-    (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += Store::bytes_of(previous);
+    (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += previous.counted_bytes();
   }
   if (record.tombstone()) {
     released_later_bytes_ += bytes;
