@@ -66,8 +66,7 @@ void Hub::resume(Stream& stream) {
     for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);
   }
   // No other stream shares the parts of a large revision, so only two of them are under way.
-  const std::uint64_t undrained_bytes = limits_.stream_credit_bytes - static_cast<std::uint64_t>(stream.credit);
-  if (stream.has_outbox && stream.credit > 0 && undrained_bytes < 2 * part_bytes()) {
+  if (stream.has_outbox && stream.credit > 0 && undrained_bytes(stream) < 2 * part_bytes()) {
     outboxes_.make_ready(stream.id);
   }
 }

@@ -113,9 +113,7 @@ class Hub {
     return watcher.state == WatcherState::live ? std::max(watcher.next, live_revision_.next()) : watcher.next;
   }
   /// What was sent on the stream and not yet drained.   Requires: it is open.
-  std::uint64_t undrained_bytes(RequestId stream) const {
-    return limits_.stream_credit_bytes - static_cast<std::uint64_t>(streams_.find(stream)->second.credit);
-  }
+  std::uint64_t undrained_bytes(RequestId stream) const { return undrained_bytes(streams_.find(stream)->second); }
   bool has_outbox(RequestId stream) const { return outboxes_.contains(stream); }
   void check_invariants() const;
 
@@ -157,6 +155,9 @@ class Hub {
             std::vector<Response>& out);
 
   bool is_free(const Stream& stream) const { return stream.credit > 0 && !stream.has_outbox && !is_paused_; }
+  std::uint64_t undrained_bytes(const Stream& stream) const {
+    return limits_.stream_credit_bytes - static_cast<std::uint64_t>(stream.credit);
+  }
   /// Lets the stream continue, if it has the credit for that.
   void resume(Stream& stream);
   std::uint64_t fragment_bytes_max(const Watcher& watcher) const;
