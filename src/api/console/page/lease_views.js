@@ -86,7 +86,7 @@ async function oneLock(lock) {
     ['Key', record => keyLink(record.key), 'half'], ['Value', record => name(record.value, 100), 'half'],
     ['Lease', record => record.lease ? leaseLink(hexId(record.lease)) : tag('none', 'warn')],
     ['Since revision', record => count(record.created), 'number']],
-  records, total ? 'This prefix has too many keys for a lock.' : 'Nobody holds this lock.'));
+  records, total ? 'This prefix has too many keys for a lock.' : 'This lock is free.'));
 }
 
 /** Looks through a part of the leases, from `from` on, until it has found a page of locks. */

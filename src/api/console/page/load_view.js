@@ -1,4 +1,4 @@
-// The tables of `metastore top`: who loads this member, where, who lags, and what was slow.
+// The tables of `metastore top`: the busiest clients and prefixes, lagging watchers, and slow requests.
 
 import {fromPercent} from './bytes.js';
 import {accounting} from './client.js';
@@ -54,7 +54,7 @@ const watchers = top => panel('Watchers', 'The lag is in revisions', table([
   ['Furthest behind', row => row.key && prefixLink(fromPercent(row.key)), 'wide'],
   ['Watchers', row => count(row.watchers), 'number'],
   ['Lag', row => alarming(row.lag_revisions, count(row.lag_revisions)), 'number'],
-  ['Unsent', row => size(row.unsent_bytes), 'number']], top.watchers, 'Nobody watches.'));
+  ['Unsent', row => size(row.unsent_bytes), 'number']], top.watchers, 'There are no watchers.'));
 
 function slowest({slowest: rows}) {
   const longest = Math.max(...rows.map(row => row.time_us));
