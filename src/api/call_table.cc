@@ -211,7 +211,7 @@ void CallTable::postpone(RequestId id, std::uint64_t answer_bytes) {
 }
 
 void CallTable::report_backlog() {
-  // It ends well below its beginning, because each change makes the replica look at all streams.
+  // A backlog ends at a lower level than it begins, because each change makes the replica look at all streams.
   const bool is_on = budget_.holds_multiple(Pool::answers, is_backed_up_ ? overflow_multiple - 1 : overflow_multiple);
   if (std::exchange(is_backed_up_, is_on) != is_on) inbox_.post(AnswersBackedUp{is_on});
 }

@@ -71,8 +71,8 @@ bool Account::has_room(Pool pool) const {
   const std::uint64_t held = bytes_[pool];
   switch (pool) {
     case Pool::requests:
-      // Enough for the calls of an ordinary client, whatever the others do.
       if (budget_.holds_multiple(pool, overflow_multiple)) return !budget_.is_large_request(held);
+      // Enough for the calls of an ordinary client, whatever the others do.
       return budget_.has_room(pool) || held <= budget_.bytes_max(pool) / 64;
     case Pool::reserved:
       return budget_.has_room(pool) && (held == 0 || !budget_.is_half_full(pool));

@@ -11,7 +11,7 @@ namespace {
 /// After a small request its client is expected to send the next one within this time. Meanwhile other connections are
 /// read in small pieces, because the next small request waits for the last piece.
 constexpr Duration interactive_time = Duration::milliseconds(10);
-/// The size of those pieces.
+/// What the other connections may read in one turn while a small request is expected.
 constexpr std::uint64_t yielding_share_bytes = 1'024;
 /// After a small request large ones rest until it is answered, so that it has the loop to itself, but no longer than
 /// this.

@@ -1,7 +1,7 @@
 // Decides which connections are read from, and how much, in a turn of the loop. Small requests are served before large
 // ones: bytes of a client that sends little are looked at as they arrive, everything else waits for its share of a
-// turn. The others also rest while a small request is under way, but only in the quiet time (quiet_time.h). It
-// sees connections as numbers and reads no bytes itself.
+// turn. In the quiet time (quiet_time.h), large requests also rest while a small request is under way, and floods of
+// small requests rest throughout. The scheduler sees connections as numbers and reads no bytes itself.
 #ifndef METASTORE_API_READ_SCHEDULER_H_
 #define METASTORE_API_READ_SCHEDULER_H_
 

@@ -23,7 +23,7 @@ class Payloads {
   /// Writes all others too.
   void write_all(const raft::Raft* raft);
   std::size_t size() const { return out_.size(); }
-  /// The same, and returns the bytes.
+  /// Writes all payloads, and returns the bytes.
   std::string take(const raft::Raft* raft);
 
  private:

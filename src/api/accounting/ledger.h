@@ -1,4 +1,4 @@
-// Who has loaded this member in the last minutes: the heaviest clients and prefixes, the slowest calls, and the rates.
+// The load on this member in the last minutes: the heaviest clients and prefixes, the slowest calls, and the rates.
 // Time is cut into slices of ten seconds. The current one is tallied, and of the others only the heaviest rows are
 // kept. So the memory is fixed, whatever clients do. No decision reads these figures.
 #ifndef METASTORE_API_ACCOUNTING_LEDGER_H_

@@ -1,5 +1,5 @@
 // What a turn did that its effects do not show: which request became which entry, and what the entry changed. Only a
-// replay keeps a trail, for those who explain or judge it. No decision reads it.
+// replay keeps a trail, for `explain` and the oracles. No decision reads it.
 #ifndef METASTORE_CORE_REPLICA_TRAIL_H_
 #define METASTORE_CORE_REPLICA_TRAIL_H_
 

@@ -59,7 +59,7 @@ void sort_by_time(std::vector<Fact>& facts);
 std::string lines_of(const Fact& fact);
 std::string json_of(const Fact& fact);
 
-/// Who asked for a command. Each member sees the user, but only the client's own member sees the address.
+/// The client that sent a command. Each member sees the user, but only the client's own member sees the address.
 class Author {
  public:
   /// Call it for each member that applies the command.

@@ -1,4 +1,4 @@
-// `explain --key`: each change of some keys, who made it, and which watchers were sent it or were not.
+// `explain --key`: each change of some keys, its author, and which watchers were sent it or were not.
 #ifndef METASTORE_SIM_EXPLAIN_KEY_QUESTION_H_
 #define METASTORE_SIM_EXPLAIN_KEY_QUESTION_H_
 

@@ -1,5 +1,5 @@
-// The oracle "handover". A leader that hands over takes no writes. So it must lead on one election timeout after it was
-// last asked, if the transfer has not finished. A leader that has removed itself steps down with the commit of that
+// The oracle "handover". A leader that hands over takes no writes. So it must give up an unfinished transfer one
+// election timeout after it was last asked. A leader that has removed itself steps down with the commit of that
 // change, however many writes follow it.
 #ifndef METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
 #define METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_

@@ -106,8 +106,8 @@ class Dialogue {
   /// After the whole turn was stepped. `first` is the stamp of its first input.
   void on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, const Stamp& first);
 
-  /// Of the last anchor or turn: first what clients asked, then what they got, then who left. All pointers stay valid
-  /// until the next one.
+  /// Of the last anchor or turn: first what clients asked, then what they got, then the calls that they closed. All
+  /// pointers stay valid until the next anchor or turn.
   const std::vector<Line>& lines() const { return lines_; }
   const std::vector<Applied>& applied() const { return applied_; }
 

@@ -53,7 +53,7 @@ class WatchJudge {
   std::string judge_previous(const Watcher& watcher, const WatchEvent& event) const;
   std::string judge_progress(const Watcher& watcher, std::int64_t revision, Instant now) const;
   std::string judge_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const;
-  /// "never gets the put of key a at revision 5".
+  /// "misses the put of key a at revision 5".
   std::string loss_text(const Watcher& watcher, Instant now) const;
   /// Whether the member may keep events of the stream back.
   static bool is_excused(const Replica& replica, const Stream& stream);

@@ -39,7 +39,7 @@ struct Calls {
   void close(RequestId id);
   /// Ends the work for a unary call: at once if its answer is being made, otherwise in a later expire_canceled().
   void cancel(RequestId id, Effects& effects);
-  /// Lets canceled calls reach their deadlines. It searches all waiting requests, so it waits until that pays.
+  /// Expires the canceled calls. That searches all waiting requests, so it does nothing while only few are canceled.
   void expire_canceled(Instant now, Effects& effects);
   static void send(std::vector<watch::Response> responses, Effects& effects);
 

@@ -17,7 +17,8 @@ constexpr std::uint64_t turns_a_step = 4;
 constexpr std::uint64_t yields_a_step = 16;
 /// How long after a proposal clients count as proposing.
 constexpr Duration proposing = Duration::milliseconds(2);
-/// How long after a proposal they also rest, in the quiet time. A slower proposal waits for the disk, not for the loop.
+/// In the quiet time, large answers rest this long after a proposal. A slower proposal waits for the disk, not for the
+/// loop.
 constexpr Duration rest_time = Duration::milliseconds(1);
 /// An answer of this size is served, however much the other answers hold.
 constexpr std::uint64_t small_answer_bytes = 4'096;
