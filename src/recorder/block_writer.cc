@@ -122,10 +122,10 @@ Head head_of(const Replica& replica) {
 }
 
 std::uint32_t state_digest(const Replica& replica) {
+  // The hash comes first. It fills caches that are saved with the state, and a replay's judge has filled them too.
+  const auto hash = static_cast<std::uint32_t>(replica.hash());
   const Block state = BlockWriter().anchor(replica);
-  return crc32c_extend(crc32c_extend(static_cast<std::uint32_t>(replica.store().hash()), state.fields),
-                       state.payloads) |
-         1;
+  return crc32c_extend(crc32c_extend(hash, state.fields), state.payloads) | 1;
 }
 
 }  // namespace metastore::recorder
