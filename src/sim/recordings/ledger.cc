@@ -55,22 +55,28 @@ std::string change_text(const Model::Change& change) {
 }
 
 void Ledger::adopt(const Replica& replica, const Stamp& at) {
-  std::int64_t known = revision();
-  // Commands of this turn that continue the history. A compaction behind them may have taken their records.
-  for (const Trail::Command& command : replica.trail().applied) {
-    if (command.changes.empty() || command.revision.value() != known + 1) continue;
-    for (const Trail::Change& change : command.changes)
-      changes_.push_back({change_of(change.is_delete, change.record.view()), at.now});
-    ++known;
-  }
   const mvcc::Store& store = replica.store();
   compacted_ = adopted_compaction_ = store.compact_revision().value();
-  if (compacted_ > known + 1) complete_from_ = compacted_;
+  // What the commands of this turn have changed, before and behind a snapshot. A compaction may have taken the records.
+  std::map<std::int64_t, std::vector<Model::Change>> news;
+  for (const Trail::Command& command : replica.trail().applied) {
+    for (const Trail::Change& change : command.changes)
+      news[command.revision.value()].push_back(change_of(change.is_delete, change.record.view()));
+  }
+  std::int64_t whole_from = compacted_;
+  while (news.contains(whole_from - 1)) --whole_from;
+  const std::int64_t known = revision();
+  if (whole_from > known + 1) complete_from_ = whole_from;
+  news.erase(news.lower_bound(compacted_), news.end());
   model_ = Model(store.current_revision().value());
   for (const auto& [place, record] : records_by_revision(store, store.compact_revision())) {
     Model::Change change = change_of(record.tombstone(), record.encoded());
     model_.restore(change);
-    if (place.main.value() > known && place.main.value() >= compacted_) changes_.push_back({std::move(change), at.now});
+    if (place.main.value() >= compacted_) news[place.main.value()].push_back(std::move(change));
+  }
+  news.erase(news.begin(), news.upper_bound(known));
+  for (auto& [revision, changes] : news) {
+    for (Model::Change& change : changes) changes_.push_back({std::move(change), at.now});
   }
   leases_.clear();
   lease_log_.facts.clear();

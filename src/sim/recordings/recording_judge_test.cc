@@ -5,6 +5,7 @@
 
 #include "core/kv/message.h"
 #include "core/replica/members/conf_change.h"
+#include "recorder/block_writer.h"
 #include "sim/clients/wire.h"
 
 namespace metastore::sim::recording_judge_test {
@@ -50,16 +51,17 @@ struct Recorded {
       if (lie != nullptr) lie(inputs, effects);
       const Stamp first{stamp(0).wall, inputs.front().now, std::exchange(events, events + inputs.size()) + 1};
       dialogue.on_turn(replica, inputs, effects, first);
+      if (awaits_snapshot && replica.store().compact_revision() <= Revision()) continue;
+      if (std::exchange(awaits_snapshot, false)) inputs.front().event = ImageInstalled{};
       if (const auto finding = judge->on_turn(inputs, effects, first))
         found = std::string(finding->oracle) + ": " + finding->text;
     }
   }
   void ask(const Request& request, Lie lie = nullptr) { call(method_of(request), encode_request(request), lie); }
-  void call(kv::Method method, BytesView message, Lie lie = nullptr) {
-    turn({ClientRequest{
-             .id = RequestId(++calls), .method = method, .message = Bytes::copy_of(message), .caller = caller}},
-         lie);
+  ClientRequest call_of(kv::Method method, BytesView message) {
+    return {.id = RequestId(++calls), .method = method, .message = Bytes::copy_of(message), .caller = caller};
   }
+  void call(kv::Method method, BytesView message, Lie lie = nullptr) { turn({call_of(method, message)}, lie); }
   void watch(const WatchSession& session, Lie lie = nullptr) {
     turn({StreamOpened{.id = stream, .caller = caller}, StreamRequest{stream, Bytes::copy_of(encode_watch(session))}},
          lie);
@@ -92,6 +94,8 @@ struct Recorded {
   auth::Caller caller = auth::Caller::user("root");
   std::uint64_t events = 0;
   std::uint64_t calls = 1;
+  /// The judge sees no turn before the one with a compaction, and takes that for the installation of a snapshot.
+  bool awaits_snapshot = false;
   Trail::Command applied;
   std::string found;
 };
@@ -167,6 +171,33 @@ TEST_CASE("a replay finds what a watcher misses, or gets wrongly, even if it is 
                 [](std::vector<Input>& inputs, auto&) { inputs[1].event = Woken{}; });
     member.expect("O5", "is canceled for no reason");
   }
+}
+
+TEST_CASE("a watcher gets the changes between a snapshot and a compaction of the same turn") {
+  ClusterJudge cluster;
+  Recorded member(cluster);
+  member.watch({.keys = {"a", "c"}, .asked_start = 3});
+  member.awaits_snapshot = true;
+  member.ask(Put{"a", "in the snapshot"});
+  std::vector<Event> requests;
+  for (const Request& request : std::vector<Request>{Put{"a", "old"}, Put{"a", "new"}, Compact{4}})
+    requests.push_back(member.call_of(method_of(request), encode_request(request)));
+  SUBCASE("all") {
+    member.turn(requests);
+    CHECK(member.found == "");
+    CHECK(member.judge->judged().events == 2);
+  }
+  SUBCASE("none") {
+    member.turn(requests, [](auto&, Effects& effects) { effects.chunks.clear(); });
+    member.expect("O5", "misses the put of key a at revision 3");
+  }
+}
+
+TEST_CASE("the digest of a state does not depend on whether a judge has looked at it") {
+  const Replica replica({.member = MemberId(7), .incarnation = 1}, Recorded::founded(MemberId(7)), Instant());
+  const std::uint32_t digest = recorder::state_digest(replica);
+  std::ignore = replica.hash();
+  CHECK(recorder::state_digest(replica) == digest);
 }
 
 TEST_CASE("a replay finds replies that the model would not give") {
