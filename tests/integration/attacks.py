@@ -18,6 +18,11 @@ SECONDS = float(sys.argv[4]) if sys.argv[3:4] == ["--seconds"] else 0
 ARGUMENTS = sys.argv[:1] + sys.argv[5 if SECONDS else 3:]
 PUTS = 20000 if SECONDS else 500
 TURN_SECONDS = 5
+# A real attacker has its own machine, and here it has its own processor. A low priority is not enough: on two
+# processors, a thread that only spins at idle priority took four fifths of the client's rate.
+*SERVING_PROCESSORS, ATTACKING_PROCESSOR = sorted(os.sched_getaffinity(0))
+if SECONDS:
+    os.sched_setaffinity(0, SERVING_PROCESSORS)
 
 
 class Attack:
@@ -62,10 +67,8 @@ def attacked(server, attack, name, rounds, healthy):
     done = [0]
 
     def run():
-        # A real attacker has its own machine. Here it runs at idle priority, so that it takes no processor time from
-        # the server.
         if SECONDS:
-            os.sched_setscheduler(threading.get_native_id(), os.SCHED_IDLE, os.sched_param(0))
+            os.sched_setaffinity(0, [ATTACKING_PROCESSOR])
         while not stop.is_set() and (SECONDS or done[0] < rounds):
             getattr(attack, name)()
             done[0] += 1
