@@ -56,6 +56,12 @@ ClientConnection::~ClientConnection() { loop_.cancel(*this); }
 
 void ClientConnection::flush_soon() { gateway_.flush_soon(*this); }
 
+bool ClientConnection::rests() {
+  if (!gateway_.must_rest(*this)) return false;
+  gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
+  return true;
+}
+
 void ClientConnection::on_bytes(BytesView bytes) {
   heard_at_ = loop_.now();
   if (is_closing_ || is_gone_) return;

@@ -66,6 +66,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   /// There is something to write.
   void flush_soon();
+  /// Whether bulk work for this client must wait for another client's small requests. If so, a flush follows later.
+  bool rests();
 
   Account& account() { return account_; }
   /// Goes on with one thing that waits for room in the pool. Returns its size, or 0 if it must still wait.

@@ -116,10 +116,21 @@ TEST_CASE("the others rest while a small request is under way, but for no more t
     }
     return (rested_us + 2'500) / 5'000;
   };
-  CHECK(rested_percent(1'000, 60) == 8);
-  CHECK(rested_percent(5'000, 400) == 5);
-  CHECK(rested_percent(500, 450) == 50);
-  CHECK(rested_percent(5'000, 400, false) == 50);
+  CHECK(rested_percent(1'000, 60) == 18);
+  CHECK(rested_percent(5'000, 400) == 15);
+  CHECK(rested_percent(500, 450) == 65);
+  CHECK(rested_percent(5'000, 400, false) == 15);
+}
+
+TEST_CASE("a flood of new connections rests while a small request is under way, and a few of them never do") {
+  const Limits limits;
+  ReadScheduler scheduler(limits);
+  const Instant quiet = Instant() + Duration::seconds(1) + Duration::milliseconds(3);
+  REQUIRE(scheduler.admits(1, true, 100, quiet));
+  for (int i = 0; i < 32; ++i) CHECK(scheduler.rest_after_accept(quiet) == Duration());
+  CHECK(scheduler.rest_after_accept(quiet) == Duration::milliseconds(1));
+  CHECK(scheduler.rest_after_accept(quiet + Duration::milliseconds(1)) == Duration());
+  for (int i = 0; i < 100; ++i) CHECK(scheduler.rest_after_accept(quiet + Duration::seconds(1)) == Duration());
 }
 
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {

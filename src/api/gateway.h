@@ -50,6 +50,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void on_accepted(std::unique_ptr<port::Connection> connection) override {
     accept(std::move(connection), Admission::served);
   }
+  Duration rest() override { return reads_.rest_after_accept(loop_.now()); }
   /// For listeners whose clients get only metrics and health.
   port::Acceptor& pages() { return pages_; }
   /// For connections to the peer port that speak HTTP/1.
@@ -82,6 +83,10 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
     return !must_wait(connection, bytes) && reads_.admits(connection.number(), has_asked, bytes, loop_.now());
   }
+  bool must_rest(const ClientConnection& connection) const {
+    const Instant now = loop_.now();
+    return reads_.rest_end_of(connection.number(), now) > now;
+  }
   void read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting);
   void flush_soon(ClientConnection& connection);
 
@@ -91,6 +96,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
     void on_accepted(std::unique_ptr<port::Connection> connection) override {
       gateway.accept(std::move(connection), admission);
     }
+    Duration rest() override { return is_probe(admission) ? Duration() : gateway.rest(); }
     Gateway& gateway;
     const Admission admission;
   };

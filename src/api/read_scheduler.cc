@@ -8,10 +8,8 @@
 namespace metastore::api {
 namespace {
 
-/// After a small request its client is expected to send the next one within this time. Meanwhile other connections are
-/// read in small pieces, because the next small request waits for the last piece.
-constexpr Duration interactive_time = Duration::milliseconds(10);
-/// What the other connections may read in one turn while a small request is expected.
+/// What the other connections may read in one turn while a small request is expected, because that waits for the last
+/// piece.
 constexpr std::uint64_t yielding_share_bytes = 1'024;
 /// After a small request large ones rest until it is answered, so that it has the loop to itself, but no longer than
 /// this.
@@ -20,6 +18,9 @@ constexpr Duration rest_time_max = Duration::milliseconds(2);
 constexpr Duration rest_after_answer = Duration::microseconds(100);
 /// The others rest only after so many bytes without a pause. So the first request of a new client does not wait.
 constexpr std::uint64_t short_burst_bytes = 32'768;
+/// Accepting and closing a connection cost about as much as so many bytes of small requests.
+constexpr std::uint64_t connection_cost_bytes = 1'024;
+constexpr std::uint64_t no_connection = 0;
 
 }  // namespace
 
@@ -44,12 +45,26 @@ bool ReadScheduler::yields(std::uint64_t connection, Instant now) const {
   return now < at + interactive_time;
 }
 
+void ReadScheduler::add_to_burst(std::uint64_t bytes, Instant now) {
+  if (std::exchange(shared_at_, now) + interactive_time < now) burst_bytes_ = 0;
+  burst_bytes_ += bytes;
+}
+
+Instant ReadScheduler::rest_end_of(std::uint64_t connection, Instant now) const {
+  const bool is_long_burst = burst_bytes_ > short_burst_bytes && now <= shared_at_ + interactive_time;
+  return is_long_burst && yields(connection, now) ? rest_end(now, rest_until_, limits_) : now;
+}
+
+Duration ReadScheduler::rest_after_accept(Instant now) {
+  add_to_burst(connection_cost_bytes, now);
+  return rest_end_of(no_connection, now) - now;
+}
+
 void ReadScheduler::queue(std::uint64_t connection, Waiting waiting) {
   waiting == Waiting::arrived ? arrived_.push_back(connection) : remaining_.push_back(connection);
 }
 
 void ReadScheduler::begin_turn(Instant now) {
-  if (now > shared_at_ + interactive_time) burst_bytes_ = 0;
   now_ = next_turn_at_ = now;
   read_bytes_ = std::exchange(admitted_bytes_, 0);
 }
@@ -61,14 +76,10 @@ void ReadScheduler::pop_front() {
 }
 
 std::optional<std::uint64_t> ReadScheduler::share_of_front(bool is_in_large_request) {
-  const bool must_yield = yields(front(), now_);
-  // A flood of small requests keeps the loop so busy that the next small request may never be sent in time. So it rests
-  // for all of the quiet time.
-  const Instant busy_until = is_in_large_request ? rest_until_ : Instant::never();
-  if (must_yield && burst_bytes_ > short_burst_bytes) next_turn_at_ = rest_end(now_, busy_until, limits_);
+  next_turn_at_ = rest_end_of(front(), now_);
   if (next_turn_at_ > now_) return std::nullopt;
   // The bytes of a large request are only copied, which costs far less than as many bytes of small ones.
-  const std::uint64_t bytes_max = must_yield && !is_in_large_request
+  const std::uint64_t bytes_max = yields(front(), now_) && !is_in_large_request
                                       ? std::min(yielding_share_bytes, limits_.turn_read_bytes)
                                       : limits_.turn_read_bytes;
   if (read_bytes_ >= bytes_max) return std::nullopt;
@@ -77,8 +88,7 @@ std::optional<std::uint64_t> ReadScheduler::share_of_front(bool is_in_large_requ
 
 void ReadScheduler::charge(std::uint64_t bytes) {
   read_bytes_ += bytes;
-  burst_bytes_ += bytes;
-  shared_at_ = now_;
+  add_to_burst(bytes, now_);
 }
 
 }  // namespace metastore::api

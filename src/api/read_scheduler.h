@@ -1,7 +1,7 @@
 // Decides which connections are read from, and how much, in a turn of the loop. Small requests are served before large
 // ones: bytes of a client that sends little are looked at as they arrive, everything else waits for its share of a
-// turn. In the quiet time (quiet_time.h), large requests also rest while a small request is under way, and floods of
-// small requests rest throughout. The scheduler sees connections as numbers and reads no bytes itself.
+// turn. In the quiet time (quiet_time.h), the others and new connections also rest while a small request is under way.
+// The scheduler sees connections as numbers and reads no bytes itself.
 #ifndef METASTORE_API_READ_SCHEDULER_H_
 #define METASTORE_API_READ_SCHEDULER_H_
 
@@ -30,6 +30,10 @@ class ReadScheduler {
   bool admits(std::uint64_t connection, bool has_asked, std::uint64_t bytes, Instant now);
   /// The connection has been sent an answer.
   void on_answered(std::uint64_t connection, Instant now);
+  /// Charges a new connection. Returns how long the next one must wait.
+  Duration rest_after_accept(Instant now);
+  /// When the bulk work of this connection may go on. At least `now`.
+  Instant rest_end_of(std::uint64_t connection, Instant now) const;
   /// Requires: the connection is not queued.
   void queue(std::uint64_t connection, Waiting waiting);
 
@@ -57,6 +61,8 @@ class ReadScheduler {
   bool takes_arrived() const { return !arrived_.empty() && (remaining_.empty() || arrived_is_next_); }
   /// Whether a client other than this one is expected to send a small request soon.
   bool yields(std::uint64_t connection, Instant now) const;
+
+  void add_to_burst(std::uint64_t bytes, Instant now);
 
   const Limits& limits_;
   Interactive interactive_;

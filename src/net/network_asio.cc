@@ -22,7 +22,7 @@ using boost::system::error_code;
 namespace {
 
 /// The listener pauses this long when the machine has no descriptor or memory left.
-constexpr std::chrono::milliseconds accept_pause{100};
+constexpr Duration accept_pause = Duration::milliseconds(100);
 
 port::NetworkError cannot_listen(std::string_view host, int port, const error_code& error) {
   return {"cannot listen on " + address_text(host, port) + ": " + error.message()};
@@ -80,8 +80,8 @@ class ListenerAsio::Socket : public std::enable_shared_from_this<Socket> {
       if (self->acceptor_ == nullptr) return;
       if (!error) self->acceptor_->on_accepted(std::make_unique<ConnectionAsio>(self->loop_, std::move(socket)));
       if (self->acceptor_ == nullptr) return;
-      if (!error || error == boost::asio::error::connection_aborted) return self->accept();
-      self->accept_later();
+      const bool has_failed = error && error != boost::asio::error::connection_aborted;
+      self->accept_after(has_failed ? accept_pause : self->acceptor_->rest());
     });
   }
 
@@ -101,8 +101,9 @@ class ListenerAsio::Socket : public std::enable_shared_from_this<Socket> {
     return error;
   }
 
-  void accept_later() {
-    pause_.expires_after(accept_pause);
+  void accept_after(Duration rest) {
+    if (rest == Duration()) return accept();
+    pause_.expires_after(std::chrono::nanoseconds(rest.nanoseconds()));
     pause_.async_wait([self = shared_from_this()](const error_code&) {
       if (self->acceptor_ != nullptr) self->accept();
     });

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/testing/test_member.h"
+#include "core/base/quiet_time.h"
 #include "core/kv/message.h"
 
 namespace metastore::api::http2_exchanges_test {
@@ -113,6 +114,28 @@ TEST_CASE("more requests than a turn's share are all answered") {
   std::string bytes;
   for (int stream = 1; stream < 20; stream += 2) bytes += client.head(stream, "GET", "/metrics");
   CHECK(client.send(bytes).size() == 20);
+}
+
+TEST_CASE("a backlog of pages rests in the quiet time of another client, and goes on after it") {
+  FrameClient client({.limits = {.turn_requests = 2}});
+  testing::TestMember& member = client.member;
+  testing::TestClient small(member);
+  const auto ask = [&] {
+    small.http2.call("/etcdserverpb.KV/Put", Bytes(), std::nullopt);
+    small.socket.user->on_bytes(small.output());
+  };
+  ask();
+  std::string bytes;
+  for (int stream = 1; stream < 200; stream += 2) bytes += client.head(stream, "GET", "/metrics");
+  const Duration in_period = Duration::nanoseconds(member.loop.now().nanoseconds() % quiet_period.nanoseconds());
+  member.loop.advance(quiet_period * 10 - in_period + quiet_period * 3 / 4);
+  // Only a long burst of bulk work rests.
+  for (int i = 0; i < 40; ++i) member.gateway.rest();
+  client.socket.user->on_bytes(bytes);
+  ask();
+  CHECK(client.send().empty());
+  member.loop.advance(Duration::seconds(1));
+  CHECK(client.send().size() == 200);
 }
 
 TEST_CASE("large responses over HTTP/2 share a turn's limit on writing") {

@@ -63,7 +63,7 @@ namespace metastore {
   X(turn_requests, 64, "requests", "taken from one connection in one turn of the loop; the rest waits for the next")   \
   X(turn_read_bytes, 65'536, "bytes", "processed in one turn of the loop, from connections that send much at once")    \
   X(light_read_bytes, 4'096, "bytes", "a connection that sends no more than this at once is served first")             \
-  X(light_share_percent, 50, "percent", "of the time, at most, in which other connections wait for such a connection") \
+  X(light_share_percent, 65, "percent", "of the time, at most, in which other connections wait for such a connection") \
   X(connection_streams_max, 4'294'967'295, "streams",                                                                  \
     "HTTP/2 streams of one connection; etcd's --max-concurrent-streams")                                               \
   X(range_keys_a_step, 5'000, "keys", "looked at for lists in one step, which keeps a step near 1 ms")                 \

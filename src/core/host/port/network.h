@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/base/time.h"
 
 namespace metastore::port {
 
@@ -51,6 +52,8 @@ class Connection {
 class Acceptor {
  public:
   virtual void on_accepted(std::unique_ptr<Connection> connection) = 0;
+  /// Asked after each connection: how long the next one should wait in the system's queue.
+  virtual Duration rest() { return {}; }
 
  protected:
   ~Acceptor() = default;

@@ -5,7 +5,7 @@
 namespace metastore {
 
 std::optional<Proposal> LargeTransactions::take(Instant now, Instant proposed_at) {
-  constexpr std::int64_t rest_factor = 3;
+  constexpr std::int64_t rest_factor = 7;
   constexpr Duration rest_max = Duration::seconds(4);  // A transaction may also have waited for a leader.
   if (running_.has_value()) {
     if (!logged_by_.has_value() && !waiting_.contains(*running_)) logged_by_ = state_.raft.last_index();
