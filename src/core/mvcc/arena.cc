@@ -11,7 +11,7 @@ namespace metastore::mvcc {
 
 Arena::~Arena() {
   while (singles_ != nullptr) ::operator delete(std::exchange(singles_, singles_->next));
-  for (char* region : regions_) ::operator delete(region, std::align_val_t(slab_bytes));
+  for (const Region& region : regions_) ::operator delete(region.memory, std::align_val_t(slab_bytes));
 }
 
 std::size_t Arena::class_of(std::size_t size) {
@@ -69,8 +69,7 @@ void Arena::free(char* block, std::size_t size) {
   slab->free = new (block) FreeBlock{slab->free};
   if (--slab->live == 0) {
     if (had_room) unlink(size_class, slab);
-    slab->next = std::exchange(empty_, slab);
-    --slabs_in_use_;
+    free_slab(slab);
   } else if (!had_room) {
     link(size_class, slab);
   }
@@ -96,20 +95,27 @@ void Arena::free_single(char* block, std::size_t size) {
 
 Arena::Slab* Arena::take_slab() {
   ++slabs_in_use_;
-  void* memory = empty_;
-  if (empty_ != nullptr) {
-    empty_ = empty_->next;
+  if (regions_.empty() || regions_.front().live == region_slabs)
+    regions_.push_front({static_cast<char*>(::operator new(region_slabs * slab_bytes, std::align_val_t(slab_bytes)))});
+  const auto region = regions_.begin();
+  void* memory = region->empty;
+  if (region->empty != nullptr) {
+    region->empty = region->empty->next;
   } else {
-    if (region_used_ == region_slabs) {
-      void* region = ::operator new(region_slabs * slab_bytes, std::align_val_t(slab_bytes));
-      regions_.push_back(static_cast<char*>(region));
-      region_used_ = 0;
-    }
-    memory = regions_.back() + region_used_++ * slab_bytes;
+    memory = region->memory + region->touched++ * slab_bytes;
   }
-  auto* slab = new (memory) Slab;
-  slab->unused = (sizeof(Slab) + fine_step - 1) / fine_step * fine_step;
-  return slab;
+  if (++region->live == region_slabs) regions_.splice(regions_.end(), regions_, region);
+  return new (memory) Slab{.region = region, .unused = (sizeof(Slab) + fine_step - 1) / fine_step * fine_step};
+}
+
+void Arena::free_slab(Slab* slab) {
+  --slabs_in_use_;
+  const auto region = slab->region;
+  slab->next = std::exchange(region->empty, slab);
+  if (region->live-- == region_slabs) regions_.splice(regions_.begin(), regions_, region);
+  if (region->live > 0) return;
+  ::operator delete(region->memory, std::align_val_t(slab_bytes));
+  regions_.erase(region);
 }
 
 void Arena::link(std::size_t size_class, Slab* slab) {

@@ -1,13 +1,14 @@
 // Memory for records. Blocks of one size class share a slab of 64 KiB. A slab whose last block is freed can serve any
-// class again, so that compaction frees memory for records of every size. Sizes above the largest class are allocated
-// singly. Which block is returned depends only on the calls, never on the order of addresses.
+// class again, so that compaction frees memory for records of every size. A region of empty slabs is given back. Sizes
+// above the largest class are allocated singly. Which block is returned depends only on the calls, never on the order
+// of addresses.
 #ifndef METASTORE_CORE_MVCC_ARENA_H_
 #define METASTORE_CORE_MVCC_ARENA_H_
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
+#include <list>
 
 namespace metastore::mvcc {
 
@@ -27,6 +28,8 @@ class Arena {
   std::size_t used_bytes() const { return used_bytes_; }
   /// Bytes of the slabs in use and of the single blocks. Empty slabs do not count.
   std::size_t held_bytes() const { return slabs_in_use_ * slab_bytes + single_bytes_; }
+  /// Bytes of all regions, with their empty slabs.
+  std::size_t region_bytes() const { return regions_.size() * region_slabs * slab_bytes; }
 
  private:
   static constexpr std::size_t slab_bytes = 64 * 1024;
@@ -42,13 +45,21 @@ class Arena {
   struct FreeBlock {
     FreeBlock* next;
   };
+  struct Slab;
+  struct Region {
+    char* memory = nullptr;
+    Slab* empty = nullptr;
+    std::size_t touched = 0;  ///< The number of slabs that were ever taken.
+    std::size_t live = 0;
+  };
   /// The header of a slab. It lies at a multiple of 64 KiB, so that a block's address leads to its slab.
   struct Slab {
+    std::list<Region>::iterator region;
     FreeBlock* free = nullptr;
     Slab* next = nullptr;  ///< In the list of this class's slabs with free blocks, or in the list of empty slabs.
     Slab* previous = nullptr;
     std::uint32_t live = 0;
-    std::uint32_t unused;  ///< Offset of the part that was never allocated.
+    std::uint32_t unused = 0;  ///< Offset of the part that was never allocated.
   };
   /// The header of a singly allocated block.
   struct Single {
@@ -64,13 +75,12 @@ class Arena {
   char* allocate_single(std::size_t size);
   void free_single(char* block, std::size_t size);
   Slab* take_slab();
+  void free_slab(Slab* slab);
   void link(std::size_t size_class, Slab* slab);
   void unlink(std::size_t size_class, Slab* slab);
 
-  std::vector<char*> regions_;
-  std::size_t region_used_ = region_slabs;  ///< The number of slabs taken from the last region.
+  std::list<Region> regions_;  ///< The full ones come last.
   std::array<Slab*, class_count> with_room_{};
-  Slab* empty_ = nullptr;
   Single* singles_ = nullptr;
   std::size_t slabs_in_use_ = 0;
   std::size_t used_bytes_ = 0;

@@ -60,6 +60,18 @@ TEST_CASE("a block of any size up to the largest class wastes less than an eight
   }
 }
 
+TEST_CASE("a region is given back with its last block, and room in the others is used first") {
+  Arena arena;
+  std::vector<char*> blocks;
+  for (int i = 0; i < 3'000; ++i) blocks.push_back(arena.allocate(8'000));
+  const std::size_t all = arena.region_bytes();
+  for (std::size_t i = 1; i + 1 < blocks.size(); ++i) arena.free(blocks[i], 8'000);
+  const std::size_t two = arena.region_bytes();
+  CHECK(two == all * 2 / 7);
+  for (int i = 0; i < 800; ++i) arena.allocate(8'000);
+  CHECK(arena.region_bytes() == two);
+}
+
 TEST_CASE("an empty slab can serve another size") {
   Arena arena;
   std::vector<char*> blocks;
