@@ -306,7 +306,6 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
 
 int main(int argc, char** argv) {
   using namespace metastore::server;
-  hold_freed_memory();
   open_standard_descriptors();
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (is_backup_command(arguments)) return leave(run_backup_command(arguments));

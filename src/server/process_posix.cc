@@ -1,7 +1,6 @@
 #include "server/process_posix.h"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -18,11 +17,6 @@ namespace metastore::server {
 namespace {
 
 constexpr std::uint64_t second = 1'000'000'000;
-
-/// The allocator keeps up to the first number of freed bytes. Blocks from the second size on are mapped separately and
-/// returned to the system at once. The largest values are smaller, because a new mapping costs more than copying them.
-constexpr int freed_bytes_held = 33'554'432;
-constexpr int mapped_bytes_min = 4'194'304;
 
 std::string content_of(const char* path) {
   std::ostringstream text;
@@ -109,12 +103,6 @@ void open_standard_descriptors() {
     opened = ::open("/dev/null", O_RDWR);
     if (opened > STDERR_FILENO) ::close(opened);
   }
-}
-
-void hold_freed_memory() {
-  // If this is refused, the process is only slower.
-  static_cast<void>(::mallopt(M_TRIM_THRESHOLD, freed_bytes_held));
-  static_cast<void>(::mallopt(M_MMAP_THRESHOLD, mapped_bytes_min));
 }
 
 Status<std::string> lock_memory() {

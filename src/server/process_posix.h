@@ -1,5 +1,5 @@
 // The process as the system sees it: its use of resources, read anew at each call from /proc and the limits (proc(5),
-// getrlimit(2)); its standard descriptors; and its memory allocator (mallopt(3)).
+// getrlimit(2)); and its standard descriptors.
 #ifndef METASTORE_SERVER_PROCESS_POSIX_H_
 #define METASTORE_SERVER_PROCESS_POSIX_H_
 
@@ -22,11 +22,6 @@ std::uint64_t usable_memory_bytes(const std::string& root = "");
 /// Opens /dev/null in place of each standard descriptor that the parent has closed. Otherwise the next file would get
 /// that number, and log lines would be written into it. Call it before any file is opened.
 void open_standard_descriptors();
-
-/// Keeps some freed memory in the process. With connections that come and go, the allocator would otherwise return it
-/// to the system and fetch it again all the time, with a page fault for each page. Call it before anything is
-/// allocated.
-void hold_freed_memory();
 
 /// Keeps all memory from being swapped out, now and later. Errors: a sentence that says what to allow.
 Status<std::string> lock_memory();

@@ -1,7 +1,5 @@
 #include "server/takeover_asio.h"
 
-#include <malloc.h>
-
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -141,8 +139,6 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
   if (!listeners) return listeners.error();
   ports.logger.log({{LogLevel::info, "converting etcd's data directory", {{"data-dir", configuration.data_dir}}}});
   auto conversion = ConversionJob(configuration, ports).execute();
-  // The worker's heap held the whole state.
-  ::malloc_trim(0);
   if (!conversion) return conversion.error().message;
   return std::move(conversion).value();
 }

@@ -83,6 +83,19 @@ class Backpressure(unittest.TestCase):
         self.assertLess(self.growth(), 3 * BUDGET)
         self.assert_no_limit_was_reached()
 
+    def test_memory_goes_back_after_a_compaction(self):
+        """Small and large values lie in different kinds of memory."""
+        self.start(limits=",log_entries_kept=10")
+        for value in 2_000, 12_000:
+            stored = scaled(100, 800) << 20
+            subprocess.run([LOAD_CLIENT, self.server.endpoint, "fill", f"keys={stored // value}", f"value={value}",
+                            "in_flight=2"], capture_output=True, check=True)
+            full = self.server.resident("RssAnon")
+            self.assertGreater(full, stored)
+            deleted = self.http.call("kv/deleterange", key=b64("/"), range_end=b64("0"))
+            self.http.call("kv/compaction", revision=deleted["header"]["revision"], physical=True)
+            wait_until(lambda kept=full - 0.8 * stored: self.server.resident("RssAnon") < kept)
+
     def test_many_large_puts_at_once(self):
         self.start()
         count = scaled(30, 200)

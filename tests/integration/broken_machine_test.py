@@ -215,6 +215,17 @@ class Disk(BrokenMachine):
         self.ends(self.member.data_directory, "start again")
         self.holds(count)
 
+    def test_no_memory(self):
+        self.member.start()
+        count = self.member.puts(100)
+        limit = self.member.resident("VmData") + (20 << 20)
+        subprocess.run(["prlimit", f"--pid={self.member.process.pid}", f"--data={limit}"], check=True)
+        while etcdctl(self.member.endpoint, "put", "large", stdin="v" * 1_000_000)[0] == 0:
+            pass
+        self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
+        self.assertRegex(self.member.said()[-1], "^metastore: out of memory.* --quota-backend-bytes$")
+        self.holds(count)
+
     def test_a_device_error_stops_the_member_without_a_retry(self):
         # Small limits, so that a start and background work make few calls, and the puts meet the fault.
         self.member.arguments = ["--limits=wal_segment_bytes=1000000,checkpoint_bytes=1000"]
