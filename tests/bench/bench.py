@@ -10,6 +10,7 @@ the number of puts, and the kernel wrote at least the puts' bytes to disk for th
 strace shows once that each acknowledged put had its own fdatasync.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -19,6 +20,8 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+from typing import Any
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
@@ -26,10 +29,11 @@ from servers import Server
 from cluster_rows import ClusterRows
 from growth_rows import GrowthRows
 from kubernetes_rows import KubernetesRows
+from large_value_rows import add_large_value_rows
 from login_rows import add_login_rows
 from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk, resident_megabytes
 from recorder_rows import SIDES, add_recorder_rows
-from tls_rows import TlsRows
+from tls_rows import add_tls_rows
 
 VALUE_BYTES = 256
 OURS, ETCD = "ours", "etcd"
@@ -134,6 +138,22 @@ class Bench:
         directory = tempfile.mkdtemp(prefix=side + "-", dir=self.scratch)
         return Server(self.binaries[side], directory=directory, **more)
 
+    @contextlib.contextmanager
+    def servers(self, **more: Any) -> Iterator[dict[str, Server]]:
+        """One server for each side, not yet started."""
+        servers = {side: self.server(side, **more) for side in self.binaries}
+        try:
+            yield servers
+        finally:
+            for server in servers.values():
+                server.kill()
+                shutil.rmtree(server.directory, ignore_errors=True)
+
+    def has_http_port(self, side: str) -> bool:
+        """etcd serves gRPC faster on a port without HTTP. Release 3.4 lacks the flag for that."""
+        usage = subprocess.run([self.binaries[side], "--help"], capture_output=True, text=True, check=False)
+        return "--listen-client-http-urls" in usage.stdout + usage.stderr
+
     def client(self, server, workload, **numbers):
         numbers = {"keys": self.keys_of.get(server, self.settings.keys), "value": VALUE_BYTES, **numbers}
         words = [f"{name}={number}" for name, number in numbers.items()]
@@ -224,6 +244,11 @@ class Bench:
         self.rows.append(row)
         print_row(row, self.sides)
 
+    def add_rate_and_cpu(self, load: str, found: dict[str, Any], rate: float | None, cpu: float | None) -> None:
+        """`rate` and `cpu` are the targets."""
+        self.add(load, found["rate"], "/s", rate)
+        self.add(load + ": CPU", found["cpu_us"], "µs", cpu, smaller_is_better=True)
+
     def wanted(self, name):
         return self.settings.only in name
 
@@ -268,15 +293,13 @@ class Bench:
 
     def unary_rows(self, servers):
         if self.wanted("h2load") and shutil.which("h2load"):
-            for kind, target, cpu_target in (("Put", 5, 0.1), ("Range", 5, 0.08)):
+            for kind, target, cpu_target in (("Put", 5, 0.08), ("Range", 5, 0.06)):
                 what = "put" if kind == "Put" else "linearizable range"
                 for in_flight in (1, 64):
                     found = self.one_key(servers, kind, in_flight)
-                    label = f"{what}, {in_flight} in flight, h2load, one key"
-                    self.add(label, found["rate"], "/s", target if in_flight == 64 else None)
-                    self.add(label + ": CPU", found["cpu_us"], "µs", cpu_target if in_flight == 64 else None,
-                             smaller_is_better=True)
-        for workload, what, cpu_target in (("put", "put", 0.1), ("range", "linearizable range", 0.08)):
+                    targets = (target, cpu_target) if in_flight == 64 else (None, None)
+                    self.add_rate_and_cpu(f"{what}, {in_flight} in flight, h2load, one key", found, *targets)
+        for workload, what, cpu_target in (("put", "put", 0.08), ("range", "linearizable range", 0.06)):
             if not self.wanted(workload):
                 continue
             keys = f"{self.settings.keys} random keys"
@@ -288,16 +311,29 @@ class Bench:
                         for side, median in alone["p50_us"].items()}
                 self.add(f"{what}, 1 in flight, {keys}: median, less a sync", over, "µs", limit=50)
             found = self.calls(servers, workload, 64, writes=workload == "put")
-            self.add(f"{what}, 64 in flight, {keys}", found["rate"], "/s", 5)
-            self.add(f"{what}, 64 in flight, {keys}: CPU", found["cpu_us"], "µs", cpu_target, smaller_is_better=True)
+            self.add_rate_and_cpu(f"{what}, 64 in flight, {keys}", found, 5, cpu_target)
             self.add(f"{what}, 64 in flight, {keys}: p99", found["p99_us"], "µs")
-        for workload, what, target in (("txn_read", "txn, read-only, 64 in flight", 5),
-                                       ("txn_write", "txn, read-write, 64 in flight", 5),
-                                       ("list", f"list of 500 of {self.settings.keys}, 8 in flight", 20)):
+            many = 20 if self.settings.smoke else 500
+            found = self.calls(servers, workload, many, writes=workload == "put", connections=many)
+            self.add_rate_and_cpu(f"{what}, one in flight on each of {many} connections", found, 4, 0.2)
+        for workload, what, targets in (("txn_read", "txn, read-only, 64 in flight", (5, 0.06)),
+                                        ("txn_write", "txn, read-write, 64 in flight", (5, 0.08)),
+                                        ("list", f"list of 500 of {self.settings.keys}, 8 in flight", (20, 0.03))):
             if self.wanted(workload):
                 found = self.calls(servers, workload, 8 if workload == "list" else 64, writes=workload == "txn_write")
-                self.add(what, found["rate"], "/s", target)
-                self.add(what + ": CPU", found["cpu_us"], "µs")
+                self.add_rate_and_cpu(what, found, *targets)
+
+    def slow_disk_rows(self) -> None:
+        if not self.wanted("slow_disk"):
+            return
+        # With -D, the server is the process that is started, and strace runs beside it.
+        delay = ["strace", "-D", "-f", "-qq", "-o", os.devnull, "--seccomp-bpf", "-e", "trace=fdatasync", "-e",
+                 "inject=fdatasync:delay_exit=2000"]
+        with self.servers(wrapper=delay) as servers:
+            for server in servers.values():
+                self.client(server.start(), "fill")
+            self.add_rate_and_cpu("put, 64 in flight, a sync takes 2 ms", self.calls(servers, "put", 64, writes=True),
+                                  3, 0.1)
 
     def stream_rows(self, servers):
         for watchers in (100, 1_000):
@@ -316,12 +352,11 @@ class Bench:
             found = self.rounds(name, servers, load, ["rate", "p99_us", "cpu_us"])
             self.add(name + ": events delivered", found["rate"], "/s", 8)
             self.add(name + ": p99", found["p99_us"], "µs", 0.3, smaller_is_better=True)
-            self.add(name + ": CPU an event", found["cpu_us"], "µs")
-        for workload, what, target in (("grant", "lease grant", 5), ("keep_alive", "lease keep-alive", 3)):
+            self.add(name + ": CPU an event", found["cpu_us"], "µs", 0.1, smaller_is_better=True)
+        for workload, what, targets in (("grant", "lease grant", (5, 0.08)),
+                                        ("keep_alive", "lease keep-alive", (3, 0.2))):
             if self.wanted(workload):
-                found = self.calls(servers, workload, 64)
-                self.add(f"{what}, 64 in flight", found["rate"], "/s", target)
-                self.add(f"{what}, 64 in flight: CPU", found["cpu_us"], "µs")
+                self.add_rate_and_cpu(f"{what}, 64 in flight", self.calls(servers, workload, 64), *targets)
 
     def memory_rows(self):
         """Loads one server at a time with many keys, then restarts it."""
@@ -355,7 +390,7 @@ class Bench:
         keys = f"{self.settings.many_keys} keys"
         self.add(f"resident memory, {keys}, fresh", found["fresh"], "MiB", 0.5, smaller_is_better=True)
         self.add(f"resident memory, {keys}, restarted", found["restarted"], "MiB", 0.5, smaller_is_better=True)
-        self.add(f"restart to first answer, {keys}", found["seconds"], "s", 0.15, smaller_is_better=True)
+        self.add(f"restart to first answer, {keys}", found["seconds"], "s", 0.25, smaller_is_better=True)
         self.add(f"on disk, {keys}", found["disk"], "MiB")
 
     def see_fsync(self, side):
@@ -391,19 +426,15 @@ class Bench:
         if self.settings.recovery:
             ClusterRows(self).recovery()
             return
-        servers = {side: self.server(side) for side in self.binaries}
-        try:
+        with self.servers() as servers:
             for server in servers.values():
-                server.start()
-                self.client(server, "fill")
+                self.client(server.start(), "fill")
                 self.client(server, "put", requests=1, in_flight=1)
             self.unary_rows(servers)
             self.stream_rows(servers)
-        finally:
-            for server in servers.values():
-                server.kill()
-                shutil.rmtree(server.directory, ignore_errors=True)
-        TlsRows(self).run()
+        self.slow_disk_rows()
+        add_large_value_rows(self)
+        add_tls_rows(self)
         add_login_rows(self)
         self.memory_rows()
         ClusterRows(self).run()

@@ -1,7 +1,6 @@
 """How much more a call costs among many keys than among few: two of our own members, one with each number of keys."""
 
 import json
-import shutil
 import subprocess
 import time
 import urllib.request
@@ -27,8 +26,7 @@ class GrowthRows:
 
     def run(self):
         bench = self.bench
-        servers = {side: bench.server(side, arguments=["--quota-backend-bytes=16000000000"]) for side in bench.sides}
-        try:
+        with bench.servers(arguments=["--quota-backend-bytes=16000000000"]) as servers:
             for (side, server), keys in zip(servers.items(), bench.settings.growth, strict=True):
                 bench.keys_of[server] = keys
                 server.start()
@@ -47,10 +45,6 @@ class GrowthRows:
                         bench.add(f"{name}: CPU", found["cpu_us"], "µs", 1.5, smaller_is_better=True)
             if bench.wanted("accounting"):
                 self.accounting_rows(servers)
-        finally:
-            for server in servers.values():
-                server.kill()
-                shutil.rmtree(server.directory, ignore_errors=True)
 
     def accounting_rows(self, servers):
         """A page is made in one turn of the loop, so its CPU time is how long other requests wait for it."""

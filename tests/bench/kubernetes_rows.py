@@ -70,10 +70,8 @@ class KubernetesRows:
             end(cluster)
 
     def cluster(self, side: str) -> tuple[Cluster, str]:
-        """etcd serves gRPC faster on a port without HTTP, so both products get that where they have the flag."""
         binary, authority = self.bench.binaries[side], self.authority
-        usage = subprocess.run([binary, "--help"], capture_output=True, text=True, check=False)
-        has_http_port = "--listen-client-http-urls" in usage.stdout + usage.stderr
+        has_http_port = self.bench.has_http_port(side)
         flags = [f"--quota-backend-bytes={8 << 30}"]
         for prefix in ("--", "--peer-"):
             flags += [*authority.flags("member", prefix), f"{prefix}client-cert-auth",

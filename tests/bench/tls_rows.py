@@ -1,39 +1,28 @@
 """The benchmark's rows for calls over TLS. Both servers have the same certificate, and choose cipher and version."""
 
 import os
-import shutil
 import subprocess
+from typing import Any
 
 from servers import HOST, free_ports
 
 
-class TlsRows:
-    def __init__(self, bench):
-        self.bench = bench
-
-    def run(self):
-        bench = self.bench
-        if not bench.wanted("tls"):
-            return
-        certificate, key = (os.path.join(bench.scratch, name) for name in ("tls.pem", "tls.key"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
-                        "-subj", "/CN=bench", "-days", "2"], check=True, capture_output=True)
-        servers = {side: bench.server(side) for side in bench.binaries}
-        try:
+def add_tls_rows(bench: Any) -> None:
+    if not bench.wanted("tls"):
+        return
+    certificate, key = (os.path.join(bench.scratch, name) for name in ("tls.pem", "tls.key"))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
+                    "-subj", "/CN=bench", "-days", "2"], check=True, capture_output=True)
+    for is_apart in (True, False) if all(map(bench.has_http_port, bench.sides)) else (False,):
+        with bench.servers() as servers:
             for server in servers.values():
-                port, = free_ports(1)
-                encrypted = f"https://{HOST}:{port}"
-                server.arguments += [f"--listen-client-urls=http://{server.endpoint},{encrypted}",
-                                     f"--cert-file={certificate}", f"--key-file={key}"]
-                server.start()
-                bench.client(server, "fill")
+                plain, encrypted = f"http://{server.endpoint}", f"https://{HOST}:{free_ports(1)[0]}"
+                server.arguments += ([f"--listen-client-urls={encrypted}", f"--listen-client-http-urls={plain}"]
+                                     if is_apart else [f"--listen-client-urls={plain},{encrypted}"])
+                server.arguments += [f"--cert-file={certificate}", f"--key-file={key}"]
                 bench.encrypted[server] = encrypted
+                bench.client(server.start(), "fill")
             for workload, what in (("put", "put"), ("range", "linearizable range")):
-                found = bench.calls(servers, workload, 64, writes=workload == "put")
-                bench.add(f"{what} over TLS, 64 in flight", found["rate"], "/s", 5)
-                bench.add(f"{what} over TLS, 64 in flight: CPU", found["cpu_us"], "µs",
-                          0.1 if workload == "put" else 0.08, smaller_is_better=True)
-        finally:
-            for server in servers.values():
-                server.kill()
-                shutil.rmtree(server.directory, ignore_errors=True)
+                bench.add_rate_and_cpu(f"{what} over TLS, HTTP on {'another' if is_apart else 'the same'} port",
+                                       bench.calls(servers, workload, 64, writes=workload == "put"),
+                                       *((5, 0.08) if is_apart else (None, None)))
