@@ -118,7 +118,8 @@ std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
       },
       protocol_);
   std::uint64_t bytes = 0;
-  if (!unread_.empty() && !visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
+  if (!unread_.empty() && !waits_for_drain() &&
+      !visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
     const BytesView share = unread_.front(bytes_max);
     bytes = share.size();
     receive(share);
@@ -135,6 +136,10 @@ std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
 
 bool ClientConnection::has_unread() const {
   return !unread_.empty() || visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_);
+}
+
+bool ClientConnection::is_backed_up() const {
+  return visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
 }
 
 std::uint64_t ClientConnection::use_room(Pool pool) {
@@ -225,8 +230,7 @@ void ClientConnection::update_account() {
 
 void ClientConnection::update_reading() {
   // A little is read ahead, so that the end of a connection is seen before its requests have had their turn.
-  const bool is_paused = unread_.appended_bytes() >= options_.limits.turn_read_bytes ||
-                         visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
+  const bool is_paused = unread_.appended_bytes() >= options_.limits.turn_read_bytes || is_backed_up();
   if (is_paused == is_reading_paused_) return;
   is_reading_paused_ = is_paused;
   connection_->pause_reading(is_paused);
@@ -239,6 +243,7 @@ void ClientConnection::on_drained() {
     taking_.on_moved(written_bytes_);
   }
   account_.remove(Pool::writes, std::exchange(written_bytes_, 0));
+  if (has_unread()) gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
   flush_soon();
 }
 

@@ -86,6 +86,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   std::uint64_t read_share(std::uint64_t bytes_max);
   /// Whether something waits for the next share.
   bool has_unread() const;
+  /// Whether its unread bytes must stay until the socket has taken the current write.
+  bool waits_for_drain() const { return is_writing_ && is_backed_up(); }
   std::uint64_t unread_bytes() const { return unread_.size(); }
 
   /// Writes up to `bytes_max`, and returns how much that was. To be called once a turn, if anything happened.
@@ -144,6 +146,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   void begin_closing();
   /// Since when this connection waits for its client, without progress. Never, if it does not wait.
   Instant stalled_since() const;
+  bool is_backed_up() const;
   void update_reading();
   /// Tells the budget what this connection holds, and notes whether the client makes progress.
   void update_account();

@@ -8,6 +8,7 @@ namespace metastore::api {
 namespace {
 
 constexpr Duration engine_glance = Duration::milliseconds(5);
+constexpr std::uint64_t tight_piece_bytes = 4'096;
 
 }  // namespace
 
@@ -77,6 +78,11 @@ bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const
   return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);
 }
 
+std::uint64_t Gateway::piece_bytes_max(ClientConnection& connection) const {
+  const bool is_tight = budget_.is_half_full(Pool::requests) && connection.account().bytes(Pool::reserved) == 0;
+  return is_tight ? tight_piece_bytes : UINT64_MAX;
+}
+
 void Gateway::read_waiting() {
   if (!budget_.is_replica_behind()) {
     for (const std::uint64_t number : std::exchange(parked_, {}))
@@ -100,8 +106,9 @@ void Gateway::read_waiting() {
     if (!share_bytes.has_value()) break;
     reads_.pop_front();
     connection.waits_for_share = false;
-    reads_.charge(connection.read_share(*share_bytes));
-    if (connection.has_unread()) read_soon(connection, ReadScheduler::Waiting::remaining);
+    reads_.charge(connection.read_share(std::min(*share_bytes, piece_bytes_max(connection))));
+    if (connection.has_unread() && !connection.waits_for_drain())
+      read_soon(connection, ReadScheduler::Waiting::remaining);
   }
   if (reads_.queued() == 0) return;
   const Instant next = reads_.next_turn_at();

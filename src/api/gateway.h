@@ -81,7 +81,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise they wait, and read_soon() is due.
   bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
-    return !must_wait(connection, bytes) && reads_.admits(connection.number(), has_asked, bytes, loop_.now());
+    return !must_wait(connection, bytes) && bytes <= piece_bytes_max(connection) &&
+           reads_.admits(connection.number(), has_asked, bytes, loop_.now());
   }
   bool must_rest(const ClientConnection& connection) const {
     const Instant now = loop_.now();
@@ -105,6 +106,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void accept(std::unique_ptr<port::Connection> connection, Admission admission);
   /// Whether so many bytes of a connection must wait until the replica has caught up.
   bool must_wait(ClientConnection& connection, std::uint64_t bytes) const;
+  /// Its memory is counted only after each piece that is read, and a call takes 300 times the size of its request.
+  std::uint64_t piece_bytes_max(ClientConnection& connection) const;
   void read_waiting();
   void flush_all();
   /// Returns how much was written. A connection that has ended is destroyed.

@@ -73,7 +73,7 @@ bool Account::has_room(Pool pool) const {
     case Pool::requests:
       if (budget_.holds_multiple(pool, overflow_multiple)) return !budget_.is_large_request(held);
       // Enough for the calls of an ordinary client, whatever the others do.
-      return budget_.has_room(pool) || held <= budget_.bytes_max(pool) / 64;
+      return budget_.has_room(pool) || held <= budget_.bytes_max(pool) / 256;
     case Pool::reserved:
       return budget_.has_room(pool) && (held == 0 || !budget_.is_half_full(pool));
     case Pool::answers:

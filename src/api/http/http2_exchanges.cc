@@ -40,7 +40,8 @@ void Http2Exchanges::wake(Stream& stream) {
 void Http2Exchanges::advance(Instant now, std::uint64_t bytes_max) {
   const Limits& limits = context_.options.limits;
   // The client is slow. When it reads again, the connection is flushed, and that calls this function.
-  if (http2_.waiting_bytes() > limits.connection_reply_bytes_max) return;
+  const bool has_room = context_.account.has_room(Pool::answers);
+  if (http2_.waiting_bytes() > (has_room ? limits.connection_reply_bytes_max : limits.connection_write_bytes)) return;
   // A page can cost a thousand times as much as reading its request.
   if (ready_.size() > limits.turn_requests && context_.connection.rests()) return;
   const std::uint64_t waiting_max = http2_.waiting_bytes() + bytes_max;

@@ -138,6 +138,40 @@ TEST_CASE("a backlog of pages rests in the quiet time of another client, and goe
   CHECK(client.send().size() == 200);
 }
 
+TEST_CASE("a client that takes no responses gets only so many pages, and its refused streams do not stay") {
+  SessionOptions options{.limits = {.connection_write_bytes = 100}};
+  std::uint64_t pages = 0;
+  SUBCASE("with room for answers") { pages = 40; }
+  SUBCASE("without") {
+    options.limits.clients_bytes_max = 200'000;
+    pages = 11;
+  }
+  FrameClient client(options, 0);
+  client.send();
+  Account others(client.member.gateway.budget(), 99, "");
+  others.add(Pool::answers, 200'000);
+  std::uint64_t begun = 0;
+  for (int stream = 1; stream < 80; stream += 2) begun += client.send(client.head(stream, "GET", "/metrics")).size();
+  CHECK(begun == pages);
+  others.add(Pool::requests, options.limits.clients_bytes_max);
+  if (pages < 40) CHECK(client.send(client.head(99, "GET", "/metrics")) == Frames{"RST_STREAM 99 code=7"});
+}
+
+TEST_CASE("one read of thousands of requests does not go far beyond the budget") {
+  constexpr std::uint64_t budget_bytes = 4'000'000;
+  FrameClient client({.limits = {.clients_bytes_max = budget_bytes}}, 0);
+  MemoryBudget& budget = client.member.gateway.budget();
+  Account others(budget, 99, "");
+  others.add(Pool::requests, budget_bytes / 2);
+  std::string bytes;
+  for (int stream = 1; stream < 8'000; stream += 2) bytes += client.head(stream, "GET", "/metrics");
+  client.socket.user->on_bytes(bytes);
+  client.member.loop.settle();
+  CHECK(budget.bytes(Pool::requests) < 2 * budget_bytes);
+  // The rest is read when the socket takes the refusals.
+  CHECK(std::ranges::count(client.send(), "RST_STREAM 7999 code=7") == 1);
+}
+
 TEST_CASE("large responses over HTTP/2 share a turn's limit on writing") {
   FrameClient client({.limits = {.turn_write_bytes = 1'000}});
   client.send(client.post(1, "/v3/kv/range", "{}"));

@@ -309,6 +309,11 @@ void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   count_received(stream);
   cancel_call(stream, *events_);
   if (stream.is_http) {
+    // The stream would stay until the client takes the reason, and it has not even taken the earlier responses.
+    if (waiting_bytes_ > 0 && !account_.has_room(Pool::requests)) {
+      return nghttp2_must(
+          nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.number, NGHTTP2_REFUSED_STREAM));
+    }
     return send_response(stream, {.head = HttpResponse{status.http_status, plain_text, status.message + '\n'},
                                   .end = ResponseParts::End::whole});
   }
