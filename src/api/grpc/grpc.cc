@@ -147,8 +147,8 @@ void MessageReader::grow_to(std::size_t size) {
 void MessageReader::append(BytesView piece) {
   const std::size_t needed = filled_ + piece.size();
   // At first the buffer grows with the bytes received, and not with the length that the prefix claims. A client sends
-  // more than its first window only when the whole message is reserved.
-  constexpr std::size_t doubling_bytes_max = 32'768;
+  // more than HTTP/2's first window only when the whole message is reserved.
+  constexpr std::size_t doubling_bytes_max = 65'535;
   if (needed > message_.size())
     grow_to(needed > doubling_bytes_max ? message_bytes_ : std::min(2 * needed, message_bytes_));
   piece.copy(buffer_ + filled_, piece.size());
