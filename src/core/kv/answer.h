@@ -40,6 +40,7 @@ class Answer {
   Revision pinned() const { return pinned_; }
   bool is_of_range() const { return items_.front().of == AnswerItem::Of::range; }
   bool is_stream() const { return is_stream_; }
+  bool is_of_one_current_key() const { return is_of_range() && items_.front().listing->is_of_one_current_key(); }
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);

@@ -26,6 +26,7 @@ class Listing {
 
   Revision pinned() const { return moment_.revision(); }
   Shown shown() const { return shown_; }
+  bool is_of_one_current_key() const { return end_.empty() && request_.revision <= 0; }
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);

@@ -189,7 +189,12 @@ void LargeAnswers::drained(RequestId id, std::uint64_t bytes) {
 }
 
 void LargeAnswers::end_before(Revision revision, Effects& effects) {
-  while (pinned() < revision) end(answers_.find(pins_.begin()->second), ErrorCode::compacted, effects);
+  while (pinned() < revision) {
+    const auto found = answers_.find(pins_.begin()->second);
+    // A client that gets the current value of a key does not expect to hear of a compaction.
+    const bool is_get = found->second.answer.is_of_one_current_key() && !found->second.has_begun;
+    end(found, is_get ? ErrorCode::too_many_requests : ErrorCode::compacted, effects);
+  }
 }
 
 void LargeAnswers::check_invariants() const {

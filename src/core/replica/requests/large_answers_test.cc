@@ -267,6 +267,23 @@ TEST_CASE("a list ends at its deadline: with a reply before its first chunk, wit
   CHECK(driver.replica.status().is_idle);
 }
 
+TEST_CASE("a waiting get of a current value that pins too much is not told of a compaction") {
+  Config config = small_steps();
+  config.limits.pinned_bytes_max = 100;
+  Listed driver(config);
+  driver.turn({driver.request(2'000, kv::Method::put, put("large", std::string(10'000, 'v')))});
+  driver.settle();
+  driver.turn({AnswersBackedUp{true}});
+  // Only a get behind others waits among the large answers.
+  driver.turn({driver.request(999, kv::Method::range, testing::range("large")),
+               driver.request(1'000, kv::Method::range, testing::range("large"))});
+  driver.settle();
+  driver.turn({driver.request(2'001, kv::Method::put, put("large", "new"))});
+  driver.settle();
+  driver.compact(3'000, listed_keys + 3);
+  CHECK(driver.error(1'000) == ErrorCode::too_many_requests);
+}
+
 TEST_CASE("a list outlives a compaction for any time, unless it pins too many bytes") {
   Config config = small_steps();
   config.limits.pinned_bytes_max = 20'000;
