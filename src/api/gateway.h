@@ -106,7 +106,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void accept(std::unique_ptr<port::Connection> connection, Admission admission);
   /// Whether so many bytes of a connection must wait until the replica has caught up.
   bool must_wait(ClientConnection& connection, std::uint64_t bytes) const;
-  /// Its memory is counted only after each piece that is read, and a call takes 300 times the size of its request.
+  /// How much may be read at once. It is little if memory is tight, because new calls count only after a read.
+  /// A call can take 300 times the size of its request.
   std::uint64_t piece_bytes_max(ClientConnection& connection) const;
   void read_waiting();
   void flush_all();

@@ -8,8 +8,8 @@
 namespace metastore::api {
 namespace {
 
-/// What the other connections may read in one turn while a small request is expected, because that waits for the last
-/// piece.
+/// What the other connections may read in one turn while a small request is expected. It is little, because that
+/// request must wait for the current piece.
 constexpr std::uint64_t yielding_share_bytes = 1'024;
 /// After a small request large ones rest until it is answered, so that it has the loop to itself, but no longer than
 /// this.

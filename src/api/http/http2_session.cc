@@ -309,7 +309,7 @@ void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   count_received(stream);
   cancel_call(stream, *events_);
   if (stream.is_http) {
-    // The stream would stay until the client takes the reason, and it has not even taken the earlier responses.
+    // A response would keep the stream open until the client reads it, and earlier responses still wait.
     if (waiting_bytes_ > 0 && !account_.has_room(Pool::requests)) {
       return nghttp2_must(
           nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.number, NGHTTP2_REFUSED_STREAM));
