@@ -265,7 +265,9 @@ class Server {
       ports.storage.emplace(StoragePorts{.files = *directory_->files,
                                          .engines = directory_->engines,
                                          .log_worker = std::make_unique<net::WorkerAsio>(loop_),
-                                         .engine_worker = std::make_unique<net::WorkerAsio>(loop_)});
+                                         .engine_worker = std::make_unique<net::WorkerAsio>(loop_),
+                                         .light_fetch_worker = std::make_unique<net::WorkerAsio>(loop_),
+                                         .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop_)});
     }
     return ports;
   }

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "backup/each_row.h"
 #include "backup/etcd_log.h"
 #include "backup/etcd_schema.h"
 #include "backup/exporter.h"
@@ -16,6 +15,7 @@
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/replica/replica.h"
+#include "storage/each_row.h"
 
 namespace metastore::backup {
 namespace {
@@ -148,7 +148,7 @@ TEST_CASE("trees of any depth are read back, and each branch has two children") 
     const BytesView bytes = files.contents["file"] = bolt_file({{"rows", rows}});
     const auto file = files.open("file", port::OpenMode::read);
     Rows found;
-    EachRow collect([&](BytesView key, BytesView value) {
+    storage::EachRow collect([&](BytesView key, BytesView value) {
       found.emplace(key, value);
       return Done{};
     });

@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "backup/each_row.h"
+#include "storage/each_row.h"
 
 namespace metastore::backup {
 
@@ -53,9 +53,9 @@ StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, p
   }
 
   BoltReader reader(file, std::move(name), meta, progress);
-  EachRow add_bucket([&](BytesView bucket, BytesView value) -> StorageStatus {
+  storage::EachRow add_bucket([&](BytesView bucket, BytesView value) -> StorageStatus {
     if (value.size() < bolt::bucket_bytes) return reader.damaged("a bucket has no root");
-    reader.buckets_.emplace(bucket, value);
+    reader.buckets_.emplace(bucket, std::pair(value, reader.value_offset_));
     return Done{};
   });
   Walk walk{add_bucket, bolt::bucket_flag};
@@ -76,12 +76,12 @@ StorageError BoltReader::damaged(std::string_view what) const {
 StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visitor) {
   const auto found = buckets_.find(bucket);
   if (found == buckets_.end()) return Done{};
-  const BytesView value = found->second;
+  const BytesView value = found->second.first;
   // etcd has no buckets within buckets.
   Walk walk{visitor, 0};
   if (const std::uint64_t root = bolt::number_at(value, 0, 8); root != 0) return read_page(root, 0, walk);
   if (value.size() < bolt::bucket_bytes + bolt::header_bytes) return damaged("a bucket has no root");
-  return read_node(value.substr(bolt::bucket_bytes), 0, walk);
+  return read_node(value.substr(bolt::bucket_bytes), found->second.second + bolt::bucket_bytes, 0, walk);
 }
 
 StorageStatus BoltReader::append_page(std::uint64_t page, std::string& node) {
@@ -106,10 +106,10 @@ StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk&
   for (std::uint64_t i = 1; i <= header.overflow; ++i) {
     if (const StorageStatus status = append_page(page + i, node); !status) return status;
   }
-  return read_node(node, depth, walk);
+  return read_node(node, page * meta_.page_bytes, depth, walk);
 }
 
-StorageStatus BoltReader::read_node(BytesView node, std::size_t depth, Walk& walk) {
+StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::size_t depth, Walk& walk) {
   const bolt::Header header = bolt::decode_header(node);
   const auto refusal = [&](const char* what) { return damaged("page " + std::to_string(header.id) + " " + what); };
   const bool is_leaf = header.kind == bolt::Kind::leaf;
@@ -133,6 +133,7 @@ StorageStatus BoltReader::read_node(BytesView node, std::size_t depth, Walk& wal
     if (key <= walk.last_key) return refusal("has keys in the wrong order");
     if (is_leaf && bolt::number_at(node, at, 4) != walk.flags) return refusal("has a row of the wrong kind");
     if (is_leaf) walk.last_key = key;
+    value_offset_ = offset + at + position + key_size;
     const StorageStatus status =
         is_leaf ? walk.visitor.row(key, value) : read_page(bolt::number_at(node, at + 8, 8), depth + 1, walk);
     if (!status) return status.error();

@@ -29,6 +29,11 @@ class BoltReader {
   /// Passes the rows of `bucket` to `visitor` in key order. A missing bucket has none. Requires: one call a bucket.
   port::StorageStatus read(std::string_view bucket, port::RowVisitor& visitor);
 
+  /// While a visitor has a row: where its value lies in the file.
+  std::uint64_t value_offset() const { return value_offset_; }
+  port::File& file() const { return *file_; }
+  const std::string& name() const { return name_; }
+
   /// The size of all pages up to the last one in use.
   std::uint64_t size_bytes() const { return meta_.pages * meta_.page_bytes; }
   port::StorageError damaged(std::string_view what) const;
@@ -44,14 +49,16 @@ class BoltReader {
   BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::Logger* progress);
   port::StorageStatus append_page(std::uint64_t page, std::string& node);
   port::StorageStatus read_page(std::uint64_t page, std::size_t depth, Walk& walk);
-  port::StorageStatus read_node(BytesView node, std::size_t depth, Walk& walk);
+  port::StorageStatus read_node(BytesView node, std::uint64_t offset, std::size_t depth, Walk& walk);
 
   port::File* file_;
   std::string name_;
   bolt::Meta meta_;
   Progress progress_;
   std::vector<bool> was_read_;  ///< By page.
-  std::map<std::string, std::string, std::less<>> buckets_;
+  /// The value of each, and where that lies.
+  std::map<std::string, std::pair<std::string, std::uint64_t>, std::less<>> buckets_;
+  std::uint64_t value_offset_ = 0;
 };
 
 }  // namespace metastore::backup

@@ -35,11 +35,13 @@ struct EtcdMember {
 };
 
 StorageResult<Database> load_file(port::Files& files, const std::string& path, port::Logger* progress) {
-  const auto file = files.open(path, port::OpenMode::read);
+  auto file = files.open(path, port::OpenMode::read);
   if (!file) return file.error();
   auto reader = open_snapshot(*file.value(), path, HashCheck::skipped, progress);
   if (!reader) return reader.error();
-  return load_database(std::move(reader).value(), 0);
+  StorageResult<Database> database = load_database(std::move(reader).value(), 0, {.has_disk = true});
+  if (database) database.value().file = std::move(file).value();
+  return database;
 }
 
 /// The newest valid file *.snap that the database includes. Without one, the members begin with the log.
@@ -165,7 +167,7 @@ std::string release_of(const Database& database) {
 
 /// Applies the entries up to `last`. Those that the database holds count only for the members.
 StorageStatus advance(EtcdMember& etcd, LogIndex last, const EtcdSettings& settings) {
-  const StateView state{*etcd.database.state, etcd.members, etcd.database.cluster_version};
+  const StateView state{*etcd.database.state, etcd.database.values.get(), etcd.members, etcd.database.cluster_version};
   for (const raft::Entry& entry : etcd.log.entries) {
     if (entry.index <= etcd.members_at || entry.index > last) continue;
     if (entry.type != raft::EntryType::normal) {
@@ -180,7 +182,7 @@ StorageStatus advance(EtcdMember& etcd, LogIndex last, const EtcdSettings& setti
 /// Translates the entries behind `first`. They are applied too, but only to find disputed ones.
 StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogIndex first, const EtcdSettings& settings,
                                                        port::Logger* sink) {
-  const StateView state{*etcd.database.state, etcd.members, etcd.database.cluster_version};
+  const StateView state{*etcd.database.state, etcd.database.values.get(), etcd.members, etcd.database.cluster_version};
   Progress progress(sink, "translating the log", etcd.log.entries.size());
   std::vector<raft::Entry> tail;
   for (const raft::Entry& entry : etcd.log.entries) {
@@ -213,8 +215,8 @@ StorageResult<Conversion> stage_member(port::Files& files, port::Engines& engine
   const Term term = index.value() == database.applied ? database.applied_term : *etcd.log.term_at(index.value());
   const raft::Mark mark{index.value(), term, conf_state_of(etcd.members)};
   if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member" + std::string(start_etcd_once)};
-  const StorageStatus written =
-      write_checkpoint(*database.state, etcd.members, database.cluster_version, mark, engines, progress);
+  const StorageStatus written = write_checkpoint(*database.state, database.values.get(), etcd.members,
+                                                 database.cluster_version, mark, engines, progress);
   if (!written) return written.error();
   const Revision revision = database.state->store().current_revision();
 
@@ -244,7 +246,7 @@ StorageStatus check_never_begun(port::Files& files) {
   if (!file) return file.error();
   auto reader = BoltReader::open(*file.value(), std::string(storage::etcd_database), nullptr);
   if (!reader) return reader.error();
-  const StorageResult<Database> database = load_database(std::move(reader).value(), 0);
+  const StorageResult<Database> database = load_database(std::move(reader).value(), 0, {.has_disk = true});
   if (!database) return database.error();
   const Database& found = database.value();
   const bool has_keys = found.state->store().current_revision() > Revision(1);

@@ -1,16 +1,17 @@
 #include "backup/etcd_database.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <utility>
 
-#include "backup/each_row.h"
 #include "backup/etcd_schema.h"
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/replica/members/conf_change.h"
+#include "storage/each_row.h"
 
 namespace metastore::backup {
 
@@ -20,10 +21,38 @@ using port::StorageStatus;
 
 namespace {
 
+/// Knows where the large records lie in etcd's file.
+class BoltValues final : public port::RecordSource {
+ public:
+  explicit BoltValues(const BoltReader& reader) : file_(reader.file()), name_(reader.name()) {}
+
+  /// Requires: revisions rise.
+  void add(mvcc::RevisionPair revision, std::uint64_t offset) { offsets_.emplace_back(revision, offset); }
+
+  std::string name() const override { return name_; }
+  StorageStatus fetch(std::span<port::RecordRead> reads, Lane) override {
+    for (port::RecordRead& read : reads) {
+      const auto found = std::ranges::lower_bound(offsets_, read.record.revision, {}, &Place::first);
+      const StorageResult<std::size_t> got = file_.read_at(found->second, {read.message, read.record.digest.size});
+      if (!got) return got.error();
+      read.is_found = got.value() == read.record.digest.size;
+    }
+    return Done{};
+  }
+
+ private:
+  using Place = std::pair<mvcc::RevisionPair, std::uint64_t>;
+
+  port::File& file_;
+  const std::string name_;
+  std::deque<Place> offsets_;
+};
+
 /// Each take_ function gets the rows of one bucket, and returns whether the row is valid.
 class Loader {
  public:
-  explicit Loader(Database& database) : database_(database), state_(*database.state), records_(state_.store()) {}
+  Loader(Database& database, const BoltReader& reader, BoltValues& values)
+      : database_(database), reader_(reader), values_(values), state_(*database.state), records_(state_.store()) {}
 
   bool take_meta(BytesView key, BytesView value) {
     if (key == etcd_keys::applied_index) {
@@ -53,6 +82,7 @@ class Loader {
     if (value.empty()) return at.main <= compacted_;
     mvcc::RecordFields fields;
     if (!mvcc::parse(value, fields) || fields.version < 0 || fields.version > revision_max) return false;
+    if (state_.store().values().is_large(fields.value)) values_.add(at, reader_.value_offset());
     if (!change->is_tombstone) return records_.add(at, false, value);
     const Bytes tombstone = kv::build_message([&](auto& out) {
       out.text(1, fields.key);
@@ -139,6 +169,8 @@ class Loader {
   }
 
   Database& database_;
+  const BoltReader& reader_;
+  BoltValues& values_;
   kv::Applier& state_;
   mvcc::Restoration records_;
   Revision compacted_ = mvcc::never_compacted;
@@ -154,9 +186,10 @@ struct BucketLoader {
 
 }  // namespace
 
-StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump) {
-  Database database{.state = std::make_unique<kv::Applier>()};
-  Loader loader(database);
+StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence) {
+  Database database{.state = std::make_unique<kv::Applier>(residence)};
+  auto values = std::make_unique<BoltValues>(reader);
+  Loader loader(database, reader, *values);
   const BucketLoader all[] = {
       {buckets::meta, &Loader::take_meta},      {buckets::key, &Loader::take_change},
       {buckets::lease, &Loader::take_lease},    {buckets::alarm, &Loader::take_alarm},
@@ -166,7 +199,7 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump) {
   };
   for (const BucketLoader& bucket : all) {
     std::uint64_t rows = 0;
-    EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
+    storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       ++rows;
       if ((loader.*bucket.take)(key, value)) return Done{};
       return reader.damaged("row " + std::to_string(rows) + " of the bucket '" + bucket.name +
@@ -177,6 +210,7 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump) {
   const auto bump_max = static_cast<std::uint64_t>(revision_max - loader.revision().value());
   if (bump > bump_max) return StorageError{"--bump-revision can be at most " + std::to_string(bump_max)};
   loader.finish(static_cast<std::int64_t>(bump));
+  database.values = std::move(values);
   return database;
 }
 

@@ -16,16 +16,19 @@ namespace metastore::backup {
 
 struct Database {
   std::unique_ptr<kv::Applier> state;
-  LogIndex applied;                  ///< The last entry of the former cluster that is known to be in the state.
-  std::vector<std::string> notes;    ///< Sentences for the operator.
-  Term applied_term = {};            ///< 0 before etcd 3.5.
-  Members members = {};              ///< Reliable from etcd 3.6 on (etcd_members.h).
-  std::string cluster_version = {};  ///< Empty in a restored database.
-  std::string storage_version = {};  ///< Empty before etcd 3.6.
+  LogIndex applied;                       ///< The last entry of the former cluster that is known to be in the state.
+  std::vector<std::string> notes;         ///< Sentences for the operator.
+  Term applied_term = {};                 ///< 0 before etcd 3.5.
+  Members members = {};                   ///< Reliable from etcd 3.6 on (etcd_members.h).
+  std::string cluster_version = {};       ///< Empty in a restored database.
+  std::string storage_version = {};       ///< Empty before etcd 3.6.
+  std::unique_ptr<port::File> file = {};  ///< For a caller that leaves the file to the database.
+  std::unique_ptr<port::RecordSource> values = {};  ///< Reads the large values from the file.
 };
 
-/// If `bump` is not 0, the revision is raised by it and all history is compacted.
-port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump);
+/// If `bump` is not 0, the revision is raised by it and all history is compacted. If the state has a disk, its large
+/// values stay in the reader's file, which must outlive the database.
+port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence);
 
 }  // namespace metastore::backup
 

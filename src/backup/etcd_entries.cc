@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/etcd_schema.h"
+#include "backup/stored_values.h"
 #include "core/base/assert.h"
 #include "core/base/base64.h"
 #include "core/base/overloaded.h"
@@ -228,18 +229,21 @@ Bytes to_etcd(const raft::Entry& entry) {
   });
 }
 
-std::optional<std::string> apply_undisputed(const StateView& state, BytesView data) {
-  if (data.empty()) return std::nullopt;
+port::StorageResult<std::optional<std::string>> apply_undisputed(const StateView& state, BytesView data) {
+  using Dispute = std::optional<std::string>;
+  if (data.empty()) return Dispute();
   const std::optional<kv::Command> command = kv::decode_command(data);
   ASSERT(command.has_value());
   const bool is_disputed = is_permission_disputed(state.applier, *command);
-  kv::Applied applied = state.applier.apply(data, {}, Instant());
+  port::StorageResult<kv::Applied> result = apply_command(state.applier, state.values, data);
+  if (!result) return result.error();
+  kv::Applied& applied = result.value();
   if (applied.member_attributes) state.members.publish(*std::move(applied.member_attributes));
   if (applied.cluster_version) {
     apply_baseline(applied.cluster_version->baseline, state.applier, state.members, Instant());
     state.cluster_version = std::move(applied.cluster_version->version);
   }
-  if (is_disputed) return "releases of etcd disagree about whether its caller has the permission";
+  if (is_disputed) return Dispute("releases of etcd disagree about whether its caller has the permission");
   return applied.reply ? std::nullopt : dispute_of_failure(*command, applied.reply.error());
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "core/host/port/engine.h"
 #include "core/kv/applier.h"
 #include "core/raft/types.h"
 #include "core/replica/members/members.h"
@@ -40,13 +41,14 @@ Bytes to_etcd(const raft::Entry& entry);
 /// The parts of the replicated state.
 struct StateView {
   kv::Applier& applier;
+  port::RecordSource* values;  ///< Its missing ones. It may be null if there are none.
   Members& members;
   std::string& cluster_version;
 };
 
 /// Applies a normal entry of ours. Returns why a release of etcd would give it another effect, as part of a sentence.
 /// The entry is applied in that case too.
-std::optional<std::string> apply_undisputed(const StateView& state, BytesView data);
+port::StorageResult<std::optional<std::string>> apply_undisputed(const StateView& state, BytesView data);
 
 }  // namespace metastore::backup
 

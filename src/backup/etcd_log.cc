@@ -110,10 +110,12 @@ StorageError lacks_entries(LogIndex after) {
 
 StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry& entry, const EtcdSettings& settings) {
   std::optional<Bytes> data = from_etcd(entry, settings);
-  const std::optional<std::string> dispute =
-      data ? apply_undisputed(state, data->view()) : "it is not a request of etcd 3.4 to 3.7";
-  if (!dispute) return *std::move(data);
-  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute +
+  const StorageResult<std::optional<std::string>> dispute =
+      data ? apply_undisputed(state, data->view())
+           : std::optional<std::string>("it is not a request of etcd 3.4 to 3.7");
+  if (!dispute) return dispute.error();
+  if (!dispute.value()) return *std::move(data);
+  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute.value() +
                       "). A clean stop of etcd applies it: start etcd, write a key, and stop it with SIGTERM"};
 }
 
@@ -129,8 +131,8 @@ StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const
     if (entry.index <= database.applied) continue;
     progress.advance(1);
     if (entry.type != raft::EntryType::normal) continue;
-    const auto applied =
-        apply_etcd_entry({*database.state, database.members, database.cluster_version}, entry, settings);
+    const auto applied = apply_etcd_entry(
+        {*database.state, database.values.get(), database.members, database.cluster_version}, entry, settings);
     if (!applied) return applied.error();
   }
   std::vector<std::string>& notes = database.notes;

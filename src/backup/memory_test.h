@@ -24,13 +24,13 @@ inline port::StorageResult<Database> load_bytes(BytesView bytes, HashCheck check
   const auto file = files.open("file", port::OpenMode::read);
   auto reader = open_snapshot(*file.value(), "file", check, nullptr);
   if (!reader) return reader.error();
-  return load_database(std::move(reader).value(), bump);
+  return load_database(std::move(reader).value(), bump, {});
 }
 
 struct MemoryDisk {
   port::StorageStatus restore(const kv::Applier& state) {
     const RestoredMember member{1, {MemberId(7), ClusterId(9)}, {{.id = MemberId(7), .peer_urls = {"http://p"}}}};
-    return backup::restore(state, member, files, engines, nullptr);
+    return backup::restore(state, nullptr, member, files, engines, nullptr);
   }
 
   std::string snapshot(std::size_t slice_bytes) {

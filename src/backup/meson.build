@@ -4,7 +4,7 @@ sha256_lib = static_library('sha256', 'sha256_openssl.cc', include_directories: 
 backup_lib = static_library('backup',
   'bolt_format.cc', 'bolt_reader.cc', 'bolt_writer.cc', 'compacted_rows.cc', 'conversion.cc', 'etcd_database.cc',
   'etcd_entries.cc', 'etcd_log.cc', 'etcd_members.cc', 'exporter.cc', 'file_swap.cc', 'restore.cc', 'reversion.cc',
-  'snapshot_file.cc', 'snapshot_writer.cc', 'status_text.cc',
+  'snapshot_file.cc', 'snapshot_writer.cc', 'stored_values.cc', 'status_text.cc',
   include_directories: root_inc, dependencies: storage_dep)
 backup_dep = declare_dependency(link_with: [backup_lib, sha256_lib], dependencies: [storage_dep, libcrypto_dep])
 backup_test_source = files('backup_test.cc')

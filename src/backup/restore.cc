@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "backup/progress.h"
+#include "backup/stored_values.h"
 #include "core/replica/snapshots/image_reader.h"
 #include "core/replica/snapshots/state_rows.h"
 #include "storage/identity.h"
@@ -23,13 +24,17 @@ namespace {
 constexpr std::size_t transaction_bytes = 16 << 20;
 
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
-StorageStatus write_records(const mvcc::Store& store, port::Engine& engine, port::Logger* sink) {
+StorageStatus write_records(const mvcc::Store& store, port::RecordSource* values, port::Engine& engine,
+                            port::Logger* sink) {
   const auto records = records_by_revision(store, store.compact_revision());
 
   Progress progress(sink, "writing the data directory", records.size());
   RowWriter rows;
+  std::string buffer;
   for (const auto& [revision, record] : records) {
-    put_record(rows, record);
+    const StorageResult<BytesView> message = message_of(record, values, buffer);
+    if (!message) return message.error();
+    put_record(rows, record, message.value());
     progress.advance(1);
     if (rows.size() < transaction_bytes && record != records.back().second) continue;
     if (const StorageStatus status = engine.write({{}, rows.take()}); !status) return status;
@@ -49,11 +54,13 @@ StorageStatus check_storable(const kv::Applier& state) {
   return Done{};
 }
 
-StorageStatus write_checkpoint(const kv::Applier& state, const Members& members, std::string_view cluster_version,
-                               const raft::Mark& mark, port::Engines& engines, port::Logger* progress) {
+StorageStatus write_checkpoint(const kv::Applier& state, port::RecordSource* values, const Members& members,
+                               std::string_view cluster_version, const raft::Mark& mark, port::Engines& engines,
+                               port::Logger* progress) {
   const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
-  if (const StorageStatus status = write_records(state.store(), *engine.value(), progress); !status) return status;
+  if (const StorageStatus status = write_records(state.store(), values, *engine.value(), progress); !status)
+    return status;
   RowWriter applied;
   put_applied(applied, mark);
   for (const Bytes& rows : {small_tables(state, members, cluster_version), applied.take()}) {
@@ -62,8 +69,8 @@ StorageStatus write_checkpoint(const kv::Applier& state, const Members& members,
   return Done{};
 }
 
-StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
-                      port::Engines& engines, port::Logger* progress) {
+StorageStatus restore(const kv::Applier& state, port::RecordSource* values, const RestoredMember& member,
+                      port::Files& files, port::Engines& engines, port::Logger* progress) {
   if (const StorageStatus status = check_storable(state); !status) return status;
   Members members;
   for (const Member& one : member.members) members.restore(one);
@@ -74,7 +81,7 @@ StorageStatus restore(const kv::Applier& state, const RestoredMember& member, po
 
   if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
   if (const StorageStatus status = storage::write_identity(files, {member.data_id, 1}); !status) return status;
-  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress); !status)
+  if (const StorageStatus status = write_checkpoint(state, values, members, "", mark, engines, progress); !status)
     return status;
 
   raft::LogWrite first;

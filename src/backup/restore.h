@@ -23,15 +23,17 @@ struct RestoredMember {
   std::vector<Member> members;  ///< The whole new cluster.
 };
 
-/// Makes `state` the checkpoint at `mark`. Requires: the engine is empty. `progress` may be null.
-port::StorageStatus write_checkpoint(const kv::Applier& state, const Members& members, std::string_view cluster_version,
-                                     const raft::Mark& mark, port::Engines& engines, port::Logger* progress);
+/// Makes `state` the checkpoint at `mark`. Requires: the engine is empty. `values` has its missing values.
+/// It may be null if there are none, and `progress` may be null, here and below.
+port::StorageStatus write_checkpoint(const kv::Applier& state, port::RecordSource* values, const Members& members,
+                                     std::string_view cluster_version, const raft::Mark& mark, port::Engines& engines,
+                                     port::Logger* progress);
 /// Errors: the engine cannot store the state.
 port::StorageStatus check_storable(const kv::Applier& state);
 
-/// Requires: the directory holds no member. `progress` may be null.
-port::StorageStatus restore(const kv::Applier& state, const RestoredMember& member, port::Files& files,
-                            port::Engines& engines, port::Logger* progress);
+/// Requires: the directory holds no member.
+port::StorageStatus restore(const kv::Applier& state, port::RecordSource* values, const RestoredMember& member,
+                            port::Files& files, port::Engines& engines, port::Logger* progress);
 
 }  // namespace metastore::backup
 

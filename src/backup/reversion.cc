@@ -22,16 +22,21 @@ using port::StorageStatus;
 
 namespace {
 
-StateView view_of(Image& image) { return {*image.applier, image.members, image.cluster_version}; }
+StateView view_of(StoppedMember& member) {
+  Image& image = member.image;
+  return {*image.applier, member.engine.get(), image.members, image.cluster_version};
+}
 
-void apply_entry(Image& image, const raft::Entry& entry) {
+StorageStatus apply_entry(StoppedMember& member, const raft::Entry& entry) {
+  Image& image = member.image;
   if (entry.type == raft::EntryType::normal) {
     // The entry's effect is final here, so a dispute does not matter.
-    apply_undisputed(view_of(image), entry.data.view());
+    if (const auto applied = apply_undisputed(view_of(member), entry.data.view()); !applied) return applied.error();
   } else {
     image.members.apply_conf_change(entry);
   }
   image.applied = {entry.index, entry.term, conf_state_of(image.members)};
+  return Done{};
 }
 
 std::string encode_reverted(const StoppedMember& member) {
@@ -50,8 +55,9 @@ std::string encode_reverted(const StoppedMember& member) {
 }
 
 /// Writes etcd's directory member/snap under the name `directory`.
-StorageStatus write_snap_directory(port::Files& files, const std::string& directory, const Image& image,
+StorageStatus write_snap_directory(port::Files& files, const std::string& directory, const StoppedMember& member,
                                    std::string_view etcd_version, port::Logger* progress) {
+  const Image& image = member.image;
   const std::string version = std::string(etcd_version) + ".0";
   Buckets more;
   more[buckets::meta][etcd_keys::applied_term] = NumberKey(image.applied.term.value()).view();
@@ -62,7 +68,9 @@ StorageStatus write_snap_directory(port::Files& files, const std::string& direct
   if (const StorageStatus status = files.create_directory(directory); !status) return status;
   const auto database = files.open(storage::path_in(directory, "db"), port::OpenMode::create);
   if (!database) return database.error();
-  if (const StorageStatus status = write_database(image, more, *database.value(), progress); !status) return status;
+  if (const StorageStatus status = write_database(image, member.engine.get(), more, *database.value(), progress);
+      !status)
+    return status;
   if (const StorageStatus status = database.value()->sync(); !status) return status;
   const StorageStatus status = write_file(files, storage::path_in(directory, snap_file_name(image.applied)),
                                           encode_snap_file(image.applied, image.members, version).view());
@@ -72,12 +80,12 @@ StorageStatus write_snap_directory(port::Files& files, const std::string& direct
 /// The entries are applied too, but only to find disputed ones.
 StorageStatus translate_for_etcd(StoppedMember& member) {
   for (raft::Entry& entry : member.tail) {
-    const std::optional<std::string> dispute = entry.type == raft::EntryType::normal
-                                                   ? apply_undisputed(view_of(member.image), entry.data.view())
-                                                   : "it changes the members";
-    if (dispute) {
+    const auto dispute = entry.type == raft::EntryType::normal ? apply_undisputed(view_of(member), entry.data.view())
+                                                               : std::optional<std::string>("it changes the members");
+    if (!dispute) return dispute.error();
+    if (dispute.value()) {
       return StorageError{"entry " + std::to_string(entry.index.value()) +
-                          " is not applied yet, and cannot be left to etcd (" + *dispute +
+                          " is not applied yet, and cannot be left to etcd (" + *dispute.value() +
                           "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
                           "gone back to etcd already, remove the member there and add it again"};
     }
@@ -91,9 +99,10 @@ StorageStatus translate_for_etcd(StoppedMember& member) {
 StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engines& engines, port::Logger* sink) {
   StorageResult<storage::Inspection> inspected = storage::inspect(files, engines);
   if (!inspected) return inspected.error();
-  auto& [identity, metadata, recovered] = inspected.value();
+  auto& [identity, metadata, recovered, engine] = inspected.value();
   StoppedMember member{
-      identity, metadata, recovered.log.hard_state, recovered.image ? *std::move(recovered.image) : Image(), {}};
+      identity, metadata,         recovered.log.hard_state, recovered.image ? *std::move(recovered.image) : Image(),
+      {},       std::move(engine)};
   Image& image = member.image;
   member.hard_state.commit = std::max(member.hard_state.commit, image.applied.index);
   Progress progress(sink, "applying the log", recovered.log.entries.size());
@@ -102,16 +111,19 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
     if (entry.index <= image.applied.index) continue;
     if (entry.index > member.hard_state.commit) {
       member.tail.push_back(std::move(entry));
-    } else {
-      apply_entry(image, entry);
+    } else if (const StorageStatus status = apply_entry(member, entry); !status) {
+      return status.error();
     }
   }
   if (image.empty()) return StorageError{"the member has no entry of its cluster yet"};
   return member;
 }
 
-void apply_tail(StoppedMember& member) {
-  for (const raft::Entry& entry : std::exchange(member.tail, {})) apply_entry(member.image, entry);
+StorageStatus apply_tail(StoppedMember& member) {
+  for (const raft::Entry& entry : std::exchange(member.tail, {})) {
+    if (const StorageStatus status = apply_entry(member, entry); !status) return status;
+  }
+  return Done{};
 }
 
 bool can_revert_to(std::string_view etcd_version) {
@@ -127,7 +139,7 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
   const std::string directory = swap.stage(snap_path);
   // An interrupted revert may have left files.
   StorageStatus status = clear_directory(files, directory);
-  if (status) status = write_snap_directory(files, directory, member.image, etcd_version, progress);
+  if (status) status = write_snap_directory(files, directory, member, etcd_version, progress);
   if (status) status = swap.stage_file(reverted_path, encode_reverted(member));
   if (status) status = translate_for_etcd(member);
   if (status) status = swap.stage_log(member.metadata, member.image.applied, member.tail, member.hard_state);

@@ -22,8 +22,9 @@ struct StoppedMember {
   storage::Identity identity;
   storage::Metadata metadata;
   raft::HardState hard_state;
-  Image image;                    ///< With all entries that the member knows to be committed.
-  std::vector<raft::Entry> tail;  ///< The other entries.
+  Image image;                           ///< With all entries that the member knows to be committed.
+  std::vector<raft::Entry> tail;         ///< The other entries.
+  std::unique_ptr<port::Engine> engine;  ///< Has the large values.
 };
 
 /// Changes neither log nor checkpoint. `progress` may be null, here and below.
@@ -31,7 +32,7 @@ port::StorageResult<StoppedMember> read_stopped_member(port::Files& files, port:
                                                        port::Logger* progress);
 
 /// Applies the other entries too, as --force-new-cluster would.
-void apply_tail(StoppedMember& member);
+port::StorageStatus apply_tail(StoppedMember& member);
 
 /// Whether revert() can write for this release, such as "3.5".
 bool can_revert_to(std::string_view etcd_version);

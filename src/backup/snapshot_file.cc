@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <optional>
 
-#include "backup/each_row.h"
 #include "backup/etcd_schema.h"
 #include "backup/sha256.h"
 #include "core/base/crc32c.h"
 #include "core/kv/fields.h"
+#include "storage/each_row.h"
 
 namespace metastore::backup {
 
@@ -82,7 +82,7 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
   absl::btree_set<std::string> keys;
   for (const std::string& bucket : reader.buckets()) {
     status.hash = crc32c_extend(status.hash, bucket);
-    EachRow count([&](BytesView key, BytesView value) -> StorageStatus {
+    storage::EachRow count([&](BytesView key, BytesView value) -> StorageStatus {
       status.hash = crc32c_extend(crc32c_extend(status.hash, key), value);
       if (bucket == buckets::meta && key == etcd_keys::storage_version) {
         if (value.find_first_not_of("0123456789.") != BytesView::npos)

@@ -4,14 +4,15 @@
 #include <map>
 #include <utility>
 
-#include "backup/each_row.h"
 #include "backup/etcd_schema.h"
 #include "backup/progress.h"
+#include "backup/stored_values.h"
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
 #include "core/replica/members/conf_change.h"
 #include "core/replica/snapshots/image_reader.h"
+#include "storage/each_row.h"
 #include "storage/schema.h"
 
 namespace metastore::backup {
@@ -78,7 +79,8 @@ void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombsto
 
 }  // namespace
 
-StorageStatus write_database(const Image& image, const Buckets& more, port::File& file, port::Logger* sink) {
+StorageStatus write_database(const Image& image, port::RecordSource* values, const Buckets& more, port::File& file,
+                             port::Logger* sink) {
   BoltWriter writer;
   Buckets all = small_buckets(image);
   for (const auto& [name, rows] : more) all[name].insert(rows.begin(), rows.end());
@@ -97,8 +99,11 @@ StorageStatus write_database(const Image& image, const Buckets& more, port::File
   add_buckets(writer, all);
   const auto records = records_by_revision(image.applier->store(), image.applier->store().compact_revision());
   Progress progress(sink, "writing the database", records.size());
+  std::string buffer;
   for (const auto& [revision, record] : records) {
-    add_change(writer, revision, record.tombstone(), record.encoded());
+    const StorageResult<BytesView> message = message_of(record, values, buffer);
+    if (!message) return message.error();
+    add_change(writer, revision, record.tombstone(), message.value());
     progress.advance(1);
     if (writer.file_bytes() - offset < written_at_once_bytes) continue;
     if (const StorageStatus status = write_pages(); !status) return status;
@@ -114,7 +119,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   Image image;
   for (const Table table : storage::tables) {
     if (table == Table::records) continue;
-    EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
+    storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       // There may be many leases, and they take less memory as pages than in an image.
       if (table == Table::leases) {
         Decoder in(value);
@@ -146,10 +151,14 @@ StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
   if (!wants_more_) return Done{};
   bytes_left_ -= std::min(bytes_left_, key.size() + value.size());
   const bool is_tombstone = value.front() == 1;
+  const std::optional<Outline> outline = decode_outline(value);
   if (is_surveying_) {
-    left_out_.add(revision, is_tombstone, value.substr(1));
+    left_out_.add(revision, is_tombstone, outline ? outline->message : value.substr(1));
   } else if (!left_out_.contains(revision)) {
-    add_change(counter_ ? *counter_ : writer_, revision, is_tombstone, value.substr(1));
+    // The counter looks only at the size.
+    if (outline && filler_.size() < outline->digest.size) filler_.resize(outline->digest.size);
+    const BytesView message = outline ? BytesView(filler_).substr(0, outline->digest.size) : value.substr(1);
+    add_change(counter_ ? *counter_ : writer_, revision, is_tombstone, message);
   }
   return Done{};
 }

@@ -1,7 +1,7 @@
 // Turns the rows of an engine into etcd's snapshot file, slice by slice, while checkpoints go on. The first call copies
 // the small tables and fixes the revision. A first pass finds the compacted records, which are left out. The others are
 // read twice more: for the size of the file, which stands in its first page, and for the pages. So none of those may be
-// erased until the last call.
+// erased until the last call. Only the last pass reads large values.
 #ifndef METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 #define METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 
@@ -23,8 +23,10 @@ namespace metastore::backup {
 /// Rows by bucket and key.
 using Buckets = std::map<std::string, std::map<std::string, std::string>>;
 
-/// Writes a state that is in memory as etcd's database, with the rows of `more`. It adds no hash, and does not sync.
-port::StorageStatus write_database(const Image& image, const Buckets& more, port::File& file, port::Logger* progress);
+/// Writes a state as etcd's database, with the rows of `more`. It adds no hash, and does not sync. `values` has the
+/// missing values, and may be null if there are none.
+port::StorageStatus write_database(const Image& image, port::RecordSource* values, const Buckets& more,
+                                   port::File& file, port::Logger* progress);
 
 class SnapshotWriter final : private port::RowVisitor {
  public:
@@ -42,14 +44,16 @@ class SnapshotWriter final : private port::RowVisitor {
   port::StorageStatus row(BytesView key, BytesView value) override;
   BytesView first_key() const override { return next_key_; }
   bool wants_more() const override { return wants_more_; }
+  bool wants_outlines() const override { return counter_.has_value(); }
 
   std::optional<Revision> revision_;  ///< None before the first call.
   CompactedRows left_out_;
   bool is_surveying_ = false;  ///< In the first pass.
   BoltWriter writer_;
   std::optional<BoltWriter> counter_;  ///< Takes the records in the second pass.
-  std::string next_key_;               ///< Where the pass continues; empty at its beginning and end.
-  std::size_t bytes_left_ = 0;         ///< In this slice.
+  std::string filler_;
+  std::string next_key_;        ///< Where the pass continues; empty at its beginning and end.
+  std::size_t bytes_left_ = 0;  ///< In this slice.
   bool wants_more_ = true;
   std::uint64_t remaining_bytes_ = 0;
   Sha256 hash_;

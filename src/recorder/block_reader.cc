@@ -57,6 +57,12 @@ class BlockReader : public Decoder {
     if ((bits & caller_is_known) != 0) get_fields(*caller);
     caller->address = address_;
   }
+  void get(Fetched* fetched) {
+    fetched->id = u64();
+    const Bytes found = Bytes::copy_of("?");
+    for (std::uint64_t count = u64(); count > 0 && ok(); --count)
+      fetched->messages.push_back(boolean() ? found : Bytes());
+  }
   void get(mvcc::Record* record) {
     const BytesView key = bytes();
     mvcc::RevisionPair revision;
@@ -148,6 +154,15 @@ class BlockReader : public Decoder {
   std::string failure_ = "this build cannot decode it";
 };
 
+/// The records of an anchor must be large or small as they were in its member.
+std::uint64_t small_value_bytes_of(const Block& anchor) {
+  const LogEntries none;
+  BlockReader in(anchor, none, nullptr);
+  Config config;
+  read_value(in, config);
+  return config.limits.small_value_bytes;
+}
+
 }  // namespace
 
 Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
@@ -161,6 +176,19 @@ Status<std::string> read_turns(const Block& block, const LogEntries& log, Redact
   return Done{};
 }
 
+void recall_values(const Replica& replica, Turn& turn) {
+  const mvcc::Values& values = replica.store().values();
+  for (Input& input : turn.inputs) {
+    auto* fetched = get_if<Fetched>(&input.event);
+    const mvcc::Fetch* fetch = fetched != nullptr ? replica.holds().find(fetched->id) : nullptr;
+    for (std::size_t i = 0; fetch != nullptr && i < std::min(fetch->records.size(), fetched->messages.size()); ++i) {
+      // The replica does not look at the message of a record that it has freed.
+      const mvcc::Record record = values.find(fetch->records[i].revision);
+      if (record && !fetched->messages[i].empty()) fetched->messages[i] = Bytes::copy_of(values.recall(record));
+    }
+  }
+}
+
 port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& visitor) {
   const Bytes rows = record_rows(store);
   RowReader reader(rows.view());
@@ -170,8 +198,13 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
   return Done{};
 }
 
-AnchorLoader::AnchorLoader(const Head& head, Redaction* redaction)
-    : head_(head), redaction_(redaction), records_(image_.applier->store()) {}
+AnchorLoader::AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction)
+    : head_(head),
+      anchor_(anchor),
+      log_(log),
+      redaction_(redaction),
+      image_(Image::Source::checkpoint, {.small_value_bytes = small_value_bytes_of(anchor), .keeps_copies = true}),
+      records_(image_.applier->store()) {}
 
 port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
   const auto revision = decode_revision(key);
@@ -183,17 +216,18 @@ port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
   return port::StorageError{"a row is not a valid record"};
 }
 
-Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load(const Block& anchor, const LogEntries& log) {
+Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
   const mvcc::Store& store = image_.applier->store();
   const bool has_other_values = redaction_ != nullptr && redaction_->is_decided();
   if (!records_.finish(head_.revision, head_.compacted) || store.encoded_bytes() != head_.store_bytes ||
       (store.hash() != head_.store_hash && !has_other_values)) {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
-  BlockReader in(anchor, log, redaction_, &store);
+  BlockReader in(anchor_, log_, redaction_, &store);
   Config config;
   read_value(in, config);
   if (!in.ok()) return in.failure();
+  config.keeps_copies = true;
   auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);
   read_value(in, *replica);
   if (!in.ok() || !in.at_end()) return in.failure();

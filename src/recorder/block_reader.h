@@ -28,20 +28,26 @@ struct Turn {
 Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
                                std::deque<Turn>& turns);
 
+/// A trace does not have the messages of fetches. This takes them from the replica that is about to step the turn.
+void recall_values(const Replica& replica, Turn& turn);
+
 /// Passes the records of `store` to `visitor`, as an engine would.
 port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& visitor);
 
 /// Takes the rows of Table::records first. Those that are newer than the anchor or compacted there do not matter.
 class AnchorLoader final : public port::RowVisitor {
  public:
-  explicit AnchorLoader(const Head& head, Redaction* redaction = nullptr);
+  /// `anchor` and `log` must outlive it.
+  AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr);
   port::StorageStatus row(BytesView key, BytesView value) override;
   bool wants_more() const override { return !has_all_; }
   /// Errors: why the anchor cannot be used, as part of a sentence.
-  Result<std::unique_ptr<Replica>, std::string> load(const Block& anchor, const LogEntries& log);
+  Result<std::unique_ptr<Replica>, std::string> load();
 
  private:
   const Head head_;
+  const Block& anchor_;
+  const LogEntries& log_;
   Redaction* const redaction_;
   Image image_;
   mvcc::Restoration records_;

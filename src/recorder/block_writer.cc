@@ -39,6 +39,12 @@ void BlockWriter::put(const mvcc::Record* record) {
   write_value(*this, record->revision());
 }
 
+void BlockWriter::put(const Fetched* fetched) {
+  u64(fetched->id);
+  u64(fetched->messages.size());
+  for (const Bytes& message : fetched->messages) u64(!message.empty());
+}
+
 void BlockWriter::put(const raft::Entry* entry) {
   payloads_.add(*entry, raft_);
   put_without(*entry, &entry->data);

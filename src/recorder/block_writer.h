@@ -31,6 +31,8 @@ class BlockWriter : public Buffer {
   void put(const auth::Caller* caller);
   /// By its key and revision, because an anchor has no records.
   void put(const mvcc::Record* record);
+  /// Only which messages were found, because a replay has them.
+  void put(const Fetched* fetched);
   void put(const raft::Entry* entry);
   void put(const ClientRequest* request);
   void put(const ProposalForward* forward);

@@ -42,6 +42,14 @@ struct Digest {
     u64(last_hash);
   }
 
+  /// Effects that 7a16fd9 lacks count only if there are some, so that its traces still have their digests.
+  void put(const std::vector<mvcc::Fetch>* fetches) {
+    for (const mvcc::Fetch& fetch : *fetches) write_value(*this, fetch);
+  }
+  void put(const std::optional<mvcc::RevisionPair>* lost_record) {
+    if (lost_record->has_value()) write_value(*this, **lost_record);
+  }
+
   std::uint64_t sum = 1;
   BytesView last;
   std::uint64_t last_hash = 0;

@@ -46,6 +46,7 @@ Playback::Found Playback::next() {
   }
   turn_ = std::move(turns_.front());
   turns_.pop_front();
+  if (replica_ != nullptr) recall_values(*replica_, turn_);
   now_ = turn_.inputs.front().now;
   events_ += turn_.inputs.size();
   ++run_turns_;
@@ -93,11 +94,11 @@ void Playback::open_file() {
 
 void Playback::load(const Head& head, const Block& anchor) {
   const std::uint64_t number = numbers_[opened_ - 1];
-  AnchorLoader loader(head, redaction_);
+  AnchorLoader loader(head, anchor, log_, redaction_);
   // An empty store needs no file, and a member without an engine has none.
   const port::StorageStatus status = head.revision > Revision(1) ? directory_.read_records(number, loader) : Done{};
   if (!status) return fail(status.error());
-  auto loaded = loader.load(anchor, log_);
+  auto loaded = loader.load();
   if (!loaded) {
     findings_.emplace_back(
         Found::skipped, numbered_name(number, turns_suffix) + ": " + loaded.error() + log_damage_ + other_build(head));

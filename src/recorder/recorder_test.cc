@@ -146,7 +146,7 @@ TEST_CASE("an anchor of another build is loaded by the names of its fields") {
   const auto loaded = [&](std::string_view names, std::string_view other) {
     Block anchor = BlockWriter().anchor(member.replica);
     anchor.fields.replace(anchor.fields.find(names), names.size(), other);
-    return AnchorLoader(head_of(member.replica)).load(anchor, {});
+    return AnchorLoader(head_of(member.replica), anchor, {}).load();
   };
   CHECK(loaded("member, cluster", "cluster, member").value()->config().member == MemberId(9));
   CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");

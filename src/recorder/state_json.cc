@@ -8,6 +8,8 @@ namespace {
 
 class StateJson {
  public:
+  explicit StateJson(const mvcc::Values& values) : values_(values) {}
+
   template <typename T>
   void add(const T& value) {
     if constexpr (std::is_same_v<T, bool>) {
@@ -42,7 +44,7 @@ class StateJson {
     } else if constexpr (std::is_empty_v<T>) {
       word("{}");
     } else if constexpr (std::is_same_v<T, mvcc::Record>) {
-      (*this)("key, value, create_revision, mod_revision, version, lease", value.key(), value.value(),
+      (*this)("key, value, create_revision, mod_revision, version, lease", value.key(), values_.recall_value(value),
               value.create_revision(), value.mod_revision(), value.version(), value.lease());
     } else {
       Fields::visit(value, *this);
@@ -72,6 +74,7 @@ class StateJson {
     word({&bracket, 1});
   }
 
+  const mvcc::Values& values_;
   std::string out_;
 };
 
@@ -86,7 +89,7 @@ std::string state_json(const Replica& replica) {
   const lease::Lessor& lessor = replica.applier().lessor();
   std::map<LeaseId, std::vector<std::string>> leased_keys;
   for (const LeaseId id : lessor.list()) leased_keys[id] = lessor.keys(id).value();
-  StateJson json;
+  StateJson json(replica.store().values());
   json("config, replica, keys, leased_keys", replica.config(), replica, keys, leased_keys);
   return json.take();
 }

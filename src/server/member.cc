@@ -130,7 +130,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
 
 LocalMember::~LocalMember() {
   ports_.loop.cancel(*this);
-  // The log store, the checkpointer and the exporter must outlive the workers' last jobs.
+  // The log store, the checkpointer, the fetcher and the exporter must outlive the workers' last jobs.
   ports_.storage.reset();
 }
 
@@ -156,7 +156,8 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   } else if (const auto has_data = storage::holds_member(ports_.storage->files); has_data && !has_data.value()) {
     return BootError{"the data directory is empty, and nothing says which cluster the member belongs to"};
   }
-  auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member);
+  auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member,
+                                    options.config.residence());
   if (!recovered) return BootError{recovered.error().message};
   storage::Recovery& recovery = recovered.value();
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
@@ -205,7 +206,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
       options.initial_peers_cluster != ClusterId() && options.initial_peers_cluster != config.cluster;
   if (knows_others) config.initial_peers.clear();
   config.incarnation = recovery.identity.incarnation;
-  config.has_engine = ports_.storage.has_value();
+  config.has_engine = config.erases_wait = ports_.storage.has_value();
   config.data_id = recovery.identity.data_id;
   config.seed = ports_.loop.entropy()[0];
   announce(options, config, recovery);
@@ -215,8 +216,13 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
-    checkpointer_ =
-        std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker, host_);
+    fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
+                                                  *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
+    checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
+                                                            host_, config.limits, ports_.loop, ports_.logger);
+    if (const auto& image = recovery.recovered.image; image && image->applier->store().values().has_missing()) {
+      checkpointer_->check_values(image->applier->store().current_revision());
+    }
   }
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation}, config.limits, config.seed,
@@ -226,6 +232,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
+               .fetches = fetcher_.get(),
                .backups = *exporter_,
                .clients = authenticator_,
                .passwords = authenticator_,

@@ -28,6 +28,7 @@
 #include "server/member_options.h"
 #include "server/metrics/metrics.h"
 #include "storage/checkpointer.h"
+#include "storage/fetcher.h"
 #include "storage/log_memory.h"
 #include "storage/log_store.h"
 #include "storage/recovery.h"
@@ -40,6 +41,8 @@ struct StoragePorts {
   port::Engines& engines;
   std::unique_ptr<port::Worker> log_worker;
   std::unique_ptr<port::Worker> engine_worker;
+  std::unique_ptr<port::Worker> light_fetch_worker;
+  std::unique_ptr<port::Worker> bulk_fetch_worker;
 };
 
 /// All of them outlive the member.
@@ -136,6 +139,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   storage::LogMemory log_memory_;
   std::unique_ptr<storage::LogStore> log_store_;  ///< Null if nothing is stored, like the checkpointer.
   std::unique_ptr<storage::Checkpointer> checkpointer_;
+  std::unique_ptr<storage::Fetcher> fetcher_;
   std::unique_ptr<port::BackupExecutor> exporter_;
   port::Task* drained_ = nullptr;
   Instant announced_by_;

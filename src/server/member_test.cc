@@ -148,7 +148,9 @@ struct Fixture {
       storage.emplace(StoragePorts{.files = *files,
                                    .engines = *engines,
                                    .log_worker = std::make_unique<net::WorkerAsio>(loop),
-                                   .engine_worker = std::make_unique<net::WorkerAsio>(loop)});
+                                   .engine_worker = std::make_unique<net::WorkerAsio>(loop),
+                                   .light_fetch_worker = std::make_unique<net::WorkerAsio>(loop),
+                                   .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop)});
     }
     static const sim::CryptoSim crypto;
     auto booted = LocalMember::boot(options, {.loop = loop,

@@ -42,6 +42,7 @@ if part == 'all' or part == 'checked'
     suite: 'unit', timeout: 240)
 elif part == 'threads'
   test('threads', executable('threads_test', worker_test_source, member_test_source, 'log_worker_test.cc',
+    readers_test_source,
     dependencies: [server_dep, net_dep, storage_lmdb_dep, storage_posix_dep, doctest_dep]), suite: 'threads',
     timeout: 120)
 endif

@@ -12,7 +12,7 @@ namespace metastore::sim {
 namespace {
 
 /// Names in the order of DiskFault.
-constexpr std::array<std::string_view, 4> disk_faults = {"none", "sync", "write", "full"};
+constexpr std::array<std::string_view, 5> disk_faults = {"none", "sync", "write", "full", "read"};
 /// Names in the order of ChangeMembers::Kind.
 constexpr std::array<std::string_view, 5> member_changes = {"add_member", "add_learner", "promote", "update_member",
                                                             "remove_member"};

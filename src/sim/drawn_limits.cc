@@ -17,6 +17,7 @@ struct DrawnLimit {
   std::uint64_t low;
   std::uint64_t high;
   Where where = Where::whole_cluster;
+  std::uint32_t default_of = 2;  ///< One seed in so many keeps the default.
 };
 
 #define METASTORE_DRAWN(limit, ...) {#limit, &Limits::limit, __VA_ARGS__}
@@ -45,6 +46,11 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(mark_bytes, 1, 1'000'000, Where::each_member),
     METASTORE_DRAWN(checkpoint_bytes, 1, 100'000, Where::each_member),
     METASTORE_DRAWN(checkpoint_waiting_bytes_max, 1, 1'000'000),
+    METASTORE_DRAWN(value_cache_bytes, 1, 20'000, Where::each_member, 8),
+    METASTORE_DRAWN(small_value_bytes, 1, 16, Where::each_member, 8),
+    METASTORE_DRAWN(fetch_bytes, 1, 100'000),
+    METASTORE_DRAWN(fetched_bytes_max, 1, 100'000),
+    METASTORE_DRAWN(upkeep_slice_bytes, 1'000, 100'000, Where::each_member),
     METASTORE_DRAWN(range_keys_a_step, 1, 100),
     METASTORE_DRAWN(range_bytes_a_step, 1, 10'000),
     METASTORE_DRAWN(range_chunk_bytes, 1, 10'000),
@@ -77,11 +83,10 @@ constexpr DrawnLimit drawn_limits[] = {
 };
 #undef METASTORE_DRAWN
 
-/// Half of the seeds keep the default.
 void draw_limit(std::uint64_t seed, std::string_view stream, const DrawnLimit& drawn, Limits& limits) {
   Prng prng(seed, std::string(stream) + " " + std::string(drawn.name));
   const std::uint64_t value = draw_scaled(prng, drawn.low, drawn.high);
-  if (prng.chance(1, 2)) limits.*drawn.limit = value;
+  if (prng.chance(drawn.default_of - 1, drawn.default_of)) limits.*drawn.limit = value;
 }
 
 }  // namespace

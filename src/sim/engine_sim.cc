@@ -10,6 +10,7 @@
 
 #include "core/base/crc32c.h"
 #include "sim/world/file_image.h"
+#include "storage/tables_memory.h"
 
 namespace metastore::sim {
 
@@ -63,7 +64,7 @@ std::optional<Slot> decode_slot(BytesView bytes) {
 
 class EngineSim final : public port::Engine {
  public:
-  EngineSim(port::Files& files, EngineCounts& counts, std::string_view path)
+  EngineSim(FilesSim& files, EngineCounts& counts, std::string_view path)
       : files_(files), counts_(counts), path_(path) {}
 
   StorageStatus load() {
@@ -109,17 +110,32 @@ class EngineSim final : public port::Engine {
   }
 
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
-    const auto& rows = tables_[table];
-    auto row = rows.lower_bound(std::string(visitor.first_key()));
-    for (; row != rows.end() && visitor.wants_more(); ++row) {
-      if (const StorageStatus status = visitor.row(row->first, row->second); !status) return status;
-    }
+    return storage::read_rows(tables_[table], table, visitor);
+  }
+
+  StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override {
+    if (const StorageStatus status = storage::fetch_rows(tables_[Table::records], reads); !status) return status;
+    const auto read = std::ranges::find_if(reads, &port::RecordRead::is_found);
+    if (read == reads.end() || !files_.breaks_read(lane == Lane::bulk ? "bulk fetch" : "light fetch")) return Done{};
+    if (files_.operations() % 2 == 0) return StorageError{"cannot read " + path_};
+    // The disk returns other bytes, and reports no error.
+    read->message[files_.operations() % read->record.digest.size] ^= 1;
     return Done{};
   }
 
-  StorageResult<std::string> defragment() override {
+  StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
+    const BytesView first = storage::first_erases(tables_[Table::records], erases, bytes);
+    if (const StorageStatus status = write({{}, Bytes::copy_of(first)}); !status) return status.error();
+    return first.size();
+  }
+
+  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) override {
+    // It takes some calls, as with a real file.
+    constexpr std::uint64_t calls_max = 4;
+    if (++defragment_calls_ < std::min(live_bytes_ / bytes, calls_max)) return std::optional<std::string>();
+    defragment_calls_ = 0;
     if (const StorageStatus status = write_anew(); !status) return status.error();
-    return std::string();
+    return std::optional(std::string());
   }
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
@@ -204,10 +220,11 @@ class EngineSim final : public port::Engine {
     }
   }
 
-  port::Files& files_;
+  FilesSim& files_;
   EngineCounts& counts_;
   const std::string path_;
-  std::map<Table, std::map<std::string, std::string>> tables_;
+  std::map<Table, storage::RowsMemory> tables_;
+  std::uint64_t defragment_calls_ = 0;
   std::uint64_t live_bytes_ = 0;      ///< The size of all keys and values.
   std::unique_ptr<port::File> file_;  ///< None until something was written.
   Slot newest_;

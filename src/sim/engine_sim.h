@@ -10,6 +10,7 @@
 
 #include "core/host/port/engine.h"
 #include "core/host/port/files.h"
+#include "sim/world/files_sim.h"
 
 namespace metastore::sim {
 
@@ -21,12 +22,12 @@ struct EngineCounts {
 
 class EnginesSim final : public port::Engines {
  public:
-  explicit EnginesSim(port::Files& files) : files_(files) {}
+  explicit EnginesSim(FilesSim& files) : files_(files) {}
   port::StorageResult<std::unique_ptr<port::Engine>> open() override;
   const EngineCounts& counts() const { return counts_; }
 
  private:
-  port::Files& files_;
+  FilesSim& files_;
   EngineCounts counts_;
 };
 

@@ -67,11 +67,19 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   auto engine_worker = std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "engine worker " + boot_name),
                                                    around_.plan.disk);
   engine_worker_ = engine_worker.get();
+  const auto fetch_worker = [&](std::size_t lane) {
+    const Prng prng(around_.plan.seed, "fetch worker " + std::to_string(lane) + " " + boot_name);
+    auto made = std::make_unique<WorkerSim>(around_.world, prng, around_.plan.disk);
+    fetch_workers_[lane] = made.get();
+    return made;
+  };
   std::optional<server::StoragePorts> storage;
   storage.emplace(server::StoragePorts{.files = disk_->files,
                                        .engines = disk_->engines,
                                        .log_worker = std::move(worker),
-                                       .engine_worker = std::move(engine_worker)});
+                                       .engine_worker = std::move(engine_worker),
+                                       .light_fetch_worker = fetch_worker(0),
+                                       .bulk_fetch_worker = fetch_worker(1)});
   login::CryptoPorts crypto{crypto_, around_.plan.signs_tokens ? &crypto_ : nullptr};
   crypto.workers.push_back(
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
@@ -186,6 +194,7 @@ void Machine::pause(Duration length) {
   loop_->pause();
   worker_->pause();
   engine_worker_->pause();
+  for (WorkerSim* worker : fetch_workers_) worker->pause();
   message_faults_.pause();
   around_.network.freeze(number_);
   member_judge_.on_paused();
@@ -202,6 +211,7 @@ void Machine::resume() {
   loop_->resume();
   worker_->resume();
   engine_worker_->resume();
+  for (WorkerSim* worker : fetch_workers_) worker->resume();
   message_faults_.resume();
   around_.network.thaw(number_);
 }
@@ -307,6 +317,7 @@ void Machine::count(Counts& counts) const {
   counts.add("fault: disk stalls", stalls_);
   counts.add("fault: syncs that fail", files().fault_counts().sync_errors);
   counts.add("fault: writes that fail", files().fault_counts().write_errors);
+  counts.add("fault: reads of values that fail", files().fault_counts().read_errors);
   counts.add("fault: full disks", files().fault_counts().full);
 
   counts.add("judged: O11 boots", boots_);
@@ -361,7 +372,7 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
     options.config.version =
         published_version(around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release);
   }
-  options.config.erases_wait = tuning.trace_bytes > 0;
+  options.config.keeps_copies = true;
   options.config.is_redacted = around_.plan.origin != nullptr && around_.plan.origin->is_redacted;
   options.config.token_ttl = around_.plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = around_.plan.token_ttl};

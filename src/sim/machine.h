@@ -192,8 +192,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   CryptoSim crypto_;
   std::unique_ptr<LoopSim> loop_;
   std::unique_ptr<server::LocalMember> member_;
-  WorkerSim* worker_ = nullptr;  ///< Owned by the member, as is the next.
+  WorkerSim* worker_ = nullptr;  ///< Owned by the member, as are the next ones.
   WorkerSim* engine_worker_ = nullptr;
+  std::array<WorkerSim*, 2> fetch_workers_{};
   /// The trace is never read. The recorder runs because it changes what the engine holds at a restart.
   storage::MemoryFiles trace_files_;
   std::unique_ptr<recorder::Recorder> recorder_;

@@ -28,7 +28,7 @@ enum class Fault : std::uint8_t {
   kill,                ///< The process dies. What it wrote stays with the operating system.
   restart,             ///< The process is asked to stop, and started again once it has.
   sync_error,          ///< A sync fails, a random number of file operations ahead.
-  write_error,         ///< A write fails, a random number of file operations ahead.
+  write_error,         ///< A write or a read fails, a random number of file operations ahead.
   disk_full,           ///< The disk is full, from a random number of file operations ahead.
   pause,               ///< The process is suspended for up to some election timeouts.
   clock_jump,          ///< An operator sets the wall clock forward or back.

@@ -1,5 +1,6 @@
 #include "storage/checkpointer.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -7,41 +8,23 @@
 
 namespace metastore::storage {
 
-Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox)
-    : engine_(std::move(engine)), worker_(worker), inbox_(inbox) {}
+Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox,
+                           const Limits& limits, port::Loop& loop, port::Logger& log)
+    : jobs_{std::move(engine), worker, inbox}, upkeep_(jobs_, limits, loop, log) {}
 
 void Checkpointer::write(Checkpoint checkpoint) {
   // After a failure nothing becomes durable any more, and the member is about to stop.
-  if (is_failure_reported_) return;
+  if (jobs_.is_failure_reported) return;
   ASSERT(!checkpoint_.has_value());
-  checkpoint_ = std::move(checkpoint);
-  worker_.submit(*this);
-}
-
-void Checkpointer::defragment() {
-  if (!is_failure_reported_) worker_.submit(defragmentation_);
-}
-
-bool Checkpointer::has_succeeded(const port::StorageStatus& status) {
-  if (is_failure_reported_) return false;
-  is_failure_reported_ = !status;
-  if (is_failure_reported_) inbox_.storage_failed(status.error());
-  return !is_failure_reported_;
-}
-
-void Checkpointer::Defragmentation::run() {
-  if (owner.worker_has_failed_) return;
-  result = owner.engine_->defragment();
-  owner.worker_has_failed_ = !result;
-}
-
-void Checkpointer::Defragmentation::done() {
-  const port::StorageStatus status = result ? port::StorageStatus(Done{}) : result.error();
-  if (owner.has_succeeded(status)) owner.inbox_.post(Defragmented{std::move(result).value()});
+  const std::size_t bytes = checkpoint.rows.size() - checkpoint.erases_bytes;
+  checkpoint_ = Checkpoint{checkpoint.applied_index, checkpoint.rows.slice(0, bytes)};
+  jobs_.worker.submit(*this);
+  upkeep_.on_checkpoint(bytes, checkpoint.rows.view().substr(bytes));
 }
 
 void Checkpointer::stage(std::vector<ImageStep> steps) {
-  if (is_failure_reported_) return;
+  if (jobs_.is_failure_reported) return;
+  if (std::ranges::count(steps, ImageStep::Kind::install, &ImageStep::kind) > 0) upkeep_.on_replacing();
   std::move(steps.begin(), steps.end(), std::back_inserter(staging_.waiting));
   if (!staging_.is_busy) staging_.begin();
 }
@@ -62,24 +45,24 @@ void Checkpointer::Staging::begin() {
            waiting.front().image == step.image);
   rows.rows = Bytes::copy_of(joined);
   step.rows = Bytes();
-  owner.worker_.submit(*this);
+  owner.jobs_.worker.submit(*this);
 }
 
 void Checkpointer::Staging::run() {
-  if (owner.worker_has_failed_) return;
+  if (owner.jobs_.worker_has_failed) return;
   status = take_step();
-  owner.worker_has_failed_ = !status;
+  owner.jobs_.worker_has_failed = !status;
 }
 
 port::StorageStatus Checkpointer::Staging::take_step() {
-  if (step.kind == ImageStep::Kind::install) return owner.engine_->install(std::move(staged));
+  if (step.kind == ImageStep::Kind::install) return owner.jobs_.engine->install(std::move(staged));
   if (step.kind == ImageStep::Kind::drop) {
     staged.reset();
-    return owner.engine_->drop_staged();
+    return owner.jobs_.engine->drop_staged();
   }
   if (begins) {
     staged.reset();
-    port::StorageResult<std::unique_ptr<port::Engine>> empty = owner.engine_->stage();
+    port::StorageResult<std::unique_ptr<port::Engine>> empty = owner.jobs_.engine->stage();
     if (!empty) return empty.error();
     staged = std::move(empty).value();
   }
@@ -88,28 +71,28 @@ port::StorageStatus Checkpointer::Staging::take_step() {
 }
 
 void Checkpointer::Staging::done() {
-  if (!owner.has_succeeded(status)) return;
+  if (!owner.jobs_.has_succeeded(status)) return;
   rows.rows = Bytes();
   if (step.kind == ImageStep::Kind::install) {
-    owner.inbox_.post(ImageInstalled{step.image});
+    owner.jobs_.inbox.post(ImageInstalled{step.image});
   } else if (step.kind != ImageStep::Kind::drop) {
-    owner.inbox_.post(ImageStaged{step.image, step.parts});
+    owner.jobs_.inbox.post(ImageStaged{step.image, step.parts});
   }
   begin();
 }
 
 void Checkpointer::run() {
-  if (worker_has_failed_) return;
-  status_ = engine_->write(*checkpoint_);
-  worker_has_failed_ = !status_;
+  if (jobs_.worker_has_failed) return;
+  status_ = jobs_.engine->write(*checkpoint_);
+  jobs_.worker_has_failed = !status_;
 }
 
 void Checkpointer::done() {
-  if (!has_succeeded(status_)) return;
+  if (!jobs_.has_succeeded(status_)) return;
   const LogIndex applied_index = checkpoint_->applied_index;
   checkpoint_.reset();
-  write_nanoseconds_.record(static_cast<std::uint64_t>(engine_->write_took.nanoseconds()));
-  inbox_.post(CheckpointWritten{applied_index});
+  write_nanoseconds_.record(static_cast<std::uint64_t>(jobs_.engine->write_took.nanoseconds()));
+  jobs_.inbox.post(CheckpointWritten{applied_index});
 }
 
 }  // namespace metastore::storage

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/world/loop_sim.h"
 #include "storage/engine_memory.h"
 
 namespace metastore::storage::checkpointer_test {
@@ -25,13 +26,14 @@ class ManualWorker final : public port::Worker {
     worked_.pop_front();
     job->done();
   }
+  bool has_job() const { return !waiting_.empty(); }
 
  private:
   std::deque<port::Job*> waiting_;
   std::deque<port::Job*> worked_;  ///< Jobs whose done() was not called yet.
 };
 
-class RecordingInbox final : public port::Inbox {
+class RecordingInbox final : public port::Inbox, public port::Logger {
  public:
   void post(Event event) override {
     if (const auto* checkpoint = get_if<CheckpointWritten>(&event)) {
@@ -45,6 +47,11 @@ class RecordingInbox final : public port::Inbox {
     }
   }
   void storage_failed(const port::StorageError& error) override { failures.push_back(error.message); }
+  void log(const std::vector<LogLine>& lines) override { logged.emplace_back(lines.front().message); }
+
+  sim::World world;
+  sim::LoopSim loop{world, Prng(1, "loop")};
+  std::vector<std::string> logged;
   std::vector<std::uint64_t> written;
   std::vector<std::pair<std::uint64_t, std::uint64_t>> staged;
   std::vector<std::uint64_t> installed;
@@ -60,7 +67,13 @@ struct FakeEngine final : port::Engine {
     return Done{};
   }
   port::StorageStatus read(Table, port::RowVisitor&) override { return Done{}; }
-  port::StorageResult<std::string> defragment() override { return defragments.at(defragmented++); }
+  port::StorageStatus fetch(std::span<port::RecordRead>, Lane) override { UNREACHABLE(); }
+  port::StorageResult<std::size_t> erase_some(BytesView, std::uint64_t) override { UNREACHABLE(); }
+  port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override {
+    const port::StorageResult<std::string>& result = defragments.at(defragmented++);
+    if (!result) return result.error();
+    return std::optional(result.value());
+  }
   port::StorageResult<std::unique_ptr<port::Engine>> stage() override { UNREACHABLE(); }
   port::StorageResult<std::unique_ptr<port::Engine>> staged() override { UNREACHABLE(); }
   port::StorageStatus check() override { UNREACHABLE(); }
@@ -79,7 +92,7 @@ TEST_CASE("a checkpoint is answered when it is durable, and a failure is reporte
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   checkpointer.write({LogIndex(5), Bytes()});
   CHECK(durable.empty());
   worker.run();
@@ -100,7 +113,7 @@ TEST_CASE("a defragmentation reports success or why nothing was done, and a stor
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   for (int i = 0; i < 3; ++i) {
     checkpointer.defragment();
     worker.run();
@@ -118,7 +131,7 @@ TEST_CASE("jobs behind a failed one do not begin") {
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   checkpointer.write({LogIndex(13), Bytes()});
   checkpointer.defragment();
   checkpointer.stage({{ImageStep::Kind::drop, 1, 0, {}}});
@@ -127,6 +140,38 @@ TEST_CASE("jobs behind a failed one do not begin") {
   for (int jobs = 0; jobs < 3; ++jobs) worker.done();
   CHECK(inbox.failures == std::vector<std::string>{"the disk is gone"});
   CHECK(inbox.defragmented.empty());
+}
+
+TEST_CASE("erases follow their checkpoint in slices, and end when a snapshot replaces the rows") {
+  EnginesMemory disk;
+  RowWriter erases;
+  for (std::uint64_t key = 0; key < 20; ++key) {
+    disk.tables[Table::records][std::string(NumberKey(key).view())] = std::string(1'000, 'v');
+    erases.erase(Table::records, NumberKey(key).view());
+  }
+  ManualWorker worker;
+  RecordingInbox inbox;
+  const Limits limits{.upkeep_slice_bytes = 1'000, .upkeep_rest_us = 0};
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop, inbox);
+  const auto work = [&] {
+    worker.run();
+    worker.done();
+  };
+  const Bytes rows = erases.take();
+  checkpointer.write({LogIndex(5), rows, rows.size()});
+  work();
+  CHECK(inbox.written == std::vector<std::uint64_t>{5});
+  CHECK(disk.tables[Table::records].size() == 20);
+  work();
+  CHECK(disk.tables[Table::records].size() == 16);
+
+  // The snapshot's history begins earlier, so it has the last of these rows.
+  RowWriter kept;
+  kept.put(Table::records, NumberKey(std::uint64_t{19}).view(), "kept");
+  checkpointer.stage({{ImageStep::Kind::last_rows, 1, 1, kept.take()}, {ImageStep::Kind::install, 1, 0, {}}});
+  while (worker.has_job()) work();
+  CHECK(inbox.installed.size() == 1);
+  CHECK(disk.tables[Table::records].size() == 1);
 }
 
 TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's rows when it is installed") {
@@ -140,7 +185,7 @@ TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's r
   disk.tables[Table::state]["former"] = "v";
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox);
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop, inbox);
   const auto work = [&] {
     worker.run();
     worker.done();

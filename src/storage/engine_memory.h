@@ -11,12 +11,13 @@
 #include <utility>
 
 #include "core/host/port/engine.h"
+#include "storage/tables_memory.h"
 
 namespace metastore::storage {
 
 class EnginesMemory final : public port::Engines {
  public:
-  using Rows = std::map<std::string, std::string, std::less<>>;
+  using Rows = RowsMemory;
   using Tables = std::map<Table, Rows>;
   /// The tables outlive every engine, like a disk.
   Tables tables;
@@ -43,14 +44,22 @@ class EnginesMemory final : public port::Engines {
     }
 
     port::StorageStatus read(Table table, port::RowVisitor& visitor) override {
-      const Rows& rows = tables_[table];
-      for (auto row = rows.lower_bound(visitor.first_key()); row != rows.end() && visitor.wants_more(); ++row) {
-        if (const port::StorageStatus status = visitor.row(row->first, row->second); !status) return status;
-      }
-      return Done{};
+      return read_rows(tables_[table], table, visitor);
     }
 
-    port::StorageResult<std::string> defragment() override { return std::string(); }
+    port::StorageStatus fetch(std::span<port::RecordRead> reads, Lane) override {
+      return fetch_rows(tables_[Table::records], reads);
+    }
+
+    port::StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
+      const BytesView first = first_erases(tables_[Table::records], erases, bytes);
+      if (const port::StorageStatus status = write({{}, Bytes::copy_of(first)}); !status) return status.error();
+      return first.size();
+    }
+
+    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override {
+      return std::optional(std::string());
+    }
 
     port::StorageResult<std::unique_ptr<port::Engine>> stage() override {
       disk_.staged.emplace();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/replica/snapshots/state_rows.h"
+#include "storage/each_row.h"
 #include "storage/log_replay.h"
 #include "storage/remedy.h"
 #include "storage/schema.h"
@@ -84,6 +85,9 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
 /// Builds an image from the engine's rows.
 class ImageLoader final : public port::RowVisitor {
  public:
+  explicit ImageLoader(const mvcc::Residence& residence)
+      : residence_(residence), image_(Image::Source::checkpoint, residence) {}
+
   StorageResult<std::optional<Image>> load(port::Engine& engine) {
     for (const Table table : tables) {
       table_ = table;
@@ -91,6 +95,12 @@ class ImageLoader final : public port::RowVisitor {
     }
     if (const Status<std::string> status = image_.finish(); !status) return refused(status.error());
     if (image_.empty()) return std::optional<Image>();
+    EachRow keep_copy([this](BytesView key, BytesView value) -> StorageStatus {
+      image_.applier->store().values().keep_copy(*decode_revision(key), value.substr(1));
+      return Done{};
+    });
+    const StorageStatus copied = residence_.keeps_copies ? engine.read(Table::records, keep_copy) : Done{};
+    if (!copied) return copied.error();
     return std::optional<Image>(std::move(image_));
   }
 
@@ -100,12 +110,15 @@ class ImageLoader final : public port::RowVisitor {
     return Done{};
   }
 
+  bool wants_outlines() const override { return residence_.has_disk; }
+
  private:
   static StorageError refused(const std::string& why) {
     return StorageError{std::string(engine_directory) + " contains data that no member writes: " + why +
                         remedy_for_damage};
   }
 
+  const mvcc::Residence residence_;
   Image image_;
   Table table_ = Table::state;
 };
@@ -178,7 +191,7 @@ StorageResult<bool> holds_member(port::Files& files) {
 }
 
 StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
-                                const NewMember& new_member) {
+                                const NewMember& new_member, const mvcc::Residence& residence) {
   if (files.exists(etcd_database) && !files.exists(identity_path)) {
     return StorageError{"the data directory is etcd's own, and has not been converted"};
   }
@@ -210,7 +223,7 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
 
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
-  StorageResult<std::optional<Image>> image = ImageLoader().load(*engine.value());
+  StorageResult<std::optional<Image>> image = ImageLoader(residence).load(*engine.value());
   if (!image) return image.error();
   const auto applied = [&image] { return image.value() ? image.value()->applied : raft::Mark{}; };
   StorageResult<ReadLog> log = read_log(files, segments.value(), applied(), limits);
@@ -226,7 +239,7 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
       if (const StorageStatus status = engine.value()->install(std::move(staged).value()); !status) {
         return status.error();
       }
-      image = ImageLoader().load(*engine.value());
+      image = ImageLoader(residence).load(*engine.value());
       if (!image) return image.error();
       log = read_log(files, segments.value(), applied(), limits);
       if (!log) return log.error();
@@ -260,25 +273,26 @@ StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
 
-  const auto load = [&](port::Engine& from) -> StorageResult<Inspection> {
-    StorageResult<std::optional<Image>> image = ImageLoader().load(from);
+  const auto load = [&](std::unique_ptr<port::Engine> from) -> StorageResult<Inspection> {
+    StorageResult<std::optional<Image>> image = ImageLoader({.has_disk = true}).load(*from);
     if (!image) return image.error();
     StorageResult<ReadLog> log =
         read_log(files, segments.value(), image.value() ? image.value()->applied : raft::Mark{}, {});
     if (!log) return log.error();
     return Inspection{*identity.value(),
                       log.value().position.metadata,
-                      {.log = std::move(log.value().recovered), .image = std::move(image).value()}};
+                      {.log = std::move(log.value().recovered), .image = std::move(image).value()},
+                      std::move(from)};
   };
-  StorageResult<Inspection> found = load(*engine.value());
+  StorageResult<Inspection> found = load(std::move(engine).value());
   if (!found) return found;
   const StorageStatus fit = check_fit(found.value().recovered.image, found.value().recovered.log);
   if (fit) return found;
-  const auto staged = interrupted_install(*engine.value(), found.value().recovered.log.compacted);
+  auto staged = interrupted_install(*found.value().engine, found.value().recovered.log.compacted);
   if (!staged) return staged.error();
   if (staged.value() == nullptr) return fit.error();
   if (const StorageStatus status = staged.value()->check(); !status) return status.error();
-  return load(*staged.value());
+  return load(std::move(staged).value());
 }
 
 }  // namespace metastore::storage

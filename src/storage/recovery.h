@@ -46,12 +46,13 @@ port::StorageStatus make_member_directories(port::Files& files);
 port::StorageResult<bool> holds_member(port::Files& files);
 
 port::StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
-                                      const NewMember& new_member);
+                                      const NewMember& new_member, const mvcc::Residence& residence = {});
 
 struct Inspection {
   Identity identity;
   Metadata metadata;
   Recovered recovered;
+  std::unique_ptr<port::Engine> engine;  ///< Has the large values.
 };
 
 /// Reads what recover() would return, for a tool. It changes neither the identity, the log nor the checkpoint.

@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t head_header_bytes = 8;
 constexpr std::size_t first_bytes_max = item_bytes_max - head_header_bytes;
 constexpr std::size_t part_bytes_max = item_bytes_max - part_header_bytes;
+/// In the length of a head.
+constexpr std::uint32_t outline_bit = 1U << 31;
 constexpr std::string_view format_begin = "metastore-engine ";
 
 void write_u32(std::uint32_t value, char* out) {
@@ -62,7 +64,7 @@ std::string_view table_name(Table table) {
 }
 
 std::string encode_format(const Summary& summary) {
-  const std::string text = std::string(format_begin) + std::to_string(format_version) + " items " +
+  const std::string text = std::string(format_begin) + std::to_string(summary.has_outlines ? 2 : 1) + " items " +
                            std::to_string(summary.items) + " sum " + std::to_string(summary.sum);
   return text + " crc32c " + std::to_string(crc32c_extend(0, text)) + "\n";
 }
@@ -75,7 +77,7 @@ Result<Summary, std::string> decode_format(BytesView item) {
     return "it has format " + std::to_string(version) + ", and this build of metastore knows formats up to " +
            std::to_string(format_version) + "; start a newer build on it";
   }
-  Summary summary;
+  Summary summary{.has_outlines = version == 2};
   const bool whole = take_field(rest, " items ", summary.items) && take_field(rest, " sum ", summary.sum);
   // There is only one valid text, so comparing it also checks the checksum.
   if (!whole || encode_format(summary) != item) return std::string("its format row is damaged");
@@ -84,9 +86,9 @@ Result<Summary, std::string> decode_format(BytesView item) {
 
 std::size_t head_size(std::size_t value_size) { return head_header_bytes + std::min(value_size, first_bytes_max); }
 
-std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out) {
-  ASSERT(value.size() <= UINT32_MAX);
-  write_u32(static_cast<std::uint32_t>(value.size()), out + 4);
+std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out, bool is_outline) {
+  ASSERT(value.size() < outline_bit);
+  write_u32(static_cast<std::uint32_t>(value.size()) | (is_outline ? outline_bit : 0), out + 4);
   const std::size_t size = head_size(value.size());
   value.copy(out + head_header_bytes, size - head_header_bytes);
   const std::uint32_t crc = head_crc(table, key, BytesView(out + 4, size - 4));
@@ -96,9 +98,12 @@ std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out)
 
 Result<Head, std::string_view> read_head(Table table, BytesView key, BytesView item) {
   if (item.size() < head_header_bytes) return std::string_view("it is too short");
-  Head head{read_u32(item), read_u32(item.substr(4)), item.substr(head_header_bytes)};
+  Head head{read_u32(item), read_u32(item.substr(4)) & ~outline_bit, item.substr(head_header_bytes)};
   if (head.crc != head_crc(table, key, item.substr(4))) return std::string_view("its checksum does not match");
   if (item.size() != head_size(head.value_size)) return std::string_view("its length does not fit its value");
+  if ((read_u32(item.substr(4)) & outline_bit) == 0) return head;
+  head.outline = decode_outline(head.first);
+  if (!head.outline || table != Table::records || !decode_revision(key)) return std::string_view("it is no outline");
   return head;
 }
 

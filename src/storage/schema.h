@@ -3,6 +3,9 @@
 // A row is a head item under its own key in its table. If the value is long, the rest is in parts in a table of their
 // own, so that no item needs more than one page. Each item has a CRC-32C over its position and its contents. The format
 // row counts all items and sums their checksums, which shows if the tree has lost or gained a whole page.
+//
+// A record with a large value has its outline as the head, so that a start need not read the value. Its whole message
+// is in pieces, which lie among the parts. They have no checksums and are not counted: the outline has their hash.
 #ifndef METASTORE_STORAGE_SCHEMA_H_
 #define METASTORE_STORAGE_SCHEMA_H_
 
@@ -15,11 +18,12 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/replica/snapshots/checkpoint.h"
+#include "core/replica/snapshots/state_rows.h"
 
 namespace metastore::storage {
 
-/// The format that this program writes. A larger number means that a newer program wrote the file.
-inline constexpr std::uint64_t format_version = 1;
+/// The newest format. A file has format 1 until it gets its first outline.
+inline constexpr std::uint64_t format_version = 2;
 
 /// In the order of their numbers. If a file has no such table, it counts as empty.
 inline constexpr std::array<Table, 5> tables = {Table::state, Table::records, Table::leases, Table::members,
@@ -37,14 +41,15 @@ inline constexpr std::size_t item_bytes_max = 4080;
 struct Summary {
   std::uint64_t items = 0;
   std::uint64_t sum = 0;
+  bool has_outlines = false;  ///< Or has had one.
 
   void add(std::uint32_t crc) {
     ++items;
     sum += crc;
   }
-  void remove(std::uint32_t crc) {
-    --items;
-    sum -= crc;
+  void remove(const Summary& part) {
+    items -= part.items;
+    sum -= part.sum;
   }
   bool operator==(const Summary&) const = default;
 };
@@ -55,14 +60,15 @@ Result<Summary, std::string> decode_format(BytesView item);
 
 /// The size of the item under the row's own key: a checksum, the length of the value, and as much of the value as fits.
 std::size_t head_size(std::size_t value_size);
-/// Writes head_size(value.size()) bytes at `out` and returns their checksum.
-std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out);
+/// Writes head_size(value.size()) bytes at `out` and returns their checksum.   Requires: an outline fits its head.
+std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out, bool is_outline = false);
 
 /// The contents of a head item. `first` is the beginning of the value, or all of it.
 struct Head {
   std::uint32_t crc = 0;
   std::size_t value_size = 0;
   BytesView first;
+  std::optional<Outline> outline = {};  ///< If `first` is one.
 };
 /// Errors: what is wrong with the item, as part of a sentence.
 Result<Head, std::string_view> read_head(Table table, BytesView key, BytesView item);
@@ -82,6 +88,11 @@ struct Part {
   BytesView bytes;
 };
 Result<Part, std::string_view> read_part(BytesView part_key, BytesView item);
+
+/// The number of pieces of a message. They have the keys of parts.
+constexpr std::size_t piece_count(std::size_t message_size) {
+  return (message_size + item_bytes_max - 1) / item_bytes_max;
+}
 
 /// Such as "row 0000000000000002 of table leases". The key is quoted if it is text.
 std::string describe_row(Table table, BytesView key);

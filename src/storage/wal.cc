@@ -21,7 +21,14 @@ constexpr std::uint64_t fill_bytes_min = 4096;
 /// One member in a mark: a tag and a varint.
 constexpr std::size_t member_bytes_max = 11;
 
-constexpr std::array<char, 65536> zeros{};
+/// One page for each write. Linux keeps the pages of a larger write as one folio. It then counts the whole folio as
+/// written for each small batch, and a cgroup or a monitor sees up to 16 times the bytes.
+constexpr std::array<char, 4096> zeros{};
+/// Zeros save the sync of a file's size, which takes about as long as writing this many bytes twice. So a log whose
+/// batches are larger gets none.
+constexpr std::uint64_t zeroed_batch_bytes_max = 32'768;
+/// The mean size of batches is taken over about so many.
+constexpr std::uint64_t batches_averaged = 16;
 
 StorageStatus write_zeros(port::File& file, std::uint64_t begin, std::uint64_t end) {
   while (begin < end) {
@@ -133,6 +140,7 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
   end_ += frames_.size();
   costs_.written_bytes += frames_.size();
   only_head_ = false;
+  mean_batch_bytes_ += frames_.size() / batches_averaged - mean_batch_bytes_ / batches_averaged;
   filled_ = std::max(filled_, end_);
   frames_.clear();
   for (const raft::LogWrite& write : writes) release_to_ = std::max(release_to_, write.release_to);
@@ -183,7 +191,7 @@ StorageStatus Wal::publish_next(const Segment& segment) {
 
 bool Wal::wants_fill() const {
   const std::uint64_t ahead = filled_ - end_ + (next_ == nullptr ? 0 : next_filled_);
-  return ahead < segment_size_ / parts_ahead;
+  return ahead < segment_size_ / parts_ahead && mean_batch_bytes_ <= zeroed_batch_bytes_max;
 }
 
 StorageStatus Wal::fill() {

@@ -1,4 +1,4 @@
-// Writes the log: appends batches to the last segment, starts new segments, writes zeros ahead so that a batch
+// Writes the log: appends batches to the last segment, starts new segments, writes zeros ahead so that a small batch
 // overwrites blocks that the file already has, and removes segments that a mark covers (decisions: Own log). A batch is
 // one gathered write and one fdatasync, and ends with a hard state. All calls block, and only one thread at a time may
 // call. After a failed call no other call is allowed (law 4).
@@ -82,6 +82,7 @@ class Wal {
   std::uint64_t filled_ = 0;          ///< The file's size; it contains zeros from end_ on.
   std::unique_ptr<port::File> next_;  ///< The next segment, under a temporary name.
   std::uint64_t next_filled_ = 0;
+  std::uint64_t mean_batch_bytes_ = 0;
 
   raft::HardState hard_state_;
   LogIndex last_index_;

@@ -36,6 +36,21 @@ TEST_CASE("written entries are recovered, and an appended index replaces all ent
   CHECK(written.states.back().entries[3] == entry(3, 4, "instead"));
 }
 
+TEST_CASE("zeros are written ahead of small batches, and not of large ones") {
+  MemoryFiles files;
+  Limits limits;
+  limits.wal_segment_bytes = 8 << 20;
+  const Recovery recovery = recover_in(files, limits);
+  std::uint64_t index = 1;
+  for (const std::size_t size : {100'000, 3'000}) {
+    for (int batch = 0; batch < 40; ++batch, ++index) {
+      const raft::LogWrite write = write_of(index, {entry(2, index + 1, std::string(size, 'v'))}, state_of(2, 11, 1));
+      REQUIRE(recovery.wal->append({&write, 1}).ok());
+    }
+    CHECK(recovery.wal->wants_upkeep() == (size == 3'000));
+  }
+}
+
 TEST_CASE("the log is cut into segments at batch boundaries and read through all of them") {
   Prng prng(3, "wal_test");
   for (const std::uint64_t segment_bytes : {1, 300, 4096, 20'000}) {

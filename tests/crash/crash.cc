@@ -42,7 +42,8 @@ constexpr int looks_max = 200;
 constexpr std::int64_t start_microseconds_max = 30'000'000;
 constexpr const char* limits =
     "--limits=wal_segment_bytes=32768,wal_files_kept=1,mark_entries=20,log_entries_kept=20,checkpoint_bytes=3000,"
-    "compact_records_a_step=5,apply_bytes_a_step=4000,watch_catch_up_records=50";
+    "compact_records_a_step=5,apply_bytes_a_step=4000,watch_catch_up_records=50,value_cache_bytes=20000,"
+    "upkeep_slice_bytes=10000";
 
 struct Options {
   std::string binary;

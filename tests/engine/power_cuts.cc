@@ -1,7 +1,7 @@
 // Tests the real LMDB under power cuts. Each seed writes random checkpoints through our engine, cuts the power at every
 // disk operation, recovers the engine and compares it with the engine in memory. Every acknowledged checkpoint must be
 // there, the last one completely or not at all, and nothing else. Sometimes a second engine replaces the first one, as
-// a snapshot does.
+// a snapshot does, or a defragmentation runs between checkpoints. The first large record takes the file to format 2.
 // `power_cuts SEEDS` prints what was done. `power_cuts SEEDS lying-disk` must find violations.
 #include <array>
 #include <chrono>
@@ -64,7 +64,11 @@ Checkpoint draw(Prng& prng, std::uint64_t& records) {
     return std::string(size, static_cast<char>('a' + prng.below(26)));
   };
   for (std::uint64_t count = prng.below(12); count > 0; --count) {
-    rows.put(Table::records, key_of(++records), value());
+    const std::string text = value();
+    const mvcc::RevisionPair revision{Revision(static_cast<std::int64_t>(++records))};
+    const Bytes record = mvcc::encode({.key = "k", .mod = revision, .version = 1, .value = text});
+    // Other bytes get no outline, so they are stored as format 1 stores any record.
+    rows.put(Table::records, key_of(records), BytesView(prng.chance(1, 2) ? "\0" : "?", 1), record.view());
     if (prng.chance(1, 2)) rows.erase(Table::records, key_of(1 + prng.below(records)));
   }
   for (std::uint64_t count = prng.below(4); count > 0; --count) {
@@ -114,6 +118,12 @@ class Run {
       if (prng_.chance(1, 4)) {
         if (auto why = replace()) return why;
         continue;
+      }
+      if (prng_.chance(1, 2)) {
+        const auto done = engine_->defragment_some(prng_.chance(1, 2) ? 5'000 : 1'000'000);
+        if (!disk_.powered()) break;
+        if (!done) return done.error().message;
+        if (done.value() && !done.value()->empty()) return *done.value();
       }
       const Checkpoint checkpoint = draw(prng_, records_);
       // The engine in memory gets the same durable rows.

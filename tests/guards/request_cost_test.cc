@@ -85,7 +85,8 @@ class CountedFile final : public port::File {
   }
   port::StorageStatus write_at(std::uint64_t offset, std::span<const BytesView> parts) override {
     const Uncounted uncounted;
-    ++counters.log_writes;
+    // Zeros are written ahead page by page, between batches. Only their bytes count.
+    counters.log_writes += parts.front().find_first_not_of('\0') != BytesView::npos;
     for (const BytesView part : parts) counters.log_bytes += part.size();
     return file_->write_at(offset, parts);
   }
@@ -192,7 +193,9 @@ class ForgetfulEngines final : public port::Engines {
     port::StorageStatus write(const Checkpoint&) override { return Done{}; }
     port::StorageStatus read(Table, port::RowVisitor&) override { return Done{}; }
     std::uint64_t file_bytes() override { return 0; }
-    port::StorageResult<std::string> defragment() override { return std::string(); }
+    port::StorageStatus fetch(std::span<port::RecordRead>, Lane) override { UNREACHABLE(); }
+    port::StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t) override { return erases.size(); }
+    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override { UNREACHABLE(); }
     port::StorageResult<std::unique_ptr<port::Engine>> stage() override { UNREACHABLE(); }
     port::StorageResult<std::unique_ptr<port::Engine>> staged() override { UNREACHABLE(); }
     port::StorageStatus check() override { UNREACHABLE(); }
@@ -229,7 +232,9 @@ class Guarded {
     storage.emplace(server::StoragePorts{.files = files_,
                                          .engines = engines_,
                                          .log_worker = std::make_unique<HandWorker>(jobs_, true),
-                                         .engine_worker = std::make_unique<HandWorker>(jobs_, false)});
+                                         .engine_worker = std::make_unique<HandWorker>(jobs_, false),
+                                         .light_fetch_worker = std::make_unique<HandWorker>(jobs_, false),
+                                         .bulk_fetch_worker = std::make_unique<HandWorker>(jobs_, false)});
     static const sim::CryptoSim crypto;
     auto booted = server::LocalMember::boot(options, {.loop = loop_,
                                                       .storage = std::move(storage),
@@ -348,7 +353,7 @@ TEST_CASE("a put costs few allocations and one log frame, and shares its sync an
   // A frame of some 290 bytes, and its share of the zeros that are written ahead.
   CHECK(cost.log_bytes <= 600);
   CHECK(cost.socket_bytes <= 50);
-  CHECK(burst.log_writes <= 1.5);
+  CHECK(burst.log_writes <= 1.1);
   CHECK(burst.log_syncs <= 1.1);
   CHECK(burst.socket_writes == 1);
 }

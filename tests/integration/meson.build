@@ -73,6 +73,8 @@ test('traces', python_test, args: [files('trace_test.py'), metastore, metastore_
   timeout: 180)
 test('explain', python_test, args: [files('explain_test.py'), metastore, metastore_sim, load_client],
   suite: 'integration', timeout: 300)
+test('values on disk', python_test, args: [files('values_test.py'), metastore, metastore_sim], suite: 'integration',
+  timeout: 180)
 test('locks', python_test, args: [files('locks_test.py'), metastore], suite: 'integration', timeout: 180)
 test('examples', python_test, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python_test, args: [files('gateway_clients_test.py'), metastore],

@@ -91,8 +91,8 @@ class Server:
             self.wait_ready()
         return self
 
-    def wait_ready(self, health="/health"):
-        deadline = time.monotonic() + READY_SECONDS
+    def wait_ready(self, health="/health", seconds=READY_SECONDS):
+        deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             if self.process.poll() is not None:
                 raise AssertionError(f"{self.binary} exited with {self.process.returncode}:\n{self.log()}")
@@ -103,7 +103,7 @@ class Server:
             except (OSError, ValueError):
                 pass
             time.sleep(0.01)
-        raise AssertionError(f"{self.binary} was not ready after {READY_SECONDS} s:\n{self.log()}")
+        raise AssertionError(f"{self.binary} was not ready after {seconds} s:\n{self.log()}")
 
     def log(self):
         with open(self.log_path, errors="replace") as log:

@@ -96,7 +96,7 @@ struct Etcd {
     more[backup::buckets::meta][backup::etcd_keys::applied_term] = NumberKey(image.applied.term.value()).view();
     more[backup::buckets::cluster][backup::etcd_keys::cluster_version] = "3.5.0";
     const auto file = files.open(path, port::OpenMode::create);
-    REQUIRE(backup::write_database(image, more, *file.value(), nullptr).ok());
+    REQUIRE(backup::write_database(image, nullptr, more, *file.value(), nullptr).ok());
     REQUIRE(file.value()->sync().ok());
   }
 
@@ -192,7 +192,7 @@ struct Kept {
     data_id = recovery.identity.data_id;
     hard_state = recovery.recovered.log.hard_state;
     backup::StoppedMember member = backup::read_stopped_member(disk.files, disk.engines, nullptr).value();
-    backup::apply_tail(member);
+    REQUIRE(backup::apply_tail(member).ok());
     end = member.image.applied;
     state = member.image.applier->hash() + member.image.members.hash();
     keys = member.image.applier->store().live_keys();

@@ -33,6 +33,14 @@ namespace metastore {
   X(checkpoint_bytes, 1'048'576, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
+  X(value_cache_bytes, 68'719'476'736, "bytes",                                                                        \
+    "of large values in memory; older ones are read from disk; --value-cache-bytes")                                   \
+  X(small_value_bytes, 384, "bytes", "a value up to this size stays in memory with its key; at most 1,024")            \
+  X(fetch_bytes, 1'048'576, "bytes", "of values that are read from disk in one go, unless one request needs more")     \
+  X(fetched_bytes_max, 33'554'432, "bytes",                                                                            \
+    "read from disk for small replies, and as much for large ones; more waits")                                        \
+  X(held_values_bytes_max, 1'073'741'824, "bytes",                                                                     \
+    "read from disk to sort or compare by value; beyond it: too many requests")                                        \
   X(log_bytes_max, 67'108'864, "bytes", "applied entries kept in memory for slow followers")                           \
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
   X(snapshot_window_bytes, 1'048'576, "bytes", "of a snapshot, sent to a peer and not yet durable there")              \
@@ -42,8 +50,11 @@ namespace metastore {
   X(snapshot_silence_ms, 10'000, "milliseconds",                                                                       \
     "without a message from the peer that receives a snapshot; then it is given up")                                   \
   X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
-  X(backup_slice_bytes, 262'144, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")     \
+  X(backup_slice_bytes, 1'048'576, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")   \
   X(backup_rest_us, 4'000, "microseconds", "pause between two such slices while entries are applied")                  \
+  X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
+    "rows that the engine checks or copies between two checkpoints; it erases four times as much")                     \
+  X(upkeep_rest_us, 4'000, "microseconds", "pause between two such slices while checkpoints are written")              \
   X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
   X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \

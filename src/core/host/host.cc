@@ -80,6 +80,7 @@ void Host::execute(Effects effects) {
   loop_.run_at(*this, wake_at_);
   if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
   if (!effects.log_writes.empty()) executors_->log.write(std::move(effects.log_writes));
+  if (!effects.fetches.empty()) executors_->fetches->fetch(std::move(effects.fetches));
   if (effects.checkpoint) executors_->checkpoints.write(std::move(*effects.checkpoint));
   if (!effects.backup_steps.empty()) executors_->backups.take(std::move(effects.backup_steps));
   if (!effects.image_steps.empty()) executors_->checkpoints.stage(std::move(effects.image_steps));
@@ -96,6 +97,11 @@ void Host::execute(Effects effects) {
   }
   if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
   if (effects.leave) executors_->supervisor.member_removed();
+  if (effects.lost_record) {
+    storage_failed({"member/db is damaged: it lacks a record of revision " +
+                    std::to_string(effects.lost_record->main.value()) +
+                    "; remove this member, and add it again without its data"});
+  }
   if (effects.stop_as_corrupt) {
     storage_failed({"found data inconsistency with peers; remove this member, and add it again without its data"});
   }

@@ -19,6 +19,7 @@ namespace metastore {
 struct Executors {
   port::LogExecutor& log;
   port::CheckpointExecutor& checkpoints;
+  port::FetchExecutor* fetches;  ///< Null without an engine.
   port::BackupExecutor& backups;
   port::ClientExecutor& clients;
   port::PasswordExecutor& passwords;

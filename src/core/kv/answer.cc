@@ -64,7 +64,7 @@ bool Answer::measure(const mvcc::Store& store, std::uint64_t& keys) {
     std::optional<Listing>& listing = items_[measured_].listing;
     if (!listing) continue;
     held_bytes_ -= listing->held_bytes();
-    const bool is_measured = listing->measure(store, keys);
+    const bool is_measured = listing->measure(store, keys, sorted_);
     held_bytes_ += listing->held_bytes();
     if (!is_measured) return false;
   }
@@ -128,8 +128,23 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
   return {is_stream_ ? bytes.size() : is_first ? message_bytes() : 0, std::move(bytes)};
 }
 
+std::vector<mvcc::Record> Answer::ahead(const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes_max) const {
+  std::vector<mvcc::Record> records;
+  Listing::Slice slice{bytes_max};
+  for (const AnswerItem& item : std::span(items_).subspan(read_)) {
+    if (!item.listing) continue;
+    const auto before = static_cast<std::ptrdiff_t>(slice.records.size());
+    const bool has_end = item.listing->peek(store, keys, slice);
+    if (item.listing->shown() == Shown::all) {
+      records.insert(records.end(), slice.records.begin() + before, slice.records.end());
+    }
+    if (!has_end) break;
+  }
+  return records;
+}
+
 Bytes Answer::whole(const mvcc::Store& store) {
-  std::uint64_t keys = UINT64_MAX / 2;
+  std::uint64_t keys = any_keys;
   ASSERT(measure(store, keys));
   return read(store, keys, UINT64_MAX).bytes;
 }

@@ -44,6 +44,9 @@ class Answer {
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);
+  /// The records that measure() has begun to sort by value since the last call. They must be in memory for the rest of
+  /// the first pass.
+  std::vector<mvcc::Record> take_sorted() { return std::exchange(sorted_, {}); }
   /// The size of the whole response, if it is one message.   Requires: measured.
   std::uint64_t message_bytes() const { return items_.front().size_bytes; }
 
@@ -53,10 +56,13 @@ class Answer {
     Bytes bytes;  ///< Empty if `keys` was used up before the next record.
   };
   /// The next part, with at most `bytes_max` bytes of records; a larger record is a part of its own.
-  /// Requires: measured, and not finished.
+  /// Requires: measured, and not finished. None of ahead() is missing.
   Part read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max);
+  /// The records whose values that part would have.   Requires: measured.
+  std::vector<mvcc::Record> ahead(const mvcc::Store& store, std::uint64_t keys = any_keys,
+                                  std::uint64_t bytes_max = UINT64_MAX) const;
   bool is_finished() const { return read_ == items_.size(); }
-  /// Both passes at once.   Requires: nothing was read.
+  /// Both passes at once.   Requires: nothing was read, and no value that it needs is missing.
   Bytes whole(const mvcc::Store& store);
 
   /// Called when the answer continues in a later step. Frees what can be found again.
@@ -65,6 +71,8 @@ class Answer {
   std::uint64_t held_bytes() const { return held_bytes_; }
 
  private:
+  static constexpr std::uint64_t any_keys = UINT64_MAX / 2;
+
   void add_up_sizes();
   template <typename Out>
   void write_start(Out& out, const AnswerItem& item) const;
@@ -79,6 +87,8 @@ class Answer {
   std::size_t paused_ = 0;
   bool is_within_ = false;  ///< The next item to read has begun.
   std::uint64_t held_bytes_ = 0;
+  std::vector<mvcc::Record> sorted_;
+  // Of no use between steps: sorted_.
   METASTORE_FIELDS(header_, items_, is_stream_, pinned_, measured_, read_, paused_, is_within_, held_bytes_);
 };
 

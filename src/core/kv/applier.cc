@@ -23,7 +23,7 @@ Result<Revision> revision_to_read(const mvcc::Store& store, const RangeRequest& 
 
 }  // namespace
 
-Applier::Applier() = default;
+Applier::Applier(const mvcc::Residence& residence) : store_(residence) {}
 Applier::~Applier() = default;
 
 Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now) {
@@ -53,6 +53,16 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
     return encode(header, LeaseLeasesResponse{store_.current_revision(), lessor_.list()});
   }
   return auth_response(accounts_, get_as<AuthRequest>(request.body()), header, store_.current_revision());
+}
+
+std::vector<mvcc::Record> Applier::values_to_read(const Request& request) const {
+  if (const auto* txn = get_if<TxnRequest>(&request.body())) return compared_values(store_, *txn);
+  const auto* asked = get_if<RangeRequest>(&request.body());
+  if (asked == nullptr || !asked->range.is_single() || asked->count_only || asked->keys_only) return {};
+  const Result<Revision> revision = revision_to_read(store_, *asked);
+  const mvcc::Record record = revision ? store_.get(asked->range.key, revision.value()) : mvcc::Record();
+  if (!record || !record.is_large()) return {};
+  return {record};
 }
 
 void Applier::on_loaded() {
@@ -153,6 +163,13 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
   }
   const Overloaded execute{
       [&](const PutRequest& request) {
+        const bool reads_value = request.prev_kv || request.ignore_value;
+        const mvcc::Record current = reads_value ? store_.get(request.key, store_.current_revision()) : mvcc::Record();
+        if (current && current.is_missing()) {
+          // An execution can wait for the value, and so can its answer.
+          execution_.emplace(state(), Operation{request}, TxnRule::unbounded);
+          return;
+        }
         const Result<PutResponse> response = put(state(), request);
         applied.reply = response ? Result<Bytes>(encode(header, response.value())) : response.error();
       },

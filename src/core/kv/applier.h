@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "core/auth/accounts.h"
 #include "core/auth/tokens.h"
@@ -45,7 +47,7 @@ struct Applied {
 class Applier {
  public:
   /// Not inline, so that their many templates are compiled once.
-  Applier();
+  explicit Applier(const mvcc::Residence& residence = {});
   ~Applier();
 
   const mvcc::Store& store() const { return store_; }
@@ -67,14 +69,21 @@ class Applier {
   /// The same for any range and for a read-only txn.   Errors: future_revision, compacted.
   Result<Answer> list(const Request& request, const Header& header);
 
+  /// The large records whose values read() or list() would look at. None of them may be missing then.
+  std::vector<mvcc::Record> values_to_read(const Request& request) const;
+
   /// Executes the command of a committed entry, and refuses what a raised alarm or its caller's permissions forbid.
   /// Only tokens and a leader's leases use `now`.
   /// Requires: `command` was encoded by core/kv/command.h. A damaged command is a bug, or damage that the log's
-  /// checksums missed.
+  /// checksums missed. No value that it needs is missing.
   Applied apply(BytesView command, const Header& header, Instant now);
   /// The same, but a command that compares or deletes many keys stops after `bytes` of work, and there is no result
   /// yet. The next call must then pass the same bytes, at the same address.
   std::optional<Applied> apply_some(BytesView command, const Header& header, Instant now, std::uint64_t bytes);
+  /// A command also stops at a missing value. These are then the records that it needs next.
+  std::span<const mvcc::Record> needed() const {
+    return execution_ ? execution_->needed() : std::span<const mvcc::Record>();
+  }
   /// Whether a command has stopped in the middle. Leases may have lost some of their keys; nothing else shows it.
   bool is_half_applied() const { return execution_.has_value() || revocation_.has_value(); }
 

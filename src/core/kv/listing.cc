@@ -13,6 +13,8 @@ using mvcc::Record;
 
 /// Collecting a key for sorting and sorting it each cost about as much as looking at this many keys.
 constexpr std::uint64_t looks_per_sorted_key = 16;
+/// Of large values in one slice of a sort by value.
+constexpr std::uint64_t sorted_bytes_a_slice = 4 << 20;
 
 }  // namespace
 
@@ -31,10 +33,10 @@ void Listing::add(Record record) {
   selected_bytes_ += record_field_size(2, record, shown_);
 }
 
-bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys) {
+bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys, std::vector<Record>& sorted) {
   while (keys > 0 && phase_ < Phase::reading) {
     if (phase_ == Phase::selecting) {
-      select(store, keys);
+      select(store, keys, sorted);
     } else if (phase_ == Phase::sorting) {
       sort(keys);
     } else {
@@ -44,13 +46,32 @@ bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys) {
   return phase_ >= Phase::reading;
 }
 
-void Listing::select(const mvcc::Store& store, std::uint64_t& keys) {
+std::uint64_t Listing::add_large(const mvcc::Store& store, std::uint64_t keys, std::vector<Record>& sorted) const {
+  std::uint64_t left = keys;
+  std::uint64_t bytes = 0;
+  const std::optional<BytesView> rest_key = store.range_some(rest(), moment_, left, [&](Record record) {
+    if (bytes >= sorted_bytes_a_slice) return false;
+    if (record.is_large() && passes(request_, record)) bytes += sorted.emplace_back(record).size();
+    return true;
+  });
+  return rest_key ? keys - left : keys;
+}
+
+void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<Record>& sorted) {
   const bool in_key_order = is_in_key_order(request_);
   const bool is_first = fetched_ == 0;
   const std::uint64_t limit = fetch_limit(request_);
   // Locks and elections ask for the first key of an order, which needs no sort.
   const std::uint64_t cost = in_key_order || request_.limit == 1 ? 1 : looks_per_sorted_key;
-  const std::uint64_t given = (keys + cost - 1) / cost;
+  std::uint64_t given = (keys + cost - 1) / cost;
+  if (request_.sort_target == SortTarget::value) {
+    const std::size_t before = sorted.size();
+    given = add_large(store, given, sorted);
+    if (mvcc::is_any_missing(std::span(sorted).subspan(before))) {
+      keys = 0;
+      return;
+    }
+  }
   std::uint64_t left = given;
   std::vector<Record> found;
   const std::optional<BytesView> rest_key = store.range_some(rest(), moment_, left, [&](Record record) {
@@ -127,25 +148,32 @@ void Listing::count(const mvcc::Store& store, std::uint64_t& keys) {
   phase_ = Phase::reading;
 }
 
-bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice) {
+bool Listing::peek(const mvcc::Store& store, std::uint64_t& keys, Slice& slice) const {
+  std::uint64_t done = read_;
+  std::string next_key = next_key_;
+  return read(store, keys, slice, done, next_key);
+}
+
+bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, std::uint64_t& done,
+                   std::string& next_key) const {
   ASSERT(phase_ == Phase::reading);
   const auto take = [&](Record record) {
     const std::size_t size = record_field_size(2, record, shown_);
-    if (read_ == selected_ || (!slice.records.empty() && slice.bytes + size > slice.bytes_max)) return false;
+    if (done == selected_ || (!slice.records.empty() && slice.bytes + size > slice.bytes_max)) return false;
     slice.bytes += size;
     slice.records.push_back(record);
-    ++read_;
+    ++done;
     return true;
   };
   if (is_kept_) {
-    while (keys > 0 && read_ < selected_ && take(kept_[read_])) --keys;
-  } else if (read_ < selected_) {
+    while (keys > 0 && done < selected_ && take(kept_[done])) --keys;
+  } else if (done < selected_) {
     const std::optional<BytesView> rest_key = store.range_some(
-        rest(), moment_, keys, [&](Record record) { return !passes(request_, record) || take(record); });
-    ASSERT((rest_key || read_ == selected_));
-    next_key_ = rest_key.value_or(BytesView());
+        from(next_key), moment_, keys, [&](Record record) { return !passes(request_, record) || take(record); });
+    ASSERT((rest_key || done == selected_));
+    next_key = rest_key.value_or(BytesView());
   }
-  return read_ == selected_;
+  return done == selected_;
 }
 
 void Listing::pause() {

@@ -29,7 +29,9 @@ class Listing {
   bool is_of_one_current_key() const { return end_.empty() && request_.revision <= 0; }
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
-  bool measure(const mvcc::Store& store, std::uint64_t& keys);
+  /// A sort by value adds the large records that it takes to `sorted`, and stops if one is missing. They must stay in
+  /// memory until the pass is over.
+  bool measure(const mvcc::Store& store, std::uint64_t& keys, std::vector<mvcc::Record>& sorted);
   /// These three require that the first pass is over. The size is that of all records as fields of a response.
   std::uint64_t size_bytes() const { return selected_bytes_; }
   std::uint64_t count() const { return count_; }
@@ -43,7 +45,11 @@ class Listing {
   };
   /// Adds the next records, as far as `keys` and the slice allow. Returns true once all were read.
   /// Requires: the first pass is over.
-  bool read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice);
+  bool read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice) {
+    return read(store, keys, slice, read_, next_key_);
+  }
+  /// The same, but the records count as not read.
+  bool peek(const mvcc::Store& store, std::uint64_t& keys, Slice& slice) const;
 
   /// Called when the listing continues in a later step. Frees what can be found again.
   void pause();
@@ -60,8 +66,13 @@ class Listing {
     METASTORE_FIELDS(records, next);
   };
 
-  mvcc::KeyRange rest() const { return {next_key_.empty() ? key_ : next_key_, end_}; }
-  void select(const mvcc::Store& store, std::uint64_t& keys);
+  mvcc::KeyRange from(const std::string& next_key) const { return {next_key.empty() ? key_ : next_key, end_}; }
+  mvcc::KeyRange rest() const { return from(next_key_); }
+  bool read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, std::uint64_t& done,
+            std::string& next_key) const;
+  void select(const mvcc::Store& store, std::uint64_t& keys, std::vector<mvcc::Record>& sorted);
+  /// Adds the large records among the next `keys` keys to `sorted`. Returns how many keys they cover.
+  std::uint64_t add_large(const mvcc::Store& store, std::uint64_t keys, std::vector<mvcc::Record>& sorted) const;
   void end_selection(bool counts_on);
   void sort(std::uint64_t& keys);
   void count(const mvcc::Store& store, std::uint64_t& keys);

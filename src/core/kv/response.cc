@@ -22,15 +22,11 @@ Bytes encode_with_header(const Header& header, Revision revision, const WriteBod
 
 }  // namespace
 
-Excerpt excerpt(mvcc::Record record, Shown shown) {
-  const BytesView message = record.encoded();
-  if (shown == Shown::all) return {message, {}};
-  // Fields are in the order of their numbers: the value is 5, and the lease is 6 and last.
-  const std::size_t lease = varint_field_size(6, static_cast<std::uint64_t>(record.lease().value()));
-  const std::size_t value = bytes_field_size(5, record.value().size());
-  const BytesView head = message.substr(0, message.size() - lease - value);
-  if (shown == Shown::all_but_value_and_lease) return {head, {}};
-  return {head, message.substr(message.size() - lease)};
+std::size_t record_field_size(std::uint32_t field, mvcc::Record record, Shown shown) {
+  if (shown == Shown::all) return message_field_size(field, record.size());
+  MessageSizer out;
+  write_record(out, field, record, shown);
+  return out.size();
 }
 
 Bytes encode(const Header& header, const GetResponse& response) {
@@ -41,7 +37,7 @@ Bytes encode(const Header& header, const GetResponse& response) {
 }
 Bytes encode(const Header& header, const PutResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
-    if (response.previous) out.part(2, response.previous.encoded());
+    if (response.previous) write_record(out, 2, response.previous);
   });
 }
 Bytes encode(const Header& header, const CompactionResponse& response) {

@@ -40,23 +40,20 @@ void write_header(Out& out, const Header& header, Revision revision) {
 /// Which part of a record a reply contains.
 enum class Shown : std::uint8_t { all, all_but_value, all_but_value_and_lease };
 
-/// The part of a stored KeyValue message that a response contains: everything, or the parts before and after the value.
-struct Excerpt {
-  BytesView head;
-  BytesView tail;
-};
-Excerpt excerpt(mvcc::Record record, Shown shown);
+/// Writes a record as `field` of a response. Only its size is looked at until the bytes are written.
+template <typename Out>
+void write_record(Out& out, std::uint32_t field, mvcc::Record record, Shown shown = Shown::all) {
+  if (shown == Shown::all) {
+    const std::size_t size = record.size();
+    out.open(field, size);
+    return out.sized(size, [&] { out.raw(record.encoded()); });
+  }
+  const auto [head, lease] = record.around_value();
+  out.part(field, head, shown == Shown::all_but_value ? lease : BytesView());
+}
 
 /// The size of a record as `field` of a response.
-inline std::size_t record_field_size(std::uint32_t field, mvcc::Record record, Shown shown) {
-  const Excerpt part = excerpt(record, shown);
-  return message_field_size(field, part.head.size() + part.tail.size());
-}
-template <typename Out>
-void write_record(Out& out, std::uint32_t field, mvcc::Record record, Shown shown) {
-  const Excerpt part = excerpt(record, shown);
-  out.part(field, part.head, part.tail);
-}
+std::size_t record_field_size(std::uint32_t field, mvcc::Record record, Shown shown);
 
 /// The response to a range of one key.
 struct GetResponse {

@@ -16,6 +16,8 @@ using Refusal = std::optional<ErrorCode>;
 /// The work of comparing a key, and of deleting one besides hashing its record.
 constexpr std::uint64_t compared_key_bytes = 64;
 constexpr std::uint64_t deleted_key_bytes = 256;
+/// What a comparison of many values asks for at once.
+constexpr std::uint64_t needed_bytes_max = 1 << 20;
 
 Refusal check(const State& state, const PutRequest& request) {
   if (request.lease != 0 && !state.lessor.exists(LeaseId(request.lease))) return ErrorCode::lease_not_found;
@@ -55,7 +57,7 @@ Record write(const State& state, Transaction& transaction, const PutRequest& req
 /// Everything that belongs to the deletion of a key, besides its tombstone.
 void let_go(const State& state, Record previous) {
   if (previous.lease() != LeaseId()) state.lessor.detach(previous.lease(), previous.key());
-  state.work_bytes += deleted_key_bytes + previous.encoded().size();
+  state.work_bytes += deleted_key_bytes + previous.size();
 }
 
 }  // namespace
@@ -76,6 +78,18 @@ std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& reques
   return keys;
 }
 
+std::vector<Record> compared_values(const mvcc::Store& store, const TxnRequest& request) {
+  std::vector<Record> records;
+  for (const Compare& compare : request.compare) {
+    if (compare.target != CompareTarget::value) continue;
+    store.range(compare.range, store.current_revision(), [&](Record record) {
+      if (record.is_large()) records.push_back(record);
+      return true;
+    });
+  }
+  return records;
+}
+
 Result<PutResponse> put(const State& state, const PutRequest& request) {
   if (const Refusal refusal = check(state, request)) return *refusal;
   Transaction transaction(state.store);
@@ -91,6 +105,7 @@ Execution::Execution(const State& state, Operation request, TxnRule rule)
 
 bool Execution::go_on(std::uint64_t bytes) {
   stops_at_ = state_.work_bytes + bytes;
+  needed_.clear();
   if (!is_checked_) {
     if (!decide()) return false;
     is_checked_ = true;
@@ -132,30 +147,48 @@ bool Execution::decide() {
   return true;
 }
 
+bool Execution::has_value(Record record) {
+  if (record && record.is_missing()) needed_.push_back(record);
+  return needed_.empty();
+}
+
 std::optional<bool> Execution::evaluate(const Compare& compare) {
+  // The txn will be refused.
+  if (bounds_ && bounds_->are_exceeded()) return false;
   const mvcc::Store& store = state_.store;
-  const bool has_begun = !next_key_.empty();
-  if (bounds_ && !has_begun) {
-    bounds_->add(compare);
-    // The txn will be refused.
-    if (bounds_->are_exceeded()) return false;
+  Record failing;
+  bool is_met = false;
+  if (compare.range.is_single()) {
+    const Record record = store.get(compare.range.key, store.current_revision());
+    if (compare.target == CompareTarget::value && !has_value(record)) return std::nullopt;
+    is_met = holds(compare, record);
+  } else {
+    failing = first_failing(compare);
+    if (!next_key_.empty()) return std::nullopt;
+    is_met = !failing && (store.count(compare.range, store.current_revision()) > 0 || holds(compare, Record()));
   }
-  if (compare.range.is_single()) return holds(compare, store.get(compare.range.key, store.current_revision()));
-  bool found = has_begun;
-  bool all_hold = true;
-  const std::string from = has_begun ? std::exchange(next_key_, {}) : std::string(compare.range.key);
-  store.range({from, compare.range.end}, store.current_revision(), [&](Record record) {
-    if (state_.work_bytes >= stops_at_) {
+  if (bounds_) bounds_->add(compare, failing);
+  return is_met && !(bounds_ && bounds_->are_exceeded());
+}
+
+Record Execution::first_failing(const Compare& compare) {
+  Record failing;
+  std::uint64_t needed_bytes = 0;
+  const std::string from = next_key_.empty() ? std::string(compare.range.key) : std::exchange(next_key_, {});
+  state_.store.range({from, compare.range.end}, state_.store.current_revision(), [&](Record record) {
+    if (!needed_.empty()) {
+      needed_bytes += compared_key_bytes + needed_.emplace_back(record).size();
+      return needed_bytes < needed_bytes_max;
+    }
+    if (state_.work_bytes >= stops_at_ || (compare.target == CompareTarget::value && !has_value(record))) {
       next_key_ = record.key();
-      return false;
+      return !needed_.empty();
     }
     state_.work_bytes += compared_key_bytes;
-    found = true;
-    all_hold = holds(compare, record);
-    return all_hold;
+    if (!holds(compare, record)) failing = record;
+    return !failing;
   });
-  if (!next_key_.empty()) return std::nullopt;
-  return found ? all_hold : holds(compare, Record());
+  return failing;
 }
 
 std::optional<ErrorCode> Execution::refusal() {
@@ -192,6 +225,8 @@ bool Execution::execute(const Step& step) {
       },
       [&](const PutRequest& request) {
         const mvcc::Moment before = moment();
+        is_done = !request.ignore_value || has_value(state_.store.get(request.key, before));
+        if (!is_done) return;
         if (write(state_, transaction(), request)) item.listing.emplace(RangeRequest{{request.key, {}}}, before);
         item.revision = revision();
       },

@@ -36,6 +36,10 @@ struct State {
 /// ends once the number exceeds `enough`.
 std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request, std::uint64_t enough = UINT64_MAX);
 
+/// The large records whose values the comparisons of a txn that only reads would look at now.
+std::vector<mvcc::Record> compared_values(const mvcc::Store& store, const TxnRequest& request);
+
+/// Requires: the key's value is not missing, if the request keeps or returns it.
 /// Errors: lease_not_found, key_not_found.
 Result<PutResponse> put(const State& state, const PutRequest& request);
 
@@ -48,6 +52,8 @@ class Execution {
 
   /// Stops within an interval of keys once it has done `bytes` of work. Returns true when the execution is over.
   bool go_on(std::uint64_t bytes);
+  /// It also stops at a missing value. These are then the records that it needs next; otherwise there are none.
+  const std::vector<mvcc::Record>& needed() const { return needed_; }
   /// Errors: those of put(), future_revision, compacted, txn_too_large. After an error, nothing has changed.
   Result<Answer> take_answer(const Header& header);
 
@@ -63,6 +69,10 @@ class Execution {
   bool decide();
   std::optional<bool> evaluate(const Compare& compare);
   bool execute(const Step& step);
+  /// The first record of the range that fails the comparison. None if all hold, or if it must continue.
+  mvcc::Record first_failing(const Compare& compare);
+  /// Returns false, and notes the record as needed, if its value is missing. `record` may be none.
+  bool has_value(mvcc::Record record);
   std::optional<ErrorCode> refusal();
   mvcc::Transaction& transaction() { return transaction_ ? *transaction_ : transaction_.emplace(state_.store); }
   mvcc::Moment moment() const { return transaction_ ? transaction_->moment() : state_.store.current_revision(); }
@@ -72,6 +82,7 @@ class Execution {
   const Operation request_;
   std::optional<TxnBounds> bounds_;
   std::uint64_t stops_at_ = 0;  ///< A value of State::work_bytes.
+  std::vector<mvcc::Record> needed_;
 
   absl::InlinedVector<Step, 4> undecided_;  ///< A stack.
   std::size_t compared_ = 0;                ///< The comparisons of the topmost txn that hold.

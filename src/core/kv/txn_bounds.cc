@@ -53,11 +53,11 @@ void TxnBounds::look_at(const mvcc::KeyRange& range, Revision revision, Visit&& 
   });
 }
 
-void TxnBounds::add(const Compare& compare) {
+void TxnBounds::add(const Compare& compare, mvcc::Record failing) {
   if (compare.range.is_single()) {
     ++keys_;
   } else {
-    look_at(compare.range, store_.current_revision(), [&](mvcc::Record record) { return holds(compare, record); });
+    look_at(compare.range, store_.current_revision(), [&](mvcc::Record record) { return record != failing; });
   }
 }
 

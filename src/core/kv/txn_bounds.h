@@ -24,7 +24,8 @@ class TxnBounds {
 
   explicit TxnBounds(const mvcc::Store& store) : store_(store) {}
 
-  void add(const Compare& compare);
+  /// `failing`: the first record of an interval that fails the comparison, if there is one.
+  void add(const Compare& compare, mvcc::Record failing);
   /// Requires: its revision is readable.
   void add(const RangeRequest& request);
   /// Requires: `put` lives as long as this.

@@ -12,6 +12,7 @@ namespace metastore::mvcc {
 
 /// Covers the record's message, its position within its revision, and whether it is a tombstone.
 std::uint64_t hash_of(Record record);
+std::uint64_t hash_of(BytesView message, RevisionPair revision, bool is_tombstone);
 std::uint64_t hash_of(BytesView bytes);
 
 }  // namespace metastore::mvcc

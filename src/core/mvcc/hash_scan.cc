@@ -39,6 +39,7 @@ HashScan::HashScan(const Store& store, Revision revision)
 
 bool HashScan::go_on(const Store& store, std::uint64_t bytes) {
   ASSERT(store.compact_revision() == result_.compacted);
+  if (!due_.empty()) bytes = 0;
   while (bytes > 0 && phase_ != Phase::finished) {
     if (phase_ == Phase::selecting) {
       select(store, bytes);
@@ -48,6 +49,12 @@ bool HashScan::go_on(const Store& store, std::uint64_t bytes) {
       follow(store, bytes);
     }
   }
+  if (is_any_missing(due_)) return false;
+  for (const Record record : due_) {
+    const EtcdKey key(record.revision(), record.tombstone());
+    result_.hash = crc32c_extend(crc32c_extend(result_.hash, key.view()), message_of(record));
+  }
+  due_.clear();
   return phase_ == Phase::finished;
 }
 
@@ -85,7 +92,7 @@ void HashScan::merge(std::uint64_t& bytes) {
     if (bytes == 0) return;
     std::pop_heap(runs_.begin(), runs_.end(), goes_later);
     Run& run = runs_.back();
-    add(run.front().revision, run.front().record, bytes);
+    add(run.front().record, bytes);
     if (++run.next == run.selected.size()) {
       runs_.pop_back();
     } else {
@@ -106,17 +113,17 @@ void HashScan::follow(const Store& store, std::uint64_t& bytes) {
       is_finished = false;
       return false;
     }
-    add(revision, record, bytes);
+    add(record, bytes);
     return true;
   };
   store.history(next_.main, visit, next_.sub);
   if (is_finished) phase_ = Phase::finished;
 }
 
-void HashScan::add(RevisionPair revision, Record record, std::uint64_t& bytes) {
-  const BytesView message = message_of(record);
-  result_.hash = crc32c_extend(crc32c_extend(result_.hash, EtcdKey(revision, record.tombstone()).view()), message);
-  bytes -= std::min<std::uint64_t>(bytes, look_bytes + message.size());
+void HashScan::add(Record record, std::uint64_t& bytes) {
+  due_.push_back(record);
+  bytes -=
+      std::min<std::uint64_t>(bytes, look_bytes + (record.tombstone() ? message_of(record).size() : record.size()));
 }
 
 std::uint32_t hash_kv(const Store& store, Revision revision) {

@@ -34,9 +34,11 @@ class HashScan {
   HashScan(const Store& store, Revision revision);
 
   /// Continues until it has done about as much work as hashing `bytes` takes. Returns true once the result has its
-  /// hash.
+  /// hash. It stops early if one of due() is missing.
   /// Requires: the store has not been compacted since the scan began.
   bool go_on(const Store& store, std::uint64_t bytes);
+  /// The records that it hashes next.
+  const std::vector<Record>& due() const { return due_; }
   const HashOfKeys& result() const { return result_; }
 
  private:
@@ -55,7 +57,7 @@ class HashScan {
   void select(const Store& store, std::uint64_t& bytes);
   void merge(std::uint64_t& bytes);
   void follow(const Store& store, std::uint64_t& bytes);
-  void add(RevisionPair revision, Record record, std::uint64_t& bytes);
+  void add(Record record, std::uint64_t& bytes);
 
   HashOfKeys result_;
   Phase phase_;
@@ -64,9 +66,11 @@ class HashScan {
   std::string next_key_;   ///< Where to continue selecting.
   std::vector<Run> runs_;  ///< A heap ordered by each run's first record, during the merge.
   RevisionPair next_;      ///< Where to continue in the history.
+  std::vector<Record> due_;
 };
 
-/// Computes the whole hash at once.   Requires: store.check_readable(revision).   Bounds: O(keys + history).
+/// Computes the whole hash at once.   Bounds: O(keys + history).
+/// Requires: store.check_readable(revision), and no value is missing.
 std::uint32_t hash_kv(const Store& store, Revision revision);
 
 }  // namespace metastore::mvcc

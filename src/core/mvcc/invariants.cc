@@ -11,6 +11,7 @@ void Store::check_invariants() const {
   ASSERT(freeing_ <= compacted_);
   ASSERT(compacted_ <= current_);
   index_.check_invariants();
+  values_.check_invariants();
   const RevisionPair oldest_in_history =
       history_.empty() ? RevisionPair{current_.next()} : history_.front().record.revision();
   const bool swept = is_compacted();

@@ -1,6 +1,6 @@
 mvcc_lib = static_library('mvcc',
-  'arena.cc', 'hash.cc', 'hash_scan.cc', 'invariants.cc', 'key_index.cc', 'prefixes.cc', 'record.cc',
-  'restoration.cc', 'store.cc', 'transaction.cc',
+  'arena.cc', 'hash.cc', 'hash_scan.cc', 'holds.cc', 'invariants.cc', 'key_index.cc', 'prefixes.cc', 'record.cc',
+  'restoration.cc', 'store.cc', 'transaction.cc', 'values.cc',
   include_directories: root_inc, dependencies: [absl_dep, xxhash_dep])
 mvcc_dep = declare_dependency(link_with: mvcc_lib, dependencies: [base_dep, absl_dep])
 mvcc_test_sources = files('arena_test.cc', 'key_index_test.cc', 'model_test.cc', 'prefixes_test.cc', 'script_test.cc',

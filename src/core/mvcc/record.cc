@@ -5,11 +5,12 @@
 
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
+#include "core/mvcc/hash.h"
 
 namespace metastore::mvcc {
 namespace {
 
-enum Flag : char { tombstone_flag = 1, chained_flag = 2, far_flag = 4 };
+enum Flag : char { tombstone_flag = 1, chained_flag = 2, far_flag = 4, large_flag = 8 };
 constexpr std::size_t far_bytes = sizeof(char*) + sizeof(std::int64_t);
 
 /// The counted bytes of a key's earlier records. Each figure is stored modulo 1 TiB, in five bytes: the records of one
@@ -82,6 +83,15 @@ std::size_t message_size(const RecordFields& fields) {
          field_size(fields.version) + field_size(fields.value) + field_size(fields.lease.value());
 }
 
+char* write_message(char* out, const RecordFields& fields) {
+  out = write_field(out, key_tag, fields.key);
+  out = write_field(out, create_revision_tag, fields.create_revision.value());
+  out = write_field(out, mod_revision_tag, fields.mod.main.value());
+  out = write_field(out, version_tag, fields.version);
+  out = write_field(out, value_tag, fields.value);
+  return write_field(out, lease_tag, fields.lease.value());
+}
+
 /// Fields are in the order of their numbers, and so of their tags. If the field is found, `in` points behind its tag.
 bool find_field(const char*& in, const char* end, Tag wanted) {
   while (in != end && *in < wanted) {
@@ -115,6 +125,19 @@ struct Header {
   }
 };
 
+/// What follows the message of an outline.
+struct [[gnu::packed]] Whole {
+  const char* message = nullptr;
+  std::uint64_t hash = 0;
+  std::uint32_t size = 0;
+};
+
+Whole whole_of(const Header& header) {
+  Whole whole;
+  std::memcpy(&whole, header.message + header.size, sizeof whole);
+  return whole;
+}
+
 /// The record `far_distance` before the one that will follow `previous`, or none if it may have been freed.
 Record::Far find_far(Record previous, Revision compacted) {
   const std::uint64_t ordinal = previous.ordinal() + 1;
@@ -134,8 +157,10 @@ Record::Far find_far(Record previous, Revision compacted) {
 bool parse(BytesView message, RecordFields& out) {
   Decoder in(message);
   out = RecordFields();
-  while (in.ok() && !in.at_end()) {
-    switch (in.u64()) {
+  for (std::uint64_t tag = 0; in.ok() && !in.at_end();) {
+    const std::uint64_t former = std::exchange(tag, in.u64());
+    if (tag <= former) return false;
+    switch (tag) {
       case key_tag:
         out.key = in.bytes();
         break;
@@ -161,13 +186,53 @@ bool parse(BytesView message, RecordFields& out) {
   return in.ok() && !out.key.empty() && message_size(out) == message.size();
 }
 
+Bytes encode(const RecordFields& fields) {
+  return Bytes::build(message_size(fields), [&](char* out) { write_message(out, fields); });
+}
+
+RecordFields outline_of(RecordFields fields, BytesView message) {
+  fields.value = {};
+  fields.digest = {hash_of(message, fields.mod, fields.tombstone), static_cast<std::uint32_t>(message.size())};
+  return fields;
+}
+
 std::uint64_t Record::ordinal() const { return Header(data_).ordinal; }
 
 bool Record::tombstone() const { return *data_ & tombstone_flag; }
 
 BytesView Record::encoded() const {
   const Header header(data_);
-  return BytesView(header.message, header.size);
+  if (!is_large()) return BytesView(header.message, header.size);
+  const Whole whole = whole_of(header);
+  ASSERT(whole.message != nullptr);
+  return BytesView(whole.message, whole.size);
+}
+
+std::pair<BytesView, BytesView> Record::around_value() const {
+  const Header header(data_);
+  const BytesView message(header.message, header.size);
+  // Fields are in the order of their numbers: the value is 5, and the lease is 6 and last.
+  const std::size_t tail = field_size(lease().value());
+  const std::size_t value_bytes = is_large() ? 0 : field_size(value());
+  return {message.substr(0, message.size() - tail - value_bytes), message.substr(message.size() - tail)};
+}
+
+std::size_t Record::size() const {
+  const Header header(data_);
+  return is_large() ? whole_of(header).size : header.size;
+}
+
+bool Record::is_large() const { return *data_ & large_flag; }
+bool Record::is_missing() const { return is_large() && whole_of(Header(data_)).message == nullptr; }
+
+Digest Record::digest() const {
+  const Whole whole = whole_of(Header(data_));
+  return {whole.hash, whole.size};
+}
+
+void Record::point_to(const char* message) {
+  ASSERT(is_large());
+  std::memcpy(data_ + allocation_size() - sizeof(Whole), &message, sizeof message);
 }
 
 BytesView Record::key() const {
@@ -177,9 +242,9 @@ BytesView Record::key() const {
 }
 
 BytesView Record::value() const {
-  const Header header(data_);
-  const char* in = header.message;
-  if (!find_field(in, in + header.size, value_tag)) return {};
+  const BytesView message = encoded();
+  const char* in = message.data();
+  if (!find_field(in, in + message.size(), value_tag)) return {};
   const std::uint64_t size = read_varint(in);
   return BytesView(in, size);
 }
@@ -228,7 +293,7 @@ Record::Far Record::far() const {
 
 std::size_t Record::allocation_size() const {
   const Header header(data_);
-  return static_cast<std::size_t>(header.message - data_) + header.size;
+  return static_cast<std::size_t>(header.message - data_) + header.size + (is_large() ? sizeof(Whole) : 0);
 }
 
 std::size_t Record::allocation_size(const RecordFields& fields, Record previous) {
@@ -238,23 +303,24 @@ std::size_t Record::allocation_size(const RecordFields& fields, Record previous)
     const std::uint64_t ordinal = previous.ordinal() + 1;
     header += sizeof(char*) + Older::size + (has_far_link(ordinal) ? far_bytes : 0) + varint_size(ordinal);
   }
-  return header + message;
+  return header + message + (fields.digest.size > 0 ? sizeof(Whole) : 0);
 }
 
 Record Record::write(char* memory, const RecordFields& fields, Record previous, Revision compacted) {
   ASSERT(!fields.key.empty());
   char* out = memory + 1;
   char flags = fields.tombstone ? tombstone_flag : 0;
+  if (fields.digest.size > 0) flags |= large_flag;
   if (previous) {
     flags |= chained_flag;
     std::memcpy(out, &previous.data_, sizeof previous.data_);
-    const Header former(previous.data_);
+    const std::uint64_t former_bytes = previous.counted_bytes();
     Older older(previous.data_);
-    older.written += place_bytes + former.size;
-    older.held += place_bytes + former.size;
+    older.written += former_bytes;
+    older.held += former_bytes;
     older.store(memory);
     out = memory + far_at;
-    const std::uint64_t ordinal = former.ordinal + 1;
+    const std::uint64_t ordinal = previous.ordinal() + 1;
     if (has_far_link(ordinal)) {
       flags |= far_flag;
       const Far far = find_far(previous, compacted);
@@ -268,12 +334,11 @@ Record Record::write(char* memory, const RecordFields& fields, Record previous, 
   *memory = flags;
   out = write_varint(out, unsigned_of(fields.mod.sub));
   out = write_varint(out, message_size(fields));
-  out = write_field(out, key_tag, fields.key);
-  out = write_field(out, create_revision_tag, fields.create_revision.value());
-  out = write_field(out, mod_revision_tag, fields.mod.main.value());
-  out = write_field(out, version_tag, fields.version);
-  out = write_field(out, value_tag, fields.value);
-  out = write_field(out, lease_tag, fields.lease.value());
+  out = write_message(out, fields);
+  if (flags & large_flag) {
+    const Whole whole{nullptr, fields.digest.hash, fields.digest.size};
+    std::memcpy(out, &whole, sizeof whole);
+  }
   return Record(memory);
 }
 

@@ -6,6 +6,9 @@
 //   flags | previous, older | far, far_main | ordinal | sub | size | KeyValue message, `size` bytes
 //         | chained         | far           | chained |
 //
+// A record with a large value is an outline: its message lacks the value. A pointer to the whole message follows, with
+// the hash and the size of that message. The pointer is null while the value is only on disk (values.h).
+//
 // The records of one key form a chain from the newest to the oldest, through all its generations. `ordinal` counts the
 // links to the key's first record. Every 16th record also has a far link that skips 16, 256, 4,096 ... records, so that
 // an old revision of a busy key is found in logarithmic time. The store checks the revision of a far link before it
@@ -15,12 +18,22 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/mvcc/revision.h"
 
 namespace metastore::mvcc {
+
+/// What an outline knows of its whole message.
+struct Digest {
+  std::uint64_t hash = 0;  ///< See hash.h.
+  std::uint32_t size = 0;
+
+  bool operator==(const Digest&) const = default;
+  METASTORE_FIELDS(hash, size);
+};
 
 /// The contents of a record.
 struct RecordFields {
@@ -31,7 +44,13 @@ struct RecordFields {
   BytesView value;
   LeaseId lease;
   bool tombstone = false;
+  Digest digest = {};  ///< If it has a size, these are the fields of an outline, and `value` is empty.
 };
+
+/// The mvccpb.KeyValue message with these fields.
+Bytes encode(const RecordFields& fields);
+/// The outline of `message`, which has these fields.
+RecordFields outline_of(RecordFields fields, BytesView message);
 
 /// Reads the fields of a record's message, as views into it. The revision within the request and the tombstone flag are
 /// stored elsewhere. Returns false if `message` is not what a record would contain.
@@ -50,14 +69,26 @@ class Record {
   Revision create_revision() const { return Revision(integer(2)); }
   Revision mod_revision() const { return Revision(integer(3)); }
   std::int64_t version() const { return integer(4); }
+  /// Requires: !is_missing().
   BytesView value() const;
   LeaseId lease() const { return LeaseId(integer(6)); }
   bool tombstone() const;
   RevisionPair revision() const;
-  /// The mvccpb.KeyValue message.
+  /// The mvccpb.KeyValue message.   Requires: !is_missing().
   BytesView encoded() const;
+  /// The part of that message before the value, and the part after it.
+  std::pair<BytesView, BytesView> around_value() const;
+  /// The size of the message.
+  std::size_t size() const;
   /// Its size for the quota: the message, and a fixed estimate of the rest, so that it is equal on all members.
-  std::uint64_t counted_bytes() const { return place_bytes + encoded().size(); }
+  std::uint64_t counted_bytes() const { return place_bytes + size(); }
+
+  /// Whether its value can leave memory.
+  bool is_large() const;
+  /// Whether its value is only on disk.
+  bool is_missing() const;
+  /// Requires: is_large().
+  Digest digest() const;
 
   /// The following functions are for the store only.
   struct Far {
@@ -72,6 +103,8 @@ class Record {
   Record previous() const;
   Far far() const;
   void forget_previous();
+  /// `message` may be null.   Requires: is_large().
+  void point_to(const char* message);
   /// The counted bytes of the key's earlier records. Those that were freed count until recount().
   std::uint64_t older_bytes() const;
   /// Returns by how much they fall.   Requires: older_bytes() > 0, and `oldest` is the end of this record's chain.

@@ -3,12 +3,36 @@
 
 namespace metastore::mvcc {
 
+bool Restoration::read(RevisionPair revision, BytesView message, RecordFields& fields) const {
+  if (!parse(message, fields) || fields.mod.main != revision.main || revision.sub < 0) return false;
+  fields.mod = revision;
+  fields.tombstone = fields.version == 0;
+  if (revision.main <= Revision(1) || (fields.tombstone && !fields.value.empty())) return false;
+  const Values& values = store_.values_;
+  if (values.residence().has_disk && values.is_large(fields.value)) fields = outline_of(fields, message);
+  return true;
+}
+
 bool Restoration::add(RevisionPair revision, bool tombstone, BytesView message) {
   RecordFields fields;
-  if (!parse(message, fields) || fields.mod.main != revision.main || revision.sub < 0) return false;
-  if (revision <= last_ || revision.main <= Revision(1)) return false;
-  if (tombstone != (fields.version == 0)) return false;
-  fields.tombstone = tombstone;
+  if (!read(revision, message, fields) || tombstone != fields.tombstone || !add(fields)) return false;
+  store_.values_.keep_copy(revision, message);
+  return true;
+}
+
+bool Restoration::add(RevisionPair revision, BytesView message, Digest digest) {
+  if (!store_.values_.residence().has_disk) return false;
+  RecordFields fields;
+  if (!read(revision, message, fields) || fields.tombstone || digest.size <= message.size()) return false;
+  if (!fields.value.empty() || fields.digest.size > 0) return false;
+  fields.digest = digest;
+  return add(fields);
+}
+
+bool Restoration::add(const RecordFields& fields) {
+  const RevisionPair revision = fields.mod;
+  if (revision <= last_) return false;
+
   if (transaction_.has_value() && last_.main != revision.main) end_revision();
   if (!transaction_.has_value()) {
     store_.current_ = revision.main.previous();
@@ -25,13 +49,12 @@ bool Restoration::add(RevisionPair revision, bool tombstone, BytesView message) 
 
 bool Restoration::settle(RevisionPair revision, BytesView message) {
   RecordFields fields;
-  if (!parse(message, fields) || fields.mod.main != revision.main || revision.sub < 0) return false;
-  if (revision.main <= Revision(1) || fields.version <= 0 || last_ != RevisionPair{}) return false;
-  fields.mod = revision;
+  if (!read(revision, message, fields) || fields.version <= 0 || last_ != RevisionPair{}) return false;
+
   const KeyIndex::Position position = store_.index_.lower_bound(fields.key);
   if (store_.index_.newest(position, fields.key)) return false;
-  char* const memory = store_.arena_.allocate(Record::allocation_size(fields, Record()));
-  const Record record = Record::write(memory, fields, Record(), store_.compacted_);
+  const Record record = store_.allocate(fields, Record());
+  store_.values_.keep_copy(revision, message);
   store_.index_.insert(position, record);
   store_.written_bytes_ += record.counted_bytes();
   store_.live_hash_ += hash_of(record);

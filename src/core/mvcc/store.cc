@@ -162,7 +162,22 @@ void Store::free_record(Record record) {
   free(record);
 }
 
-void Store::free(Record record) { arena_.free(record.data(), record.allocation_size()); }
+Record Store::allocate(RecordFields fields, Record previous) {
+  Bytes message;
+  if (values_.is_large(fields.value)) {
+    message = encode(fields);
+    fields = outline_of(fields, message.view());
+  }
+  const Record record =
+      Record::write(arena_.allocate(Record::allocation_size(fields, previous)), fields, previous, compacted_);
+  if (record.is_large()) values_.add(record, std::move(message));
+  return record;
+}
+
+void Store::free(Record record) {
+  if (record.is_large()) values_.erase(record);
+  arena_.free(record.data(), record.allocation_size());
+}
 
 std::uint64_t Store::encoded_bytes() const { return base_bytes + written_bytes_ - released_bytes_; }
 
@@ -176,7 +191,8 @@ std::uint64_t Store::hash_if_compacted_at(Revision compacted) const {
 }
 
 MemoryUse Store::memory() const {
-  return {arena_.held_bytes(), index_.memory_bytes(), history_.size() * sizeof(Event)};
+  return {arena_.held_bytes() + values_.cached_bytes() + values_.lent_bytes(), index_.memory_bytes(),
+          history_.size() * sizeof(Event)};
 }
 
 }  // namespace metastore::mvcc

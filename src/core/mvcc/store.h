@@ -1,6 +1,7 @@
-// The multi-version store: every key's records since the last compaction, in memory (decisions: State in memory). It is
-// pure: it knows no leases, watchers, protobuf runtime or disks. Equal sequences of calls give equal stores on every
-// member. Revisions, generations and tombstones work as in etcd (etcd: Revisions, Ranges, Compaction).
+// The multi-version store: every key's records since the last compaction, in memory (decisions: State in memory). Only
+// large values can be missing (values.h). It is pure: it knows no leases, watchers, protobuf runtime or disks. Equal
+// sequences of calls give equal stores on every member. Revisions, generations and tombstones work as in etcd (etcd:
+// Revisions, Ranges, Compaction).
 //
 //      compact_revision        current_revision
 //   ---------|----------------------|-------------> revision
@@ -28,12 +29,13 @@
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/record.h"
 #include "core/mvcc/revision.h"
+#include "core/mvcc/values.h"
 
 namespace metastore::mvcc {
 
 /// Bytes of memory, for status pages and tests; no decision may depend on them.
 struct MemoryUse {
-  std::size_t records = 0;  ///< What the arena holds, including free blocks.
+  std::size_t records = 0;  ///< What the arena holds, including free blocks, and the large values.
   std::size_t index = 0;
   std::size_t history = 0;
   std::size_t total() const { return records + index + history; }
@@ -51,13 +53,16 @@ class Transaction;
 /// 5. An open transaction changes no figure of the store.
 class Store {
  public:
-  Store() = default;
+  explicit Store(const Residence& residence = {}) : values_(residence) {}
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
 
   Revision current_revision() const { return current_; }
   /// never_compacted (-1) until the first compact().
   Revision compact_revision() const { return compacted_; }
+
+  Values& values() { return values_; }
+  const Values& values() const { return values_; }
 
   /// Whether a read at `revision` can be answered. Returns compacted, future_revision or success.
   Status<> check_readable(Revision revision) const;
@@ -223,6 +228,8 @@ class Store {
   }
   std::size_t first_event(Revision from) const;
   std::size_t first_event(RevisionPair from) const;
+  /// Makes a record. The caller puts it into the index.
+  Record allocate(RecordFields fields, Record previous);
   void free(Record record);
   /// Frees a record and notes it for the next checkpoint.
   void free_record(Record record);
@@ -234,6 +241,7 @@ class Store {
   Revision compacted_ = never_compacted;
   Revision freeing_ = never_compacted;
   Arena arena_;
+  Values values_;
   KeyIndex index_;
   std::deque<Event> history_;
   /// The number of events at the front that compact_some() has already checked. They stay, because they are at
@@ -269,7 +277,7 @@ class Store {
   // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
   // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
   // unsaved_bytes_.
-  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_);
+  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_);
 };
 
 /// The changes of one request. They share one revision. Reads at revision() see them at once; reads at
@@ -350,6 +358,8 @@ class Restoration {
 
   /// Adds one record. Revisions must rise. Returns false if `message` is not a valid record.
   [[nodiscard]] bool add(RevisionPair revision, bool tombstone, BytesView message);
+  /// The same for an outline, whose `message` lacks the value. Only a store with a disk takes it.
+  [[nodiscard]] bool add(RevisionPair revision, BytesView message, Digest digest);
   /// Adds a record from before the compaction, which must be the only such record of its key. Returns false if
   /// `message` is not a valid record, or after the first add(). Requires: `revision` lies before the compaction.
   [[nodiscard]] bool settle(RevisionPair revision, BytesView message);
@@ -357,6 +367,9 @@ class Restoration {
   [[nodiscard]] bool finish(Revision current, Revision compacted);
 
  private:
+  /// Makes an outline of the fields if the value stays on disk.
+  [[nodiscard]] bool read(RevisionPair revision, BytesView message, RecordFields& fields) const;
+  [[nodiscard]] bool add(const RecordFields& fields);
   void end_revision();
 
   Store& store_;

@@ -45,8 +45,8 @@ void Transaction::append_tombstone(Record newest, const KeyIndex::Position& posi
 Record Transaction::append(RecordFields fields, Record previous) {
   ASSERT(open_);
   fields.mod = {revision(), next_sub_++};
-  const std::size_t size = Record::allocation_size(fields, previous);
-  const Record record = Record::write(store_.arena_.allocate(size), fields, previous, store_.compacted_);
+  const Record record = store_.allocate(fields, previous);
+
   const std::uint64_t bytes = record.counted_bytes();
   written_bytes_ += bytes;
   if (previous && !previous.tombstone()) {

@@ -49,9 +49,10 @@ struct Config {
   Duration heartbeat_interval = Duration::milliseconds(100);
   Duration election_timeout = Duration::milliseconds(1000);
   bool pre_vote = true;
-  bool has_engine = true;    ///< False: checkpoints are discarded (--engine=memory).
-  bool erases_wait = false;  ///< The flight recorder may delay erases (see Checkpoint).
-  bool is_redacted = false;  ///< In a replay with other values: hashes of the original state cannot match.
+  bool has_engine = true;     ///< False: checkpoints are discarded (--engine=memory).
+  bool erases_wait = false;   ///< The host may delay erases (see Checkpoint).
+  bool keeps_copies = false;  ///< See mvcc::Residence.
+  bool is_redacted = false;   ///< In a replay with other values: hashes of the original state cannot match.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.
   std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.
@@ -84,6 +85,9 @@ struct Config {
   Duration lease_note_interval() const {
     return Duration::milliseconds(static_cast<std::int64_t>(limits.lease_checkpoint_ms));
   }
+  mvcc::Residence residence() const { return {limits.small_value_bytes, has_engine, keeps_copies}; }
+
+  // No decision depends on keeps_copies.
   METASTORE_FIELDS(member, cluster, incarnation, data_id, seed, name, version, client_urls, heartbeat_interval,
                    election_timeout, pre_vote, has_engine, erases_wait, is_redacted, advances_first_election,
                    compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,

@@ -15,6 +15,7 @@
 
 #include "core/proto/rpc.pb.h"
 #include "core/replica/replica.h"
+#include "core/replica/snapshots/state_rows.h"
 
 namespace metastore::testing {
 
@@ -74,6 +75,8 @@ struct Driver {
     for (Chunk& chunk : effects.chunks) chunks.push_back(std::move(chunk));
     for (const StreamEnd& end : effects.stream_ends) stream_ends.push_back(end);
     for (PasswordCheck& check : effects.password_checks) password_checks.push_back(std::move(check));
+    for (mvcc::Fetch& fetch : effects.fetches) fetches.push_back(std::move(fetch));
+    if (effects.lost_record) lost_record = effects.lost_record;
     serves = serves || effects.serve;
     is_corrupt = is_corrupt || effects.stop_as_corrupt;
     if (effects.defragment) ++defragmentations;
@@ -88,12 +91,13 @@ struct Driver {
   /// Makes all writes durable and runs turns until the replica has no work left.
   void settle() {
     turn();
-    while (written < log.size() || wake_at <= now || checkpoint.has_value() ||
+    while (written < log.size() || wake_at <= now || checkpoint.has_value() || (!fetches.empty() && is_fetching) ||
            (!image_steps.empty() && image_steps_allowed > 0)) {
       std::vector<Event> events;
       if (written < log.size()) events.push_back(LogWritten{log.back().id});
       written = log.size();
       if (checkpoint.has_value()) events.push_back(CheckpointWritten{write_checkpoint()});
+      for (; !fetches.empty() && is_fetching; fetches.pop_front()) events.push_back(take(fetches.front()));
       for (; !image_steps.empty() && image_steps_allowed > 0; --image_steps_allowed) {
         if (auto event = take(image_steps.front())) events.push_back(*std::move(event));
         image_steps.pop_front();
@@ -151,6 +155,16 @@ struct Driver {
       return true;
     });
     return messages;
+  }
+
+  /// Carries out a fetch, as the engine does.
+  Fetched take(const mvcc::Fetch& fetch) const {
+    Fetched fetched{fetch.id, {}};
+    for (const mvcc::Wanted& record : fetch.records) {
+      const auto row = rows.find({Table::records, std::string(NumberKey(record.revision).view())});
+      fetched.messages.push_back(row == rows.end() ? Bytes() : Bytes::copy_of(row->second.substr(1)));
+    }
+    return fetched;
   }
 
   /// Carries out one image step, as the engine does.
@@ -248,7 +262,10 @@ struct Driver {
   Rows staged;                                  ///< The staged rows of a snapshot.
   std::deque<ImageStep> image_steps;            ///< Steps that are not done yet.
   std::size_t image_steps_allowed = 1'000'000;  ///< How many more steps settle() carries out.
-  int defragmentations = 0;                     ///< How many were requested.
+  std::deque<mvcc::Fetch> fetches;              ///< Those that are not done yet.
+  bool is_fetching = true;                      ///< Whether settle() carries them out.
+  std::optional<mvcc::RevisionPair> lost_record;
+  int defragmentations = 0;  ///< How many were requested.
   bool serves = false;
   bool is_corrupt = false;
   std::uint64_t expected = 0;  ///< The size of the message that received() is reading.

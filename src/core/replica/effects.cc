@@ -62,12 +62,17 @@ std::string describe(const Effects& effects) {
   for (const ImageStep& step : effects.image_steps) lines += describe(step) + "\n";
   for (const BackupStep& step : effects.backup_steps) lines += describe(step) + "\n";
   if (effects.defragment) lines += "defragment\n";
+  for (const mvcc::Fetch& fetch : effects.fetches) {
+    lines += "fetch " + std::to_string(fetch.id) + ": " + std::to_string(fetch.records.size()) + " values, " +
+             std::to_string(fetch.bytes()) + " bytes\n";
+  }
   if (effects.peers.has_value()) {
     lines += "peers: " + std::to_string(effects.peers->size()) + "\n";
     for (const Peer& peer : *effects.peers) lines += describe(peer) + "\n";
   }
   if (effects.serve) lines += "serve\n";
   if (effects.stop_as_corrupt) lines += "stop as corrupt\n";
+  if (effects.lost_record.has_value()) lines += "stop for a lost record\n";
   if (effects.leave) lines += "leave\n";
   if (effects.wake_at != Instant::never()) {
     lines += "wake at " + std::to_string(effects.wake_at.nanoseconds() / 1'000) + " us\n";

@@ -16,6 +16,7 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/base/variant.h"
+#include "core/mvcc/holds.h"
 #include "core/raft/types.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/snapshots/checkpoint.h"
@@ -111,17 +112,20 @@ struct Effects {
   std::vector<ImageStep> image_steps;          ///< In order. Rows are answered by ImageStaged.
   std::vector<BackupStep> backup_steps;        ///< In order, after the checkpoint and before the image steps.
   bool defragment = false;                     ///< Rewrite the file after the checkpoint. Answered by Defragmented.
+  std::vector<mvcc::Fetch> fetches;            ///< In any order. Answered by Fetched.
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
   /// The check at the start has found that this member's state differs from that of its peers.
   bool stop_as_corrupt = false;
+  /// The engine lacks the row of this record, although it was never erased: stop the member.
+  std::optional<mvcc::RevisionPair> lost_record;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
   std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.
   bool operator==(const Effects&) const = default;
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
-                   backup_steps, defragment, peers, serve, leave, stop_as_corrupt, wake_at);
+                   backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, wake_at);
 };
 
 std::string describe(const Effects& effects);

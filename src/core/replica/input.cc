@@ -33,6 +33,9 @@ struct EventDescriber {
   std::string operator()(const CheckpointWritten& event) {
     return "checkpoint written up to entry " + std::to_string(event.applied_index.value());
   }
+  std::string operator()(const Fetched& event) {
+    return "fetch " + std::to_string(event.id) + ": " + std::to_string(event.messages.size()) + " values read";
+  }
   std::string operator()(const Defragmented& event) { return "defragmented " + event.failure; }
   std::string operator()(const PeerConnected& event) { return "peer " + raft::describe(event.peer) + " connected"; }
   std::string operator()(const PeerUnreachable& event) { return "peer " + raft::describe(event.peer) + " unreachable"; }

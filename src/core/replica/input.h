@@ -182,6 +182,15 @@ struct BackupRead {
   METASTORE_FIELDS(id, pages, remaining_bytes, digest);
 };
 
+/// The messages of a Fetch, in its order. Each has its digest, or is empty if the engine has no such row.
+struct Fetched {
+  std::uint64_t id = 0;
+  std::vector<Bytes> messages;
+
+  bool operator==(const Fetched&) const = default;
+  METASTORE_FIELDS(id, messages);
+};
+
 /// The end of a turn: the host has stepped all waiting events. The proposals, reads and acknowledgements that they
 /// gathered now leave together, as one log write, one message per peer and one ReadIndex round.
 struct BatchEnded {
@@ -191,7 +200,7 @@ struct BatchEnded {
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
-                      RequestCanceled, AnswersBackedUp>;
+                      RequestCanceled, AnswersBackedUp, Fetched>;
 
 struct Input {
   Instant now;

@@ -13,7 +13,7 @@ replica_lib = static_library('replica', host_sources,
   'requests/reads.cc', 'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc', 'snapshots/checkpoint.cc',
   'snapshots/checkpoint_builder.cc', 'snapshots/checkpoint_schedule.cc', 'snapshots/image.cc',
   'snapshots/image_reader.cc', 'snapshots/snapshot_exchange.cc', 'snapshots/snapshot_receiver.cc',
-  'snapshots/snapshot_sender.cc', 'snapshots/state_rows.cc',
+  'snapshots/snapshot_sender.cc', 'snapshots/state_rows.cc', 'values/prefetcher.cc', 'values/value_cache.cc',
   include_directories: root_inc, dependencies: [proto_dep, raft_dep, kv_dep, watch_dep, absl_dep],
   override_options: 'unity_size=64')
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc,
@@ -28,6 +28,6 @@ if part == 'all' or part == 'checked'
     'members/forced_cluster_test.cc', 'members/member_id_test.cc', 'members/members_test.cc',
     'requests/proposals_test.cc', 'requests/large_answers_test.cc', 'requests/waiting_test.cc',
     'snapshots/checkpoint_builder_test.cc', 'snapshots/image_reader_test.cc', 'snapshots/snapshot_exchange_test.cc',
-    host_test_source,
+    'values/value_cache_test.cc', host_test_source,
     dependencies: [replica_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif

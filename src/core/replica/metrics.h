@@ -82,6 +82,9 @@ struct ReplicaMetrics {
   std::uint64_t slow_watchers = 0;
   std::uint64_t events_sent = 0;
   std::uint64_t auth_revision = 0;
+  std::uint64_t cached_bytes = 0;   ///< Of the large values in memory.
+  std::uint64_t missing_bytes = 0;  ///< Of those that are only on disk.
+  std::uint64_t fetched_bytes = 0;
   bool is_defragmenting = false;
   bool is_installing = false;  ///< A snapshot.
 };

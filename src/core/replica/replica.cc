@@ -11,6 +11,11 @@
 #include "core/replica/reply_cost.h"
 
 namespace metastore {
+namespace {
+
+constexpr mvcc::Holder entry_holder{mvcc::Holder::Kind::entry};
+
+}  // namespace
 
 Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
     : checkpoints(state),
@@ -30,10 +35,12 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       defragmentation(state, calls, space, checkpoints),
       transfers(state, calls),
       publication(state, calls, proposals, leader),
-      peers(state) {}
+      peers(state),
+      prefetcher(state, calls.watches),
+      values(state, checkpoints) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
-    : state_(config, std::move(recovered), now), calls_(state_.config), parts_(state_, calls_, now) {
+    : state_(config, std::move(recovered), now), calls_(state_.config, state_.holds), parts_(state_, calls_, now) {
   calls_.watches.on_applied(state_.store());
 }
 
@@ -84,6 +91,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
+      [&](const Fetched& event) { on_fetched(event, effects); },
       [&](const PasswordChecked& event) { parts_.logins.on_checked(now, event, effects); },
   };
   visit(visitor, input.event);
@@ -131,7 +139,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   take_confirmed_reads();
   serve_reads(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
-  parts_.key_hashes.run(effects);
+  parts_.key_hashes.run(now, effects);
   parts_.transfers.answer_finished(effects);
   calls_.expire_canceled(now, effects);
   refuse_late(now, effects);
@@ -145,26 +153,41 @@ void Replica::end_turn(Instant now, Effects& effects) {
   calls_.large_answers.run(state_.store(), now, parts_.proposals.proposed_at(), effects);
   parts_.leader_calls.reply_to_peers(effects);
   if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
+  parts_.prefetcher.run();
+  parts_.values.run(effects);
   effects.wake_at = wake_at(now);
   if (keeps_trail_) last_trail_ = std::exchange(trail_, {});
 }
 
 Instant Replica::wake_at(Instant now) const {
-  const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing();
+  const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing() &&
+                         !state_.holds.is_waiting(entry_holder) && !calls_.watches.awaits_values();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
   if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || !admitted_.empty()) {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-               space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers] =
-      parts_;
+               space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
+               prefetcher, values] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
-  return std::min(
-      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers),
-       state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
-       calls_.large_answers.wake_at()});
+  return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls,
+                            logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
+                            transfers, publication, peers, prefetcher, values),
+                   state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
+                   calls_.watches.wake_at(), calls_.large_answers.wake_at()});
+}
+
+void Replica::on_fetched(const Fetched& event, Effects& effects) {
+  using Kind = mvcc::Holder::Kind;
+  const std::optional<mvcc::Holder> holder = parts_.values.on_fetched(event, effects);
+  if (!holder.has_value()) return;
+  // The other holders look at the end of the turn whether they still wait.
+  if (holder->kind == Kind::read) calls_.reads.resume(holder->id);
+  if (holder->kind == Kind::outbox) calls_.watches.drained(RequestId(holder->id), 0);
+  if (holder->kind == Kind::answer || holder->kind == Kind::small_answer) {
+    calls_.large_answers.on_fetched(state_.store(), RequestId(holder->id), effects);
+  }
 }
 
 void Replica::take_raft_output(Effects& effects) {
@@ -185,6 +208,7 @@ void Replica::take_raft_output(Effects& effects) {
 }
 
 void Replica::apply_committed(Instant now, Effects& effects) {
+  calls_.watches.go_on(state_.store());
   if (parts_.snapshots.is_installing()) return;
   // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
   std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
@@ -206,11 +230,18 @@ void Replica::apply_committed(Instant now, Effects& effects) {
 }
 
 bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effects) {
+  if (state_.applier->is_half_applied()) {
+    if (state_.holds.is_waiting(entry_holder)) return false;
+    state_.holds.release(entry_holder);
+  }
   const std::uint64_t in_use_bytes = kv::size_in_use(*state_.applier);
   const Revision revision = state_.store().current_revision();
   std::optional<kv::Applied> result =
       state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
-  if (!result.has_value()) return false;
+  if (!result.has_value()) {
+    state_.holds.hold(entry_holder, state_.applier->needed());
+    return false;
+  }
   kv::Applied& applied = *result;
   state_.applied_index = entry.index;
   const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
@@ -257,6 +288,8 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   parts_.key_hashes.end_all(ErrorCode::leader_changed, effects);
   // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
   parts_.proposals.forget_all();
+  state_.holds.release_all();
+  calls_.reads.resume_all();
   image.applier->continue_figures(*state_.applier);
   image.applier->lessor().set_note_interval(state_.config.lease_note_interval());
   state_.applier = std::move(image.applier);
@@ -339,6 +372,9 @@ ReplicaMetrics Replica::metrics() const {
           .slow_watchers = calls_.watches.slow_watcher_count(),
           .events_sent = calls_.watches.events_sent(),
           .auth_revision = state_.applier->accounts().revision(),
+          .cached_bytes = store.values().cached_bytes() + store.values().lent_bytes(),
+          .missing_bytes = store.values().missing_bytes(),
+          .fetched_bytes = state_.holds.fetched_bytes(),
           .is_defragmenting = parts_.defragmentation.is_under_way(),
           .is_installing = parts_.snapshots.is_installing()};
 }
@@ -352,6 +388,7 @@ bool Replica::can_be_saved() const {
 std::optional<std::vector<Event>> Replica::change_host() {
   if (!parts_.snapshots.is_idle() || !parts_.backups.is_idle()) return std::nullopt;
   parts_.peers.on_replaced();
+  state_.holds.repeat_fetches();
   std::vector<Event> owed;
   if (const auto write = state_.raft.unfinished_write()) owed.emplace_back(LogWritten{*write});
   if (parts_.checkpoints.is_under_way()) owed.emplace_back(CheckpointWritten{parts_.checkpoints.emitted()});

@@ -32,6 +32,8 @@
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 #include "core/replica/trail.h"
+#include "core/replica/values/prefetcher.h"
+#include "core/replica/values/value_cache.h"
 
 namespace metastore {
 
@@ -80,6 +82,7 @@ class Replica {
   const mvcc::Store& store() const { return state_.store(); }
   const lease::Lessor& lessor() const { return state_.lessor(); }
   const auth::Accounts& accounts() const { return state_.accounts(); }
+  const mvcc::Holds& holds() const { return state_.holds; }
   const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
@@ -124,9 +127,11 @@ class Replica {
     LeaderTransfers transfers;
     Publication publication;
     PeerList peers;
+    Prefetcher prefetcher;
+    ValueCache values;
     METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
                      leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
-                     publication, peers);
+                     publication, peers, prefetcher, values);
   };
 
   // Requests of clients and peers, as they arrive.
@@ -154,9 +159,12 @@ class Replica {
   bool apply_command(Instant now, const raft::Entry& entry, Effects& effects);
   void answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects);
   void on_snapshot_installed(const ImageInstalled& event, Effects& effects);
+  void on_fetched(const Fetched& event, Effects& effects);
   void take_raft_output(Effects& effects);
   void take_confirmed_reads();
   void serve_reads(Instant now, Effects& effects);
+  /// Returns true if the read needs a missing value. It then waits for that, or is refused.
+  bool awaits_values(Read& read, Effects& effects);
   void serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
   void list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
   bool is_large_get(const kv::Request& request) const;

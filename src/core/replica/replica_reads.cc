@@ -35,6 +35,7 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     Read read = calls_.reads.take_next();
     const ReplyCost cost(effects, *state_.applier);
     const kv::Method method = read.request.method();
+    state_.holds.release({mvcc::Holder::Kind::read, read.key});
     if (state_.applier->is_half_applied() &&
         (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
       // The keys of leases would show that entry. Another round waits for it.
@@ -45,6 +46,8 @@ void Replica::serve_reads(Instant now, Effects& effects) {
       calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
     } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
+    } else if (awaits_values(read, effects)) {
+      // It is served again when they have come.
     } else if (const auto id = calls_.waiting.take(read.key)) {
       // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
       // take turns with lists, on the budget of those.
@@ -60,11 +63,27 @@ void Replica::serve_reads(Instant now, Effects& effects) {
   reads_are_behind_ = calls_.reads.has_ready();
 }
 
+bool Replica::awaits_values(Read& read, Effects& effects) {
+  const mvcc::Store& store = state_.store();
+  if (!store.values().has_missing() || !calls_.waiting.contains(read.key)) return false;
+  const std::vector<mvcc::Record> records = state_.applier->values_to_read(read.request);
+  std::uint64_t bytes = 0;
+  for (const mvcc::Record record : records) bytes += record.is_missing() ? record.size() : 0;
+  if (bytes > state_.config.limits.held_values_bytes_max) {
+    calls_.refuse_at(&Limits::held_values_bytes_max, *calls_.waiting.take(read.key), effects);
+  } else if (bytes > 0) {
+    // Its keys may change meanwhile. Their new values stay in memory, so that it never waits twice.
+    state_.holds.hold({mvcc::Holder::Kind::read, read.key}, records, store.current_revision());
+    calls_.reads.suspend(std::move(read));
+  }
+  return bytes > 0;
+}
+
 bool Replica::is_large_get(const kv::Request& request) const {
   const auto* get = get_if<kv::RangeRequest>(&request.body());
   if (get == nullptr || !get->range.is_single()) return false;
   const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
-  return record && record.encoded().size() > state_.config.limits.range_chunk_bytes;
+  return record && record.size() > state_.config.limits.range_chunk_bytes;
 }
 
 void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {

@@ -33,7 +33,9 @@ raft::Recovered recovered_log(Recovered& recovered) {
 ReplicaState::ReplicaState(const Config& config_, Recovered recovered, Instant now)
     : config(config_),
       raft(raft_config(config), recovered_log(recovered), now),
-      applier(recovered.image ? std::move(recovered.image->applier) : std::make_unique<kv::Applier>()),
+      applier(recovered.image ? std::move(recovered.image->applier)
+                              : std::make_unique<kv::Applier>(config.residence())),
+      holds(config.limits.fetched_bytes_max),
       last_proposal_id(config.incarnation << 32) {
   if (recovered.image) {
     members = std::move(recovered.image->members);

@@ -59,12 +59,14 @@ struct ReplicaState {
   raft::Output raft_output;              ///< Moved into the effects at the end of the turn.
   std::vector<Envelope> sent;            ///< See messages().
   std::unique_ptr<kv::Applier> applier;  ///< Replaced only when a snapshot is installed.
+  mvcc::Holds holds;                     ///< On values of its store.
   Members members;
   std::string cluster_version;  ///< Empty until the leader has set it.
   LogIndex applied_index;
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
-  METASTORE_FIELDS(raft, raft_output, sent, applier, members, cluster_version, applied_index, counts, last_proposal_id);
+  METASTORE_FIELDS(raft, raft_output, sent, applier, holds, members, cluster_version, applied_index, counts,
+                   last_proposal_id);
 };
 
 }  // namespace metastore

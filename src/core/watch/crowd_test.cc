@@ -17,7 +17,7 @@ const std::string open_end(1, '\0');
 /// Streams with many watchers each. All watch all keys, and each test decides how fast the clients drain.
 struct Crowd {
   Crowd(const Limits& crowd_limits, std::uint64_t streams, int watchers)
-      : limits(crowd_limits), hub(crowd_limits, Duration::seconds(10), 1) {
+      : limits(crowd_limits), hub(crowd_limits, Duration::seconds(10), 1, holds) {
     for (std::uint64_t stream = 1; stream <= streams; ++stream) {
       hub.open(RequestId(stream));
       for (int i = 0; i < watchers; ++i) {
@@ -72,6 +72,7 @@ struct Crowd {
 
   Limits limits;
   mvcc::Store store;
+  mvcc::Holds holds;
   Hub hub;
   kv::Header header{ClusterId(1), MemberId(2), Term(3)};
   std::vector<Response> out;

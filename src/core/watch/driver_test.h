@@ -18,7 +18,7 @@ namespace metastore::watch {
 constexpr RequestId first_stream(1);
 
 struct Driver {
-  explicit Driver(const Limits& limits = {}) : hub(limits, Duration::seconds(10), 1) {}
+  explicit Driver(const Limits& limits = {}) : hub(limits, Duration::seconds(10), 1, holds) {}
 
   void put(const std::string& key, const std::string& value = "v") {
     mvcc::Transaction transaction(store);
@@ -80,6 +80,7 @@ struct Driver {
 
   std::map<RequestId, std::pair<std::uint64_t, std::string>> arriving;
   mvcc::Store store;
+  mvcc::Holds holds;
   Hub hub;
   kv::Header header{ClusterId(1), MemberId(2), Term(3)};
   Instant now = Instant::from_nanoseconds(1);

@@ -20,8 +20,12 @@ constexpr std::string_view duplicate_id = "mvcc: duplicate watch ID provided on 
 
 }  // namespace
 
-Hub::Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed)
-    : limits_(limits), progress_interval_(progress_interval), jitter_(seed, "watch progress") {}
+Hub::Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed, mvcc::Holds& holds)
+    : limits_(limits),
+      progress_interval_(progress_interval),
+      holds_(holds),
+      jitter_(seed, "watch progress"),
+      outboxes_(holds) {}
 
 void Hub::open(RequestId stream) {
   const auto [place, is_new] = streams_.try_emplace(stream);
@@ -162,14 +166,15 @@ void Hub::erase(Stream& stream, Watcher& watcher) {
 }
 
 void Hub::on_applied(const mvcc::Store& store) {
-  ASSERT(!live_survey_.has_value());
+  ASSERT(!is_behind());
   const Revision current = store.current_revision();
   if (current > live_revision_ && !index_.empty()) {
     ASSERT(current == live_revision_.next());
     if (cut_slice(store, current) < current) live_survey_ = survey_of(store, current);
+    awaits_values_ = cut_at_missing(store, current, WatcherState::live) < current;
     for (const mvcc::Record record : slice_) offer(store, record, WatcherState::live);
   }
-  if (!live_survey_.has_value()) live_revision_ = current;
+  if (!is_behind()) live_revision_ = current;
   if (store.compact_revision() > compact_revision_) {
     compact_revision_ = store.compact_revision();
     for (const auto& [position, watcher] : lagging_) {
@@ -185,6 +190,7 @@ void Hub::on_applied(const mvcc::Store& store) {
 void Hub::on_replaced(const mvcc::Store& store) {
   ASSERT(touched_.empty());
   drop_surveys();
+  awaits_values_ = false;
   ASSERT(store.current_revision() >= live_revision_);
   for (auto& [id, stream] : streams_) {
     for (auto& [watch_id, watcher] : stream.watchers) {
@@ -258,7 +264,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState stat
 
 bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
-  ASSERT(live_revision_ == (live_survey_.has_value() ? current.previous() : current));
+  ASSERT(live_revision_ == (is_behind() ? current.previous() : current));
   send_batches(live_revision_, header, current, out);
   run_surveys(store, header);
   for (Watcher* watcher : std::exchange(compacted_, {})) {
@@ -270,13 +276,14 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
     send(stream, header, Revision(0), {.watch_id = id, .canceled = true, .compact_revision = compact_revision_}, {},
          out);
   }
-  if (!live_survey_.has_value() && !lagging_survey_.has_value()) catch_up(store, header, out);
+  if (!is_behind() && !lagging_survey_.has_value()) catch_up(store, header, out);
   if (!is_paused_) send_outboxes(store, out);
-  if (!live_survey_.has_value()) send_progress(store, header, now, out);
+  if (!is_behind()) send_progress(store, header, now, out);
   collected_bytes_ = 0;
   joined_events_.clear();
   joined_ = Bytes();
-  return live_survey_.has_value() || lagging_survey_.has_value() || !lagging_.empty() ||
+  const bool can_catch_up = !lagging_.empty() && !awaits_values_ && !holds_.is_waiting(lagging_holder);
+  return live_survey_.has_value() || lagging_survey_.has_value() || can_catch_up ||
          (outboxes_.has_ready() && !is_paused_);
 }
 
@@ -325,11 +332,15 @@ std::uint64_t Hub::fragment_bytes_max(const Watcher& watcher) const {
 }
 
 void Hub::catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out) {
+  if (!lagging_.empty() && holds_.is_waiting(lagging_holder)) return;
+  holds_.release(lagging_holder);
   if (lagging_.empty()) return;
   const Revision current = store.current_revision();
   const Revision begin = std::max(lagging_.begin()->first.first, store.compact_revision());
-  const Revision end = cut_slice(store, begin);
+  Revision end = cut_slice(store, begin);
   if (end < begin && end < current) return begin_lagging_survey(store, begin);
+  end = cut_at_missing(store, end, WatcherState::lagging);
+  if (holds_.is_waiting(lagging_holder)) return;
   for (const mvcc::Record record : slice_) offer(store, record, WatcherState::lagging);
 
   std::vector<Watcher*> advanced;

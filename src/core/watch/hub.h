@@ -11,6 +11,9 @@
 // A revision is large if it does not fit into a slice. A survey reads it over several steps and notes which events each
 // watcher gets. They are then sent from the stream's outbox, as fast as the client reads them.
 //
+// If the newest revision needs a missing value, live watchers and the next command wait for it. Lagging watchers wait
+// for theirs alone.
+//
 // Any other event is encoded once for all watchers, and a second time with the previous value for watchers that want
 // it. The behaviour is etcd's (etcd: Watch).
 #ifndef METASTORE_CORE_WATCH_HUB_H_
@@ -51,7 +54,7 @@ struct StreamLag {
 
 class Hub {
  public:
-  Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed);
+  Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed, mvcc::Holds& holds);
 
   void open(RequestId stream);
   void close(RequestId stream);
@@ -69,7 +72,13 @@ class Hub {
   /// called after each applied command. Requires: the hub was not busy before that command.
   void on_applied(const mvcc::Store& store);
   /// Whether the next command must wait for flush(): many events are collected, or the newest revision is surveyed.
-  bool is_busy() const { return live_survey_.has_value() || collected_bytes_ >= limits_.apply_bytes_a_step; }
+  bool is_busy() const { return is_behind() || collected_bytes_ >= limits_.apply_bytes_a_step; }
+  /// Whether the next command waits for a fetch, and flush() cannot change that.
+  bool awaits_values() const { return awaits_values_; }
+  /// Gives the newest revision's events to live watchers, if their values have come.
+  void go_on(const mvcc::Store& store);
+  /// Whether a watcher would get the previous value with a change of this key.
+  bool wants_previous(BytesView key) const;
 
   /// A newer store has replaced the previous one. Watchers read the events in between from its history, or are canceled
   /// if they are compacted there. Requires: nothing was collected since the last flush, and no stream pins a revision.
@@ -88,7 +97,7 @@ class Hub {
   }
 
   /// When the next progress notification is due.
-  Instant wake_at() const { return progress_.empty() ? Instant::never() : progress_.begin()->first; }
+  Instant wake_at() const { return progress_.empty() || awaits_values_ ? Instant::never() : progress_.begin()->first; }
   std::size_t watcher_count() const { return watcher_count_; }
   std::size_t stream_count() const { return streams_.size(); }
   /// The number of lagging and blocked watchers.
@@ -162,6 +171,19 @@ class Hub {
   void resume(Stream& stream);
   std::uint64_t fragment_bytes_max(const Watcher& watcher) const;
 
+  /// Whether live watchers have not got the newest revision yet.
+  bool is_behind() const { return live_survey_.has_value() || awaits_values_; }
+
+  // Missing values, in hub_values.cc.
+  static constexpr mvcc::Holder live_holder{mvcc::Holder::Kind::live_watchers};
+  static constexpr mvcc::Holder lagging_holder{mvcc::Holder::Kind::lagging_watchers};
+  /// Adds the records whose values watchers in `state` get with this change.
+  void add_needed(const mvcc::Store& store, mvcc::Record record, WatcherState state,
+                  std::vector<mvcc::Record>& needed) const;
+  /// Ends the slice, whose last revision is `end`, before the first revision that needs a missing value. Returns its
+  /// new end. If nothing is left, it holds the values of the whole slice.
+  Revision cut_at_missing(const mvcc::Store& store, Revision end, WatcherState state);
+
   // Large revisions, in hub_surveys.cc.
   static Survey survey_of(const mvcc::Store& store, Revision revision);
   void begin_lagging_survey(const mvcc::Store& store, Revision revision);
@@ -186,6 +208,7 @@ class Hub {
 
   const Limits limits_;
   const Duration progress_interval_;
+  mvcc::Holds& holds_;
   Prng jitter_;
   absl::btree_map<RequestId, Stream> streams_;
   RangeIndex index_;
@@ -211,11 +234,12 @@ class Hub {
   std::optional<Survey> lagging_survey_;
   Outboxes outboxes_;
   bool is_paused_ = false;
+  bool awaits_values_ = false;  ///< For live watchers.
   // Rebuilt: index_, lagging_. Of no use between turns: joined_events_, joined_, touched_, compacted_, spare_, slice_,
   // collected_bytes_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
                    watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_,
-                   is_paused_);
+                   is_paused_, awaits_values_);
 };
 
 }  // namespace metastore::watch

@@ -27,19 +27,13 @@ void LargeEvents::seal(const kv::Header& header, Revision current) {
   current_ = current;
 }
 
-Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
-  Response part{stream_, 0, {}};
-  if (bytes_left_ == 0) {
-    bytes_left_ = fragments_[next_fragment_++];
-    part.parts.push_back(
-        encode(header_, current_, {.watch_id = watch_id_, .fragment = next_fragment_ < fragments_.size()}));
-    part.message_bytes = part.size_bytes() + bytes_left_;
-  }
-  std::vector<std::pair<mvcc::Record, mvcc::Record>> events;
+LargeEvents::Events LargeEvents::next_events(const mvcc::Store& store, std::uint64_t bytes_max) const {
+  const std::uint64_t left = bytes_left_ > 0 ? bytes_left_ : fragments_[next_fragment_];
+  Events events;
   std::uint64_t bytes = 0;
-  const auto has_room = [&] { return events.empty() || (bytes < bytes_max && bytes < bytes_left_); };
-  while (has_room()) {
-    Span& span = spans_[next_span_];
+  const auto has_room = [&] { return events.empty() || (bytes < bytes_max && bytes < left); };
+  for (std::size_t i = next_span_; has_room(); ++i) {
+    Span span = spans_[i];
     store.unfreed_history({revision_, span.begin}, [&](mvcc::Record record) {
       ASSERT((record.revision() == mvcc::RevisionPair{revision_, span.begin}));
       const mvcc::Record previous = previous_of(store, record, has_previous_);
@@ -47,13 +41,37 @@ Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
       bytes += event_size(record, previous);
       return ++span.begin < span.end && has_room();
     });
-    if (span.begin == span.end) ++next_span_;
   }
-  ASSERT(bytes <= bytes_left_);
-  bytes_left_ -= bytes;
+  ASSERT(bytes <= left);
+  return events;
+}
+
+std::vector<mvcc::Record> LargeEvents::ahead(const mvcc::Store& store, std::uint64_t bytes_max) const {
+  std::vector<mvcc::Record> records;
+  for (const auto& [record, previous] : next_events(store, bytes_max)) {
+    records.push_back(record);
+    if (previous) records.push_back(previous);
+  }
+  return records;
+}
+
+Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
+  const Events events = next_events(store, bytes_max);
+  Response part{stream_, 0, {}};
+  if (bytes_left_ == 0) {
+    bytes_left_ = fragments_[next_fragment_++];
+    part.parts.push_back(
+        encode(header_, current_, {.watch_id = watch_id_, .fragment = next_fragment_ < fragments_.size()}));
+    part.message_bytes = part.size_bytes() + bytes_left_;
+  }
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    Span& span = spans_[next_span_];
+    if (++span.begin == span.end) ++next_span_;
+  }
   part.parts.push_back(kv::build_message([&](auto& out) {
     for (const auto& [record, previous] : events) write_event(out, record, previous);
   }));
+  bytes_left_ -= part.parts.back().size();
   return part;
 }
 

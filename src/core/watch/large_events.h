@@ -27,8 +27,11 @@ class LargeEvents {
   /// Ends the first pass. All messages get this header.
   void seal(const kv::Header& header, Revision current);
 
-  /// The next part, with about `bytes_max` bytes.   Requires: sealed and not finished. The records are pinned.
+  /// The next part, with about `bytes_max` bytes.   Requires: sealed and not finished. The records are pinned,
+  /// and none of ahead() is missing.
   Response read(const mvcc::Store& store, std::uint64_t bytes_max);
+  /// The records of that part.
+  std::vector<mvcc::Record> ahead(const mvcc::Store& store, std::uint64_t bytes_max) const;
   bool is_finished() const { return next_span_ == spans_.size(); }
 
  private:
@@ -38,6 +41,10 @@ class LargeEvents {
     std::int64_t end = 0;
     METASTORE_FIELDS(begin, end);
   };
+
+  /// Each record with its previous one, if that is sent.
+  using Events = std::vector<std::pair<mvcc::Record, mvcc::Record>>;
+  Events next_events(const mvcc::Store& store, std::uint64_t bytes_max) const;
 
   RequestId stream_;
   std::int64_t watch_id_ = 0;

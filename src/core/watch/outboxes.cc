@@ -3,6 +3,11 @@
 #include "core/base/assert.h"
 
 namespace metastore::watch {
+namespace {
+
+mvcc::Holder holder_of(RequestId stream) { return {mvcc::Holder::Kind::outbox, stream.value()}; }
+
+}  // namespace
 
 void Outboxes::add(LargeEvents events, Revision pinned) {
   Outbox& outbox = outboxes_[events.stream()];
@@ -23,6 +28,7 @@ void Outboxes::add(RequestId stream, Bytes message) {
 void Outboxes::close(RequestId stream) {
   const auto found = outboxes_.find(stream);
   if (found == outboxes_.end()) return;
+  holds_.release(holder_of(stream));
   pins_.erase({found->second.pinned, stream});
   held_bytes_ -= found->second.held_bytes;
   outboxes_.erase(found);
@@ -32,19 +38,33 @@ void Outboxes::make_ready(RequestId stream) {
   if (!std::exchange(outboxes_.at(stream).is_ready, true)) ready_.push_back(stream);
 }
 
+bool Outboxes::has_values(RequestId stream, const LargeEvents& events, const mvcc::Store& store,
+                          std::uint64_t bytes_max) {
+  if (holds_.is_waiting(holder_of(stream))) return false;
+  holds_.release(holder_of(stream));
+  if (!store.values().has_missing()) return true;
+  const std::vector<mvcc::Record> records = events.ahead(store, bytes_max);
+  if (!mvcc::is_any_missing(records)) return true;
+  holds_.hold(holder_of(stream), records);
+  return false;
+}
+
 std::optional<Response> Outboxes::take(const mvcc::Store& store, std::uint64_t bytes_max) {
-  while (!ready_.empty() && !contains(ready_.front())) ready_.pop_front();
-  if (ready_.empty()) return std::nullopt;
-  const RequestId stream = ready_.front();
-  ready_.pop_front();
-  Outbox& outbox = outboxes_.at(stream);
-  outbox.is_ready = false;
-  auto* const events = get_if<LargeEvents>(&outbox.waiting.front());
-  const auto* message = get_if<Bytes>(&outbox.waiting.front());
-  Response part = events != nullptr ? events->read(store, bytes_max) : Response{stream, message->size(), {*message}};
-  if (events == nullptr || events->is_finished()) outbox.waiting.pop_front();
-  if (outbox.waiting.empty()) close(stream);
-  return part;
+  while (!ready_.empty()) {
+    const RequestId stream = ready_.front();
+    ready_.pop_front();
+    if (!contains(stream)) continue;
+    Outbox& outbox = outboxes_.at(stream);
+    outbox.is_ready = false;
+    auto* const events = get_if<LargeEvents>(&outbox.waiting.front());
+    if (events != nullptr && !has_values(stream, *events, store, bytes_max)) continue;
+    const auto* message = get_if<Bytes>(&outbox.waiting.front());
+    Response part = events != nullptr ? events->read(store, bytes_max) : Response{stream, message->size(), {*message}};
+    if (events == nullptr || events->is_finished()) outbox.waiting.pop_front();
+    if (outbox.waiting.empty()) close(stream);
+    return part;
+  }
+  return std::nullopt;
 }
 
 std::vector<RequestId> Outboxes::pinning_before(Revision revision) const {

@@ -20,6 +20,8 @@ namespace metastore::watch {
 
 class Outboxes {
  public:
+  explicit Outboxes(mvcc::Holds& holds) : holds_(holds) {}
+
   bool contains(RequestId stream) const { return outboxes_.contains(stream); }
   /// Requires: all events in one outbox have the same `pinned`.
   void add(LargeEvents events, Revision pinned);
@@ -31,6 +33,7 @@ class Outboxes {
   void make_ready(RequestId stream);
   bool has_ready() const { return !ready_.empty(); }
   /// The next part for the stream whose turn it is. That stream is no longer ready. None if no stream is.
+  /// A stream whose next values are missing holds them, and is not ready either.
   std::optional<Response> take(const mvcc::Store& store, std::uint64_t bytes_max);
 
   Revision pinned() const { return pins_.empty() ? mvcc::unpinned : pins_.begin()->first; }
@@ -47,6 +50,10 @@ class Outboxes {
     METASTORE_FIELDS(pinned, waiting, held_bytes, is_ready);
   };
 
+  /// Returns false if it must wait for values.
+  bool has_values(RequestId stream, const LargeEvents& events, const mvcc::Store& store, std::uint64_t bytes_max);
+
+  mvcc::Holds& holds_;
   std::map<RequestId, Outbox> outboxes_;
   absl::btree_set<std::pair<Revision, RequestId>> pins_;
   std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have been closed meanwhile.

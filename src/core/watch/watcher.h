@@ -73,8 +73,8 @@ template <typename Out>
 void write_event(Out& out, mvcc::Record record, mvcc::Record previous) {
   out.message(11, [&] {
     out.varint(1, record.tombstone());  // DELETE is 1.
-    out.part(2, record.encoded());
-    if (previous) out.part(3, previous.encoded());
+    kv::write_record(out, 2, record);
+    if (previous) kv::write_record(out, 3, previous);
   });
 }
 std::uint64_t event_size(mvcc::Record record, mvcc::Record previous);

@@ -51,11 +51,13 @@ StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) 
 
 StorageResult<backup::Database> load(const std::string& path, backup::HashCheck check, std::uint64_t bump,
                                      ProgressLines& progress) {
-  const auto file = open_source(path);
+  auto file = open_source(path);
   if (!file) return file.error();
   auto reader = backup::open_snapshot(*file.value(), path, check, &progress);
   if (!reader) return reader.error();
-  return backup::load_database(std::move(reader).value(), bump);
+  StorageResult<backup::Database> database = backup::load_database(std::move(reader).value(), bump, {.has_disk = true});
+  if (database) database.value().file = std::move(file).value();
+  return database;
 }
 
 /// The directories to write must be missing or empty. A mount point has lost+found.
@@ -109,7 +111,8 @@ StorageResult<std::string> write_member(const backup::Database& database, const 
   if (const auto moved = files.value()->keep_log_in(configuration.wal_dir); !moved) return moved.error();
   storage::EnginesLmdb engines(*files.value(), configuration.data_dir,
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
-  const StorageStatus status = backup::restore(*database.state, restored, *files.value(), engines, &progress);
+  const StorageStatus status =
+      backup::restore(*database.state, database.values.get(), restored, *files.value(), engines, &progress);
   if (!status) return status.error();
   if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
   return summary_of(database) + "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name +

@@ -78,22 +78,29 @@ StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const Confi
   return read;
 }
 
-StorageResult<backup::StoppedMember> read_for_snapshot(const Configuration& member, ProgressLines& progress) {
+/// The directory stays locked as long as `files` lives.
+StorageResult<backup::StoppedMember> read_for_snapshot(const Configuration& member, std::unique_ptr<PosixFiles>& files,
+                                                       ProgressLines& progress) {
   const AsOwner owner(member.data_dir);
-  const auto files = open_stopped(member);
-  if (!files) return files.error();
-  if (const StorageStatus status = backup::finish_swap(*files.value()); !status) return status.error();
-  if (backup::belongs_to_etcd(*files.value())) {
+  auto opened = open_stopped(member);
+  if (!opened) return opened.error();
+  files = std::move(opened).value();
+  if (const StorageStatus status = backup::finish_swap(*files); !status) return status.error();
+  if (backup::belongs_to_etcd(*files)) {
     return StorageError{member.data_dir + " is a data directory of etcd; copy its " +
                         std::string(storage::etcd_database)};
   }
-  return read_stopped(*files.value(), member, progress);
+  return read_stopped(*files, member, progress);
 }
 
-StorageStatus write_snapshot(const Image& image, port::Files& files, const std::string& name, ProgressLines& progress) {
+StorageStatus write_snapshot(const backup::StoppedMember& member, port::Files& files, const std::string& name,
+                             ProgressLines& progress) {
   const auto file = files.open(name, port::OpenMode::create);
   if (!file) return file.error();
-  if (const StorageStatus status = backup::write_database(image, {}, *file.value(), &progress); !status) return status;
+  if (const StorageStatus status =
+          backup::write_database(member.image, member.engine.get(), {}, *file.value(), &progress);
+      !status)
+    return status;
   if (const StorageStatus status = backup::append_hash(*file.value(), &progress); !status) return status;
   return file.value()->sync();
 }
@@ -136,16 +143,17 @@ StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines&
   const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
   if (!directory) return directory.error();
   port::Files& files = *directory.value();
-  auto member = read_for_snapshot(command.member, progress);
+  std::unique_ptr<PosixFiles> data;
+  auto member = read_for_snapshot(command.member, data, progress);
   if (!member) return member.error();
   // The cluster may have acknowledged entries before this member learned of their commit.
-  backup::apply_tail(member.value());
+  if (const StorageStatus status = backup::apply_tail(member.value()); !status) return status.error();
   const Image& image = member.value().image;
 
   // As with etcdctl, the file gets its name when it is complete.
   const std::string part = name + ".part";
   StorageStatus status = files.exists(part) ? files.remove(part) : Done{};
-  if (status) status = write_snapshot(image, files, part, progress);
+  if (status) status = write_snapshot(member.value(), files, part, progress);
   if (status) status = files.rename(part, name);
   if (status) status = files.sync_directory("");
   if (!status) {

@@ -260,6 +260,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   limits.compact_records_a_step = flags.compaction_batch_limit;
   limits.wal_files_kept = flags.max_wals;
   if (flags.quota_backend_bytes > 0) limits.pinned_bytes_max = static_cast<std::uint64_t>(flags.quota_backend_bytes);
+  if (flags.value_cache_bytes != 0) limits.value_cache_bytes = flags.value_cache_bytes;
   if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
@@ -371,7 +372,6 @@ Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::
   config.pre_vote = flags.pre_vote;
   config.strict_reconfig_check = flags.strict_reconfig_check;
   config.max_learners = flags.max_learners;
-  config.erases_wait = flags.engine == "lmdb" && flags.trace_size > 0;
   // As in etcd, 0 means the default, and an interval that is too short is raised.
   if (flags.quota_backend_bytes != 0) config.quota_bytes = flags.quota_backend_bytes;
   if (flags.backend_batch_interval != Duration()) config.checkpoint_interval = flags.backend_batch_interval;

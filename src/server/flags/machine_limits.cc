@@ -17,6 +17,7 @@ constexpr MemoryShare memory_shares[] = {
     {&Limits::watchers_bytes_max, 1, 8, 64 << 20},   {&Limits::lock_calls_bytes_max, 1, 16, 64 << 20},
     {&Limits::admission_bytes_max, 1, 32, 16 << 20}, {&Limits::proposals_pending_max, 2'048, 8, 20'000},
     {&Limits::reads_pending_max, 2'048, 8, 20'000},  {&Limits::tokens_max, 256, 32, 100'000},
+    {&Limits::value_cache_bytes, 1, 4, 16 << 20},    {&Limits::held_values_bytes_max, 1, 4, 64 << 20},
 };
 
 }  // namespace

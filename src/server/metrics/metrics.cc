@@ -303,6 +303,14 @@ void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
 }
 
+void write_values(MetricsPage& page, const ReplicaMetrics& replica, const Limits& limits) {
+  page.gauge("metastore_value_cache_bytes", "Large values in memory.").sample(replica.cached_bytes);
+  page.gauge("metastore_value_cache_limit_bytes", "The value of --value-cache-bytes.").sample(limits.value_cache_bytes);
+  page.gauge("metastore_values_on_disk_bytes", "Large values that are only on disk.").sample(replica.missing_bytes);
+  page.counter("metastore_values_fetched_bytes_total", "Large values that were read from disk.")
+      .sample(replica.fetched_bytes);
+}
+
 void write_limits(MetricsPage& page, const LimitLog& limits) {
   page.counter("metastore_limit_reached_total", "Calls and connections that a limit has refused or ended.");
   for (const auto& [limit, count] : limits.counts()) page.sample(count.total, {{"limit", limit}});
@@ -336,6 +344,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
+  write_values(page, sources.replica.metrics(), sources.replica.config().limits);
   write_recorder(page, sources.recorded);
   write_limits(page, sources.limits);
   write_pages(page, sources.pages);

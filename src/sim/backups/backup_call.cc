@@ -51,14 +51,15 @@ std::string BackupCall::judge_file() {
   const auto file = files.open("file", port::OpenMode::read);
   auto reader = backup::open_snapshot(*file.value(), "the file", backup::HashCheck::required, nullptr);
   if (!reader) return reader.error().message;
-  const auto database = backup::load_database(std::move(reader).value(), 0);
+  const auto database =
+      backup::load_database(std::move(reader).value(), 0, {stage_.plan.limits.small_value_bytes, true});
   if (!database) return database.error().message;
   if (database.value().applied < applied_when_asked_) return "the file lacks entries that its member had applied";
   const mvcc::Store& store = database.value().state->store();
   if (store.freed_bytes() + store.unfreed_bytes() > 0) return "the file has records that a compaction has removed";
   const auto expected = stage_.judge.backed_up().find(database.value().applied);
   if (expected == stage_.judge.backed_up().end()) return "no backup began at the file's entry";
-  return judge_restored_cluster(*database.value().state, expected->second, stage_.plan.seed + ++restored_);
+  return judge_restored_cluster(database.value(), expected->second, stage_.plan.seed + ++restored_);
 }
 
 }  // namespace metastore::sim

@@ -12,8 +12,9 @@ namespace metastore::sim {
 
 struct Fingerprint {
   Fingerprint(const mvcc::Store& store, std::uint64_t state_) : state(state_), bytes(store.encoded_bytes()) {
-    const auto add = [this](mvcc::Record record) {
-      records = crc32c_extend(records ^ static_cast<std::uint32_t>(record.revision().sub), record.encoded());
+    const auto add = [&](mvcc::Record record) {
+      records =
+          crc32c_extend(records ^ static_cast<std::uint32_t>(record.revision().sub), store.values().recall(record));
       return true;
     };
     store.range(mvcc::KeyRange::all(), store.compact_revision(), add);

@@ -28,9 +28,10 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
       : number(number_), files(Prng(seed, "disk")), loop(world, Prng(seed, "loop")), network(all.at(number)) {}
 
   /// The power fails afterwards, because a restore must be durable when it returns.
-  port::StorageStatus restore(const kv::Applier& state, const std::vector<Member>& members) {
+  port::StorageStatus restore(const backup::Database& database, const std::vector<Member>& members) {
     port::StorageStatus status =
-        backup::restore(state, {number, {member_id(number), ClusterId(1)}, members}, files, engines, nullptr);
+        backup::restore(*database.state, database.values.get(), {number, {member_id(number), ClusterId(1)}, members},
+                        files, engines, nullptr);
     if (files.powered()) files.power_off();
     files.power_on();
     return status;
@@ -42,15 +43,16 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
     };
     server::MemberOptions options;
     options.config.name = "restored " + std::to_string(number);
+    options.config.keeps_copies = true;
     options.config.limits.wal_segment_bytes = 4'096;
     options.peer_addresses = {{"127.0.0.1", peer_port(number)}};
-    auto booted =
-        server::LocalMember::boot(options, {.loop = loop,
-                                            .storage = server::StoragePorts{files, engines, worker(), worker()},
-                                            .crypto = {crypto},
-                                            .network = *network,
-                                            .logger = *this,
-                                            .supervisor = *this});
+    auto booted = server::LocalMember::boot(
+        options, {.loop = loop,
+                  .storage = server::StoragePorts{files, engines, worker(), worker(), worker(), worker()},
+                  .crypto = {crypto},
+                  .network = *network,
+                  .logger = *this,
+                  .supervisor = *this});
     if (booted) {
       member = std::move(booted).value();
     } else {
@@ -84,7 +86,7 @@ bool is_empty_refused_or_complete(RestoredMachine& machine, const Fingerprint& e
 
 }  // namespace
 
-std::string judge_restored_cluster(const kv::Applier& state, const Fingerprint& expected, std::uint64_t seed) {
+std::string judge_restored_cluster(const backup::Database& database, const Fingerprint& expected, std::uint64_t seed) {
   Prng prng(seed, "restored cluster");
   std::vector<Member> members(prng.chance(1, 2) ? 1 : 3);
   for (std::uint64_t number = 1; number <= members.size(); ++number) {
@@ -94,13 +96,13 @@ std::string judge_restored_cluster(const kv::Applier& state, const Fingerprint& 
   NetworkSim network(world, Prng(seed, "network"), {}, {.delay_min = restored_latency, .delay_max = restored_latency});
   std::deque<RestoredMachine> machines;
   for (std::uint64_t number = 1; number <= members.size(); ++number) {
-    const auto restored = machines.emplace_back(world, network, number, prng.next()).restore(state, members);
+    const auto restored = machines.emplace_back(world, network, number, prng.next()).restore(database, members);
     if (!restored) return "the restore fails: " + restored.error().message;
   }
 
   RestoredMachine interrupted(world, network, 1, prng.next());
   interrupted.files.power_off_at(1 + prng.below(machines.front().files.operations()));
-  if (interrupted.restore(state, members).ok()) return "a restore succeeds without power";
+  if (interrupted.restore(database, members).ok()) return "a restore succeeds without power";
   if (!is_empty_refused_or_complete(interrupted, expected)) return "a member opens an interrupted restore";
 
   for (RestoredMachine& machine : machines) machine.boot(world);

@@ -6,13 +6,13 @@
 #include <cstdint>
 #include <string>
 
-#include "core/kv/applier.h"
+#include "backup/etcd_database.h"
 #include "sim/backups/fingerprint.h"
 
 namespace metastore::sim {
 
 /// Returns what is wrong, or "" if all members commit entries and have the state `expected`.
-std::string judge_restored_cluster(const kv::Applier& state, const Fingerprint& expected, std::uint64_t seed);
+std::string judge_restored_cluster(const backup::Database& database, const Fingerprint& expected, std::uint64_t seed);
 
 }  // namespace metastore::sim
 

@@ -51,9 +51,12 @@ void KeyQuestion::see(const Scene& scene) {
   const mvcc::Record older = is_first && keys_.is_single() ? store.get(keys_.key, Revision(revision)) : mvcc::Record();
   if (older && window_.contains(scene.at.wall)) {
     facts_.push_back({scene.at.wall, scene.name, "older",
-                      "the recording begins with " + shown(older.key()) + "=" + shown(older.value(), 64) +
-                          " of revision " + std::to_string(older.mod_revision().value())});
-    facts_.back().fields.number("revision", older.mod_revision().value()).text("value", older.value());
+                      "the recording begins with " + shown(older.key()) + "=" +
+                          shown(store.values().recall_value(older), 64) + " of revision " +
+                          std::to_string(older.mod_revision().value())});
+    facts_.back()
+        .fields.number("revision", older.mod_revision().value())
+        .text("value", store.values().recall_value(older));
   }
   for (const Dialogue::Applied& one : applied) on_applied(scene, one);
   for (const Dialogue::Line& line : scene.dialogue->lines()) {

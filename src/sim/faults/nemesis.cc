@@ -335,7 +335,8 @@ void Nemesis::strike() {
     case Fault::sync_error:
       return decide(BreakDisk{number_, DiskFault::sync_error, draw_operation()});
     case Fault::write_error:
-      return decide(BreakDisk{number_, DiskFault::write_error, draw_operation()});
+      return decide(BreakDisk{number_, oddities_.chance(1, 4) ? DiskFault::read_error : DiskFault::write_error,
+                              draw_operation()});
     case Fault::disk_full:
       return decide(BreakDisk{number_, DiskFault::full, draw_operation()});
     case Fault::power_now:

@@ -8,6 +8,7 @@ void AnswerJudge::on_booted() {
   calls_.clear();
   unfinished_.clear();
   is_backed_up_ = false;
+  fetches_ = 0;
   freed_bytes_ = subject_.replica().store().freed_bytes();
 }
 
@@ -24,6 +25,10 @@ void AnswerJudge::on_input(const Input& input) {
   }
   if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) is_backed_up_ = backlog->is_on;
   if (holds_alternative<ImageInstalled>(input.event)) has_installed_ = true;
+  if (holds_alternative<Fetched>(input.event)) {
+    --fetches_;
+    ++fetched_;
+  }
 }
 
 void AnswerJudge::on_turn(const Effects& effects) {
@@ -33,8 +38,10 @@ void AnswerJudge::on_turn(const Effects& effects) {
     const auto* error = get_if<ErrorCode>(&reply.result);
     if (error != nullptr && *error == ErrorCode::reply_lost) on_end(reply.id, *error);
   }
+  fetches_ += effects.fetches.size();
   for (const RequestId id : unfinished_) {
-    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && effects.wake_at >= subject_.loop->now() + quiet_period) {
+    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && fetches_ == 0 &&
+        effects.wake_at >= subject_.loop->now() + quiet_period) {
       fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
@@ -84,6 +91,7 @@ void AnswerJudge::fail(RequestId id, const std::string& what) {
 void AnswerJudge::count(Counts& counts) const {
   counts.add("judged: whole answers, replies in parts", replies_in_parts_);
   counts.add("judged: whole answers, revisions in parts", events_in_parts_);
+  counts.add("mark: fetches of values", fetched_);
   counts.add("judged: whole answers, given up for what they pin", given_up_);
 }
 

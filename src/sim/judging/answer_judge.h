@@ -1,6 +1,6 @@
 // The oracle "whole answers": a client that keeps reading gets its whole answer. A message that has begun is continued
-// as soon as the client has read what was sent. It is given up only if its call ends, if a snapshot replaces the store,
-// or if compactions have released more than pinned_bytes_max that is not freed.
+// as soon as the client has read what was sent, and the disk has returned its values. It is given up only if its call
+// ends, if a snapshot replaces the store, or if compactions have released more than pinned_bytes_max that is not freed.
 #ifndef METASTORE_SIM_JUDGING_ANSWER_JUDGE_H_
 #define METASTORE_SIM_JUDGING_ANSWER_JUDGE_H_
 
@@ -45,6 +45,8 @@ class AnswerJudge {
   std::uint64_t replies_in_parts_ = 0;
   std::uint64_t events_in_parts_ = 0;
   std::uint64_t given_up_ = 0;
+  std::uint64_t fetches_ = 0;  ///< Under way.
+  std::uint64_t fetched_ = 0;
   bool is_backed_up_ = false;  ///< The member was told to send no large answers.
 };
 

@@ -19,9 +19,9 @@ constexpr std::string_view auto_compaction_fact = "starting auto compaction";
 
 Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
   Survey survey{.invoked = now, .kvs = {}};
-  store.range(mvcc::KeyRange::all(), revision, [&survey](mvcc::Record record) {
+  store.range(mvcc::KeyRange::all(), revision, [&](mvcc::Record record) {
     survey.kvs.push_back({.key = std::string(record.key()),
-                          .value = std::string(record.value()),
+                          .value = std::string(store.values().recall_value(record)),
                           .create_revision = record.create_revision().value(),
                           .mod_revision = record.mod_revision().value(),
                           .version = record.version(),

@@ -12,6 +12,9 @@ void ServiceJudge::on_input(const Input& input) {
     service.on_delay(now);
   }
   if (const auto* written = get_if<LogWritten>(&input.event)) hear_of_disk(written->id);
+  if (const auto* fetched = get_if<Fetched>(&input.event)) {
+    if (now - fetching_.extract(fetched->id).mapped() > slow_write(subject_.plan)) service.on_delay(now);
+  }
   if (const auto* connected = get_if<PeerConnected>(&input.event)) service.on_connection(now, connected->peer);
   if (const auto* refused = get_if<PeerUnreachable>(&input.event)) service.on_connection(now, refused->peer);
   if (const auto* lost = get_if<PeerLost>(&input.event)) service.on_connection(now, lost->peer);
@@ -33,6 +36,7 @@ void ServiceJudge::on_turn(const ReplicaStatus& status, const Effects& effects) 
     const auto is_change = [](const raft::Entry& entry) { return entry.type == raft::EntryType::conf_change; };
     if (std::any_of(write.append.begin(), write.append.end(), is_change)) service.on_delay(now);
   }
+  for (const mvcc::Fetch& fetch : effects.fetches) fetching_[fetch.id] = now;
   for (const Envelope& envelope : effects.messages) {
     const auto* vote = get_if<raft::VoteReply>(&envelope.message);
     // The candidate tries again after an election timeout.
@@ -69,13 +73,16 @@ void ServiceJudge::on_stopping(bool has_power) {
     service.on_fault(subject_.world.now());
   }
   unwritten_.clear();
+  fetching_.clear();
   is_installing_ = serves_ = has_resigned_ = false;
 }
 
 RunningMember ServiceJudge::running_member() const {
   const raft::Raft& raft = subject_.replica().raft();
-  const bool is_slow =
-      !unwritten_.empty() && subject_.world.now() - unwritten_.front().second > slow_write(subject_.plan);
+  const auto is_late = [this](const auto& job) {
+    return subject_.world.now() - job.second > slow_write(subject_.plan);
+  };
+  const bool is_slow = (!unwritten_.empty() && is_late(unwritten_.front())) || std::ranges::any_of(fetching_, is_late);
   const std::vector<raft::PeerStatus> peers = subject_.replica().peers();
   // A peer that needs a snapshot acknowledges no entries until it has installed it. If a successor has acknowledged no
   // entry of this term, those sent to it may be lost. They are sent again after an election timeout.

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <utility>
 
 #include "sim/judge.h"
@@ -37,12 +38,13 @@ class ServiceJudge {
   Judge& judge_;
   /// Log writes that are not durable yet, with their start times.
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
-  std::uint64_t overflowed_ = 0;    ///< Messages to peers that were dropped because a queue was full.
-  std::uint64_t connections_ = 0;   ///< To peers, as often as one was made.
-  bool is_installing_ = false;      ///< Its log starts at the mark of a snapshot that is not installed yet.
-  MemberId leader_;                 ///< That it followed at its last turn.
-  bool serves_ = false;             ///< is_serving(), at its last turn.
-  bool has_resigned_ = false;       ///< It served as leader, and gave that up for another member.
+  std::map<std::uint64_t, Instant> fetching_;  ///< When each fetch under way began.
+  std::uint64_t overflowed_ = 0;               ///< Messages to peers that were dropped because a queue was full.
+  std::uint64_t connections_ = 0;              ///< To peers, as often as one was made.
+  bool is_installing_ = false;                 ///< Its log starts at the mark of a snapshot that is not installed yet.
+  MemberId leader_;                            ///< That it followed at its last turn.
+  bool serves_ = false;                        ///< is_serving(), at its last turn.
+  bool has_resigned_ = false;                  ///< It served as leader, and gave that up for another member.
   std::pair<Term, bool> unserved_;  ///< The last term that it led without serving, and whether it was handing over.
   LogIndex last_before_;            ///< The end of its log when that began.
   std::uint64_t caught_up_ = 0;     ///< The followers' match indexes up to that end, added up.

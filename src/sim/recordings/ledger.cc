@@ -70,7 +70,7 @@ void Ledger::adopt(const Replica& replica, const Stamp& at) {
   news.erase(news.lower_bound(compacted_), news.end());
   model_ = Model(store.current_revision().value());
   for (const auto& [place, record] : records_by_revision(store, store.compact_revision())) {
-    Model::Change change = change_of(record.tombstone(), record.encoded());
+    Model::Change change = change_of(record.tombstone(), store.values().recall(record));
     model_.restore(change);
     if (place.main.value() >= compacted_) news[place.main.value()].push_back(std::move(change));
   }

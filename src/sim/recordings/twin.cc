@@ -52,9 +52,11 @@ std::string Twin::load(const Replica& original, const Stamp& at) {
   ++loads_;
   // Ever more rarely, because a load takes longer as the state grows.
   loads_at_ = turns_ + prng_.below(200 + turns_);
-  recorder::AnchorLoader loader(recorder::head_of(original));
+  const recorder::Block anchor = recorder::BlockWriter().anchor(original);
+  const recorder::LogEntries log;
+  recorder::AnchorLoader loader(recorder::head_of(original), anchor, log);
   if (const auto status = recorder::visit_records(original.store(), loader); !status) return status.error().message;
-  auto loaded = loader.load(recorder::BlockWriter().anchor(original), {});
+  auto loaded = loader.load();
   if (!loaded) return "a saved state cannot be loaded: " + loaded.error();
   replica_ = std::move(loaded).value();
   replica_->check_invariants();

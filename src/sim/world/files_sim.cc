@@ -253,6 +253,7 @@ bool FilesSim::breaks(DiskFault fault, std::string_view path) {
     if (fault == DiskFault::sync_error) ++fault_counts_.sync_errors;
     if (fault == DiskFault::write_error) ++fault_counts_.write_errors;
     if (fault == DiskFault::full) ++fault_counts_.full;
+    if (fault == DiskFault::read_error) ++fault_counts_.read_errors;
   }
   if (fault != DiskFault::full) fault_ = DiskFault::none;
   return true;

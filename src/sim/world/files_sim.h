@@ -26,6 +26,7 @@ enum class DiskFault : std::uint8_t {
   sync_error,   ///< One call of sync fails, for a file or a directory.
   write_error,  ///< One call that changes something fails after doing a part of it.
   full,         ///< No file can grow any more.
+  read_error,   ///< One fetch of values fails, or returns other bytes.
 };
 
 /// How often a disk has failed. A kind of fault that stays at zero was not tested.
@@ -33,6 +34,7 @@ struct DiskFaultCounts {
   std::uint64_t sync_errors = 0;
   std::uint64_t write_errors = 0;
   std::uint64_t full = 0;
+  std::uint64_t read_errors = 0;
 };
 
 class FilesSim final : public port::Files {
@@ -75,6 +77,8 @@ class FilesSim final : public port::Files {
   bool has_retried() const { return has_retried_; }
   /// Makes the next calls succeed and cancels any ordered failure.
   void repair();
+  /// Whether this fetch goes wrong.
+  bool breaks_read(std::string_view reader) { return breaks(DiskFault::read_error, reader); }
   const DiskFaultCounts& fault_counts() const { return fault_counts_; }
 
   /// The paths of all files, sorted.

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "storage/lmdb/environment_lmdb.h"
+#include "storage/lmdb/leaves_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
 #include "storage/remedy_posix.h"
 
@@ -33,6 +34,7 @@ constexpr std::string_view trusted = "trusted";
 
 struct NoVisitor final : port::RowVisitor {
   StorageStatus row(BytesView, BytesView) override { return Done{}; }
+  bool wants_outlines() const override { return true; }
 };
 
 [[noreturn]] void die_by_assertion(MDB_env*, const char* text) {
@@ -89,12 +91,9 @@ constexpr std::uint64_t pages_before = 2;
 class PageCheck {
  public:
   PageCheck(const Environment& environment, const Transaction& transaction)
-      : path_(environment.path()), transaction_(transaction) {
+      : environment_(environment), transaction_(transaction) {
     MDB_envinfo info{};
     ::mdb_env_info(environment.get(), &info);
-    MDB_stat status{};
-    ::mdb_env_stat(environment.get(), &status);
-    page_bytes_ = status.ms_psize;
     free_.resize(info.me_last_pgno + 1);
   }
 
@@ -117,7 +116,7 @@ class PageCheck {
   StorageStatus check_table(MDB_dbi table) {
     if (table == TableHandles::absent) return Done{};
     return walk(table, [this](const MDB_val& key, const MDB_val& item) {
-      return is_used(key.mv_data) && is_used(item.mv_data);
+      return is_used(key, key.mv_data) && is_used(key, item.mv_data);
     });
   }
 
@@ -125,14 +124,15 @@ class PageCheck {
   template <typename Visit>
   StorageStatus walk(MDB_dbi table, Visit visit) {
     Cursor cursor;
-    if (const int code = cursor.open(transaction_, table); code != 0) return failed("read", path_, code);
+    if (const int code = cursor.open(transaction_, table); code != 0) return failed("read", environment_.path(), code);
     MDB_val key{};
     MDB_val item{};
     int code = 0;
     while ((code = cursor.next(key, item)) == 0) {
-      if (!visit(key, item)) return damaged(path_, "its list of free pages contradicts itself or its rows");
+      if (!visit(key, item))
+        return damaged(environment_.path(), "its list of free pages contradicts itself or its rows");
     }
-    if (code != MDB_NOTFOUND) return failed("read", path_, code);
+    if (code != MDB_NOTFOUND) return failed("read", environment_.path(), code);
     return Done{};
   }
 
@@ -142,17 +142,13 @@ class PageCheck {
     return value;
   }
 
-  /// A page begins with its own number.
-  bool is_used(const void* place) const {
-    const std::uintptr_t address = reinterpret_cast<std::uintptr_t>(place);
-    std::uint64_t page = 0;
-    std::memcpy(&page, reinterpret_cast<const void*>(address - address % page_bytes_), sizeof page);
+  bool is_used(const MDB_val& key, const void* place) const {
+    const std::uint64_t page = environment_.offset_of(key, place) / environment_.page_bytes();
     return page >= pages_before && page < free_.size() && !free_[page];
   }
 
-  const std::string& path_;
+  const Environment& environment_;
   const Transaction& transaction_;
-  std::uint64_t page_bytes_ = 0;
   std::vector<bool> free_;
 };
 
@@ -169,6 +165,7 @@ StorageStatus check_pages(const Environment& environment, const Transaction& tra
 }  // namespace
 
 StorageStatus check(const std::string& path) {
+  read_leaves_ahead(path);
   StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path, checked_map_bytes);
   if (!environment) return environment.error();
   ::mdb_env_set_assert(environment.value()->get(), die_by_assertion);
@@ -180,7 +177,7 @@ StorageStatus check(const std::string& path) {
   Rows rows(*environment.value(), transaction, handles);
   const StorageResult<Summary> format = rows.format();
   if (!format) return format.error();
-  Summary found;
+  Summary found{.has_outlines = format.value().has_outlines};
   NoVisitor visitor;
   for (const Table table : tables) {
     if (const StorageStatus status = rows.read(table, found, format.value(), visitor); !status) return status;

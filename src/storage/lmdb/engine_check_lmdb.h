@@ -1,7 +1,7 @@
 // Checks whether an LMDB file can be trusted. LMDB's pages have no checksums: on a damaged file LMDB crashes with
 // SIGBUS, SIGSEGV or an assertion, or returns wrong data. So before the member opens the file, a forked child reads
 // every row and compares the result with the format row. If the child crashes, the result is a typed error. The check
-// changes nothing.
+// reads only the outlines of large records, and changes nothing.
 #ifndef METASTORE_STORAGE_LMDB_ENGINE_CHECK_LMDB_H_
 #define METASTORE_STORAGE_LMDB_ENGINE_CHECK_LMDB_H_
 
@@ -11,7 +11,7 @@
 
 namespace metastore::storage {
 
-/// Reads the whole file in this process, which may crash.
+/// Reads the file in this process, which may crash.
 port::StorageStatus check(const std::string& path);
 /// The same in a forked child.
 port::StorageStatus check_in_child(const std::string& path);

@@ -10,7 +10,9 @@
 #include "core/base/assert.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/environment_lmdb.h"
+#include "storage/lmdb/readers_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
+#include "storage/lmdb/writer_lmdb.h"
 #include "storage/schema.h"
 #include "storage/stopwatch_posix.h"
 
@@ -35,122 +37,25 @@ std::uint64_t size_of(const std::string& path) {
   return ::stat(path.c_str(), &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
 }
 
-struct Opened {
-  std::unique_ptr<Environment> environment;
-  TableHandles handles{};
-};
-
-/// The changes of one transaction.
-class Writer {
+/// Collects the rows of a table from a key on, until they have a given size.
+class Slice final : public port::RowVisitor {
  public:
-  Writer(const Opened& opened, const Summary& summary)
-      : environment_(*opened.environment), handles_(opened.handles), summary_(summary) {}
+  Slice(Table table, std::string& next_key, std::uint64_t bytes) : table_(table), next_key_(next_key), bytes_(bytes) {}
 
-  int write(BytesView rows) {
-    if (const int code = transaction_.begin(environment_, 0); code != 0) return code;
-    RowReader reader(rows);
-    while (const std::optional<Row> row = reader.next()) {
-      ASSERT(!row->key.empty() && row->key.size() <= row_key_bytes_max);
-      if (const int code = row->value ? put(row->table, row->key, *row->value) : erase(row->table, row->key);
-          code != 0) {
-        return code;
-      }
-    }
-    const std::string format = encode_format(summary_);
-    MDB_val key = to_value(format_name);
-    MDB_val item = to_value(format);
-    if (const int code = ::mdb_put(transaction_.get(), handles_.format, &key, &item, 0); code != 0) return code;
-    return transaction_.commit();
+  StorageStatus row(BytesView key, BytesView value) override {
+    rows.put(table_, key, value);
+    next_key_.assign(key) += '\0';
+    return Done{};
   }
+  BytesView first_key() const override { return next_key_; }
+  bool wants_more() const override { return rows.size() < bytes_; }
 
-  const Summary& summary() const { return summary_; }
+  RowWriter rows;
 
  private:
-  /// A table's largest key, or an upper bound of it.
-  struct Last {
-    bool known = false;
-    std::string key;
-  };
-
-  /// Reserves an item of `size` bytes under `key`. If `key` is larger than `last`, it must be new.
-  int reserve(MDB_dbi table, Last& last, BytesView key, std::size_t size, char*& out) {
-    const bool is_new = key > last.key;
-    MDB_val name = to_value(key);
-    MDB_val item{size, nullptr};
-    const unsigned flags = MDB_RESERVE | (is_new ? MDB_APPEND : 0U);
-    if (const int code = ::mdb_put(transaction_.get(), table, &name, &item, flags); code != 0) return code;
-    if (is_new) last.key = key;
-    out = static_cast<char*>(item.mv_data);
-    return 0;
-  }
-
-  int find_last(MDB_dbi table, Last& last) {
-    if (last.known) return 0;
-    Cursor cursor;
-    if (const int code = cursor.open(transaction_, table); code != 0) return code;
-    MDB_val key{};
-    MDB_val item{};
-    const int code = cursor.last(key, item);
-    if (code != 0 && code != MDB_NOTFOUND) return code;
-    if (code == 0) last.key = to_view(key);
-    last.known = true;
-    return 0;
-  }
-
-  int put(Table table, BytesView key, BytesView value) {
-    Last& last = last_[static_cast<std::size_t>(table)];
-    if (const int code = find_last(handles_.of(table), last); code != 0) return code;
-    if (key <= last.key) {
-      if (const int code = erase(table, key); code != 0) return code;
-    }
-    char* out = nullptr;
-    const std::size_t size = head_size(value.size());
-    if (const int code = reserve(handles_.of(table), last, key, size, out); code != 0) return code;
-    summary_.add(write_head(table, key, value, out));
-    const std::size_t count = part_count(value.size());
-    if (count == 0) return 0;
-    if (const int code = find_last(handles_.parts, last_part_); code != 0) return code;
-    for (std::size_t number = 0; number < count; ++number) {
-      const std::string name = part_key(table, key, number);
-      const BytesView part = part_of(value, number);
-      const std::size_t part_size = part.size() + part_header_bytes;
-      if (const int code = reserve(handles_.parts, last_part_, name, part_size, out); code != 0) return code;
-      summary_.add(write_part(name, part, out));
-    }
-    return 0;
-  }
-
-  int erase(Table table, BytesView key) {
-    MDB_val name = to_value(key);
-    MDB_val item{};
-    int code = ::mdb_get(transaction_.get(), handles_.of(table), &name, &item);
-    if (code == MDB_NOTFOUND) return 0;
-    if (code != 0) return code;
-    // Its checksum is subtracted from the sum, so it must be correct.
-    const Result<Head, std::string_view> head = read_head(table, key, to_view(item));
-    if (!head) return MDB_CORRUPTED;
-    summary_.remove(head.value().crc);
-    const std::size_t count = part_count(head.value().value_size);
-    if (code = ::mdb_del(transaction_.get(), handles_.of(table), &name, nullptr); code != 0) return code;
-    for (std::size_t number = 0; number < count; ++number) {
-      const std::string part_name = part_key(table, key, number);
-      name = to_value(part_name);
-      code = ::mdb_get(transaction_.get(), handles_.parts, &name, &item);
-      if (code != 0) return code == MDB_NOTFOUND ? MDB_CORRUPTED : code;
-      const Result<Part, std::string_view> part = read_part(part_name, to_view(item));
-      if (!part) return MDB_CORRUPTED;
-      summary_.remove(part.value().crc);
-      if (code = ::mdb_del(transaction_.get(), handles_.parts, &name, nullptr); code != 0) return code;
-    }
-    return 0;
-  }
-
-  const Environment& environment_;
-  const TableHandles& handles_;
-  Summary summary_;
-  Transaction transaction_;
-  std::array<Last, tables.size()> last_;
-  Last last_part_;
+  const Table table_;
+  std::string& next_key_;
+  const std::uint64_t bytes_;
 };
 
 class EngineLmdb final : public port::Engine {
@@ -183,32 +88,31 @@ class EngineLmdb final : public port::Engine {
     const StorageResult<Summary> summary = rows(opened.value(), transaction).format();
     if (!summary) return summary.error();
     summary_ = summary.value();
-    return Done{};
+    return readers_.open(path_, map_bytes_);
   }
 
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
-    const StorageResult<Opened> opened = open();
-    if (!opened) return opened.error();
-    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
-    int code = write(opened.value(), checkpoint);
-    while (code == MDB_MAP_FULL && map_bytes_ < options_.file_bytes_max) {
-      // The transaction was aborted, so it has changed nothing.
-      map_bytes_ = std::min(2 * map_bytes_, options_.file_bytes_max);
-      code = opened.value().environment->grow_map(map_bytes_);
-      if (code == 0) code = write(opened.value(), checkpoint);
-    }
-    if (code == MDB_MAP_FULL) {
-      return StorageError{path_ + " is full: it may grow to " + std::to_string(options_.file_bytes_max) +
-                          " bytes; start again with more: --limits=engine_file_bytes_max=BYTES"};
-    }
-    if (code != 0) return failed("write", path_, code);
+    const StorageResult<std::size_t> written = write(checkpoint.rows.view(), UINT64_MAX);
+    if (!written) return written.error();
+    repeat_in_copy(checkpoint.rows.view());
     return Done{};
   }
 
+  StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
+    StorageResult<std::size_t> written = write(erases, bytes);
+    if (written) repeat_in_copy(erases.substr(0, written.value()));
+    return written;
+  }
+
+  std::string name() const override { return path_; }
+  StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override { return readers_.fetch(reads, lane); }
+
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
-    const StorageResult<Opened> opened = open();
+    // Outlines lie scattered among their values, which the kernel would read along with them.
+    const StorageResult<Opened> opened = open(summary_.has_outlines && visitor.wants_outlines() ? MDB_NORDAHEAD : 0);
     if (!opened) return opened.error();
+    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
     Transaction transaction;
     const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
     if (code != 0) return failed("read", path_, code);
@@ -216,31 +120,23 @@ class EngineLmdb final : public port::Engine {
     return rows(opened.value(), transaction).read(table, found, summary_, visitor);
   }
 
-  StorageResult<std::string> defragment() override {
-    const std::string path_before = full_path(file_before);
-    const auto remove_copy = [&](const StorageError& error) -> StorageResult<std::string> {
-      if (!files_.exists(file_before)) return error.message;
-      const StorageStatus removed = files_.remove(file_before);
-      return removed ? error.message : error.message + "; " + removed.error().message;
-    };
-    if (files_.exists(file_before)) {
-      if (const StorageStatus removed = files_.remove(file_before); !removed) return removed.error().message;
+  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) override {
+    if (copy_ == nullptr) begin_copy();
+    // Checkpoints add records only behind all others. So the copy has all of them when it has reached the end. The
+    // small tables are copied at that moment.
+    for (const Table table : {Table::records, Table::state, Table::leases, Table::members, Table::alarms}) {
+      if (!copy_->status) break;
+      std::string from_start;
+      const bool is_sliced = table == Table::records;
+      Slice slice(table, is_sliced ? copy_->next_key : from_start, is_sliced ? bytes : UINT64_MAX);
+      if (const StorageStatus status = read(table, slice); !status) return status.error();
+      const bool is_whole = slice.wants_more();
+      if (slice.rows.size() > 0) copy_->status = copy_->engine->write({{}, slice.rows.take()});
+      if (!is_whole && copy_->status) return std::optional<std::string>();
     }
-    {
-      const StorageResult<Opened> opened = open();
-      if (!opened) return opened.error();
-      if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
-      const int code = opened.value().environment->copy_compactly(path_before);
-      if (code != 0) return remove_copy(failed("write", path_before, code));
-    }
-    // The new file is checked as at boot before it replaces the old one.
-    if (const StorageStatus status = metastore::storage::check(path_before); !status)
-      return remove_copy(status.error());
-    if (const StorageStatus status = files_.rename(file_before, file); !status) return remove_copy(status.error());
-    // The rename must be durable now. Otherwise a power cut could bring back the old file, after the log has removed
-    // entries that it lacks.
-    if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
-    return std::string();
+    StorageResult<std::string> failure = end_copy();
+    if (!failure) return failure.error();
+    return std::optional(std::move(failure).value());
   }
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
@@ -264,8 +160,9 @@ class EngineLmdb final : public port::Engine {
   StorageStatus check() override { return metastore::storage::check(path_); }
 
   StorageStatus install(std::unique_ptr<port::Engine> staged) override {
-    // Its file is open only during a call.
     staged.reset();
+    // A defragmentation begins again.
+    copy_.reset();
     if (const StorageStatus status = files_.rename(file_staged, file); !status) return status;
     if (const StorageStatus status = files_.sync_directory(directory); !status) return status;
     map_bytes_ = map_bytes_for(size_of(path_));
@@ -298,14 +195,60 @@ class EngineLmdb final : public port::Engine {
   }
 
  private:
+  /// The file that a defragmentation writes.
+  struct Copy {
+    std::unique_ptr<EngineLmdb> engine;
+    std::string next_key = {};      ///< It has all records before this one.
+    StorageStatus status = Done{};  ///< A failure ends the defragmentation, not the member.
+  };
+
+  void begin_copy() {
+    EngineOptions durable = options_;
+    durable.syncs = true;
+    copy_ = std::make_unique<Copy>(Copy{std::make_unique<EngineLmdb>(files_, data_directory_, file_before, durable)});
+    if (files_.exists(file_before)) copy_->status = files_.remove(file_before);
+    if (copy_->status) copy_->status = copy_->engine->create();
+  }
+
+  /// Repeats the changes of the records that the copy has already.
+  void repeat_in_copy(BytesView rows) {
+    if (copy_ == nullptr || !copy_->status) return;
+    RowWriter changes;
+    RowReader reader(rows);
+    while (const std::optional<Row> row = reader.next()) {
+      if (row->table != Table::records || row->key >= copy_->next_key) continue;
+      row->value ? changes.put(row->table, row->key, *row->value) : changes.erase(row->table, row->key);
+    }
+    if (changes.size() > 0) copy_->status = copy_->engine->write({{}, changes.take()});
+  }
+
+  /// Returns why the copy has not replaced the file, if so.
+  StorageResult<std::string> end_copy() {
+    const std::unique_ptr<Copy> copy = std::move(copy_);
+    StorageStatus status = copy->status;
+    // The new file is checked as at boot before it replaces the old one.
+    if (status) status = copy->engine->check();
+    if (status) status = files_.rename(file_before, file);
+    if (!status) {
+      const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
+      return status.error().message + (removed ? "" : "; " + removed.error().message);
+    }
+    // The rename must be durable now. Otherwise a power cut could bring back the old file, after the log has removed
+    // entries that it lacks.
+    status = files_.sync_directory(directory);
+    if (status) status = load();
+    if (!status) return status.error();
+    return std::string();
+  }
+
   std::string full_path(std::string_view name) const { return data_directory_ + "/" + std::string(name); }
   std::uint64_t map_bytes_for(std::uint64_t bytes) const {
     const std::uint64_t most = options_.file_bytes_max;
     return std::clamp(2 * bytes, std::min(map_bytes_min, most), most);
   }
 
-  StorageResult<Opened> open() const {
-    StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path_, map_bytes_);
+  StorageResult<Opened> open(unsigned flags = 0) const {
+    StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path_, map_bytes_, flags);
     if (!environment) return environment.error();
     Opened opened{.environment = std::move(environment).value()};
     // Creates missing tables: all tables of a new file, or tables that a newer build has added.
@@ -333,11 +276,33 @@ class EngineLmdb final : public port::Engine {
     return Done{};
   }
 
-  int write(const Opened& opened, const Checkpoint& checkpoint) {
-    Writer writer(opened, summary_);
-    const int code = writer.write(checkpoint.rows.view());
-    if (code == 0) summary_ = writer.summary();
-    return code;
+  /// One transaction. Returns the size of the rows that it has written.
+  StorageResult<std::size_t> write(BytesView rows, std::uint64_t erased_bytes_max) {
+    const StorageResult<Opened> opened = open();
+    if (!opened) return opened.error();
+    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
+    std::size_t left_bytes = 0;
+    const auto attempt = [&] {
+      Writer writer(opened.value(), summary_);
+      const int code = writer.write(rows, erased_bytes_max);
+      if (code == 0) summary_ = writer.summary();
+      left_bytes = writer.left_bytes();
+      return code;
+    };
+    int code = attempt();
+    while (code == MDB_MAP_FULL && map_bytes_ < options_.file_bytes_max) {
+      // The transaction was aborted, so it has changed nothing.
+      map_bytes_ = std::min(2 * map_bytes_, options_.file_bytes_max);
+      code = opened.value().environment->grow_map(map_bytes_);
+      if (code == 0) code = attempt();
+    }
+    if (code == MDB_MAP_FULL) {
+      return StorageError{path_ + " is full: it may grow to " + std::to_string(options_.file_bytes_max) +
+                          " bytes; start again with more: --limits=engine_file_bytes_max=BYTES"};
+    }
+    if (code != 0) return failed("write", path_, code);
+    if (const StorageStatus status = readers_.renew(map_bytes_); !status) return status.error();
+    return rows.size() - left_bytes;
   }
 
   port::Files& files_;
@@ -346,6 +311,8 @@ class EngineLmdb final : public port::Engine {
   const EngineOptions options_;
   std::uint64_t map_bytes_;
   Summary summary_;  ///< The summary of the durable rows.
+  Readers readers_;
+  std::unique_ptr<Copy> copy_;
 };
 
 }  // namespace

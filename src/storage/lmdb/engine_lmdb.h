@@ -1,7 +1,7 @@
 // port::Engine on LMDB, with one LMDB table for each of our tables, in member/db/data.mdb of the data directory. A
 // checkpoint is one transaction with LMDB's default flags. New records have rising keys, so they are appended. The file
-// is open only during a call, so that neither its mapped pages nor LMDB's buffers stay in memory (decisions: LMDB for
-// checkpoints).
+// is open for writing only during a call, so that neither its mapped pages nor LMDB's buffers stay in memory
+// (decisions: LMDB for checkpoints).
 #ifndef METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_
 #define METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_
 

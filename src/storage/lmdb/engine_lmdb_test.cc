@@ -210,10 +210,10 @@ TEST_CASE("a file of a newer format, a foreign, an empty and a truncated file ar
   std::string newer = good;
   for (std::size_t at = newer.find("metastore-engine 1"); at != std::string::npos;
        at = newer.find("metastore-engine 1", at)) {
-    newer[at + 17] = '2';
+    newer[at + 17] = '3';
   }
   rig.replace(newer);
-  CHECK(rig.refusal().find(rig.path() + " cannot be served: it has format 2") != std::string::npos);
+  CHECK(rig.refusal().find(rig.path() + " cannot be served: it has format 3") != std::string::npos);
   for (const std::string& bytes :
        {std::string(100'000, 'x'), good.substr(0, 6000), good.substr(0, good.size() / 2), std::string(8192, '\0')}) {
     rig.replace(bytes);

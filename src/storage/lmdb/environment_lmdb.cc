@@ -1,9 +1,6 @@
 #include "storage/lmdb/environment_lmdb.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
+#include <cstring>
 
 #include "storage/remedy.h"
 #include "storage/remedy_posix.h"
@@ -32,25 +29,28 @@ StorageError failed(std::string_view operation, const std::string& path, int cod
   return StorageError{"cannot " + std::string(operation) + " " + path + ": " + ::mdb_strerror(code) + remedy_for(code)};
 }
 
-StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string& path, std::uint64_t map_bytes) {
+StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string& path, std::uint64_t map_bytes,
+                                                              unsigned flags) {
   MDB_env* created = nullptr;
   if (const int code = ::mdb_env_create(&created); code != 0) return failed("open", path, code);
   std::unique_ptr<Environment> environment(new Environment(path, created));
   constexpr unsigned handles = tables.size() + 2;
   if (const int code = ::mdb_env_set_maxdbs(created, handles); code != 0) return failed("open", path, code);
   if (const int code = ::mdb_env_set_mapsize(created, map_bytes); code != 0) return failed("map", path, code);
-  const int code = ::mdb_env_open(created, path.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600);
+  const int code = ::mdb_env_open(created, path.c_str(), MDB_NOSUBDIR | MDB_NOLOCK | flags, 0600);
   if (code != 0) return failed("open", path, code);
+  MDB_stat status{};
+  ::mdb_env_stat(created, &status);
+  environment->page_bytes_ = status.ms_psize;
   return environment;
 }
 
-int Environment::copy_compactly(const std::string& path) const {
-  const int out = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (out < 0) return errno;
-  int code = ::mdb_env_copyfd2(environment_, out, MDB_CP_COMPACT);
-  if (code == 0 && ::fsync(out) != 0) code = errno;
-  if (::close(out) != 0 && code == 0) code = errno;
-  return code;
+std::uint64_t Environment::offset_of(const MDB_val& key, const void* item) const {
+  // A page begins with its own number.
+  const std::uintptr_t page = reinterpret_cast<std::uintptr_t>(key.mv_data) & ~(page_bytes_ - 1);
+  std::uint64_t number = 0;
+  std::memcpy(&number, reinterpret_cast<const void*>(page), sizeof number);
+  return number * page_bytes_ + (reinterpret_cast<std::uintptr_t>(item) - page);
 }
 
 int open_tables(const Transaction& transaction, unsigned flags, TableHandles& handles) {

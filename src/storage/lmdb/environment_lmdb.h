@@ -1,6 +1,6 @@
 // A small wrapper of LMDB: an environment and transactions that close themselves, and readable error messages. It uses
 // the default flags, because every weaker mode lost data under simulated power cuts. It uses no lock file, because one
-// process holds the data directory and the engine makes one call at a time.
+// process holds the data directory, and the engine itself keeps its readers off old pages (readers_lmdb.h).
 #ifndef METASTORE_STORAGE_LMDB_ENVIRONMENT_LMDB_H_
 #define METASTORE_STORAGE_LMDB_ENVIRONMENT_LMDB_H_
 
@@ -34,16 +34,18 @@ struct TableHandles {
 
 class Environment {
  public:
-  /// Creates the file if it does not exist.
-  static port::StorageResult<std::unique_ptr<Environment>> open(const std::string& path, std::uint64_t map_bytes);
+  /// Creates the file if it does not exist, unless `flags` has MDB_RDONLY.
+  static port::StorageResult<std::unique_ptr<Environment>> open(const std::string& path, std::uint64_t map_bytes,
+                                                                unsigned flags = 0);
   ~Environment() { ::mdb_env_close(environment_); }
   Environment(const Environment&) = delete;
   Environment& operator=(const Environment&) = delete;
 
   MDB_env* get() const { return environment_; }
   const std::string& path() const { return path_; }
-  /// Writes the used pages into a new file, which is durable when it returns. Returns LMDB's error code or errno's.
-  int copy_compactly(const std::string& path) const;
+  std::uint64_t page_bytes() const { return page_bytes_; }
+  /// Where an item lies in the file. It reads only the page of `key`, which a cursor has returned with it.
+  std::uint64_t offset_of(const MDB_val& key, const void* item) const;
   /// Requires: no transaction is open.
   int grow_map(std::uint64_t map_bytes) { return ::mdb_env_set_mapsize(environment_, map_bytes); }
 
@@ -52,6 +54,7 @@ class Environment {
 
   const std::string path_;
   MDB_env* const environment_;
+  std::uint64_t page_bytes_ = 0;
 };
 
 /// Aborts the transaction unless it was committed.
@@ -92,6 +95,12 @@ class Cursor {
 
  private:
   MDB_cursor* cursor_ = nullptr;
+};
+
+/// An open file.
+struct Opened {
+  std::unique_ptr<Environment> environment;
+  TableHandles handles{};
 };
 
 /// `flags`: MDB_CREATE creates missing tables.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/mvcc/hash.h"
+
 namespace metastore::storage {
 
 using port::StorageResult;
@@ -36,28 +38,61 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     const Result<Head, std::string_view> head = read_head(table, row, to_view(item));
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
     found.add(head.value().crc);
-    BytesView value = head.value().first;
-    if (value.size() < head.value().value_size) {
-      if (const StorageStatus status = add_parts(table, row, head.value(), found); !status) return status;
-      value = value_;
-    }
+    found.has_outlines = found.has_outlines || head.value().outline.has_value();
+    const bool is_in_head =
+        head.value().outline ? visitor.wants_outlines() : head.value().first.size() == head.value().value_size;
+    const StorageResult<BytesView> whole = is_in_head ? head.value().first : value(table, row, head.value(), found);
+    if (!whole) return whole.error();
     if (found.items > bound.items) return damaged(path_, "it has more rows than were written");
-    if (const StorageStatus status = visitor.row(row, value); !status || !visitor.wants_more()) return status;
+    if (const StorageStatus status = visitor.row(row, whole.value()); !status || !visitor.wants_more()) return status;
   }
+}
+
+StorageResult<std::optional<Head>> Rows::head(Table table, BytesView key) const {
+  MDB_val name = to_value(key);
+  MDB_val item{};
+  const int code = ::mdb_get(transaction_.get(), handles_.of(table), &name, &item);
+  if (code == MDB_NOTFOUND) return std::optional<Head>();
+  if (code != 0) return failed("read", path_, code);
+  const Result<Head, std::string_view> head = read_head(table, key, to_view(item));
+  if (!head) return damaged(path_, describe_row(table, key) + ": " + std::string(head.error()));
+  return std::optional(head.value());
+}
+
+StorageResult<BytesView> Rows::value(Table table, BytesView key, const Head& head, Summary& found) {
+  if (!head.outline && head.first.size() == head.value_size) return head.first;
+  const StorageStatus status =
+      head.outline ? add_pieces(key, head.outline->digest) : add_parts(table, key, head, found);
+  if (!status) return status.error();
+  return BytesView(value_);
+}
+
+StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item) {
+  const std::string wanted = part_key(table, key, number);
+  name = to_value(wanted);
+  int code = handles_.parts == TableHandles::absent ? MDB_NOTFOUND : 0;
+  if (code == 0 && !parts_) code = parts_.emplace().open(transaction_, handles_.parts);
+  if (code == 0) code = number == 0 ? parts_->seek(name, item) : parts_->next(name, item);
+  if (code == 0 && to_view(name) == wanted) return Done{};
+  if (code != 0 && code != MDB_NOTFOUND) return failed("read", path_, code);
+  return damaged(path_, describe_row(table, key) + ": a part of it is missing");
+}
+
+StorageStatus Rows::add_pieces(BytesView key, const mvcc::Digest& digest) {
+  value_.assign(1, '\0');
+  const StorageStatus status =
+      pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) { value_ += to_view(piece); });
+  if (!status || mvcc::hash_of(BytesView(value_).substr(1), *decode_revision(key), false) == digest.hash) return status;
+  return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");
 }
 
 StorageStatus Rows::add_parts(Table table, BytesView key, const Head& head, Summary& found) {
   value_ = head.first;
   for (std::size_t number = 0; number < part_count(head.value_size); ++number) {
-    const std::string part_name = part_key(table, key, number);
-    MDB_val lookup = to_value(part_name);
+    MDB_val name{};
     MDB_val item{};
-    const int code = handles_.parts == TableHandles::absent
-                         ? MDB_NOTFOUND
-                         : ::mdb_get(transaction_.get(), handles_.parts, &lookup, &item);
-    if (code == MDB_NOTFOUND) return damaged(path_, describe_row(table, key) + ": a part of it is missing");
-    if (code != 0) return failed("read", path_, code);
-    const Result<Part, std::string_view> part = read_part(part_name, to_view(item));
+    if (const StorageStatus status = find_part(table, key, number, name, item); !status) return status;
+    const Result<Part, std::string_view> part = read_part(to_view(name), to_view(item));
     if (!part) return damaged(path_, describe_row(table, key) + ": " + std::string(part.error()));
     found.add(part.value().crc);
     value_ += part.value().bytes;

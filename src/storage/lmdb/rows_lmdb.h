@@ -4,6 +4,8 @@
 #ifndef METASTORE_STORAGE_LMDB_ROWS_LMDB_H_
 #define METASTORE_STORAGE_LMDB_ROWS_LMDB_H_
 
+#include <algorithm>
+#include <optional>
 #include <string>
 
 #include "core/host/port/engine.h"
@@ -23,12 +25,35 @@ class Rows {
   /// a damaged tree with a cycle has no end.
   port::StorageStatus read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor);
 
+  /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
+  port::StorageResult<BytesView> value(Table table, BytesView key, const Head& head, Summary& found);
+  /// The head of a row. None if there is no such row.
+  port::StorageResult<std::optional<Head>> head(Table table, BytesView key) const;
+  /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order. It
+  /// checks only their sizes.
+  template <typename Visit>
+  port::StorageStatus pieces(BytesView key, std::size_t message_size, Visit&& visit) {
+    for (std::size_t number = 0; number < piece_count(message_size); ++number) {
+      MDB_val name{};
+      MDB_val item{};
+      const std::size_t size = std::min(item_bytes_max, message_size - number * item_bytes_max);
+      if (const auto status = find_part(Table::records, key, number, name, item); !status) return status;
+      if (item.mv_size != size) return damaged(path_, describe_row(Table::records, key) + ": a piece has a wrong size");
+      visit(name, item);
+    }
+    return Done{};
+  }
+
  private:
+  /// Requires: `number` is 0, or the last call has found the part before it.
+  port::StorageStatus find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item);
+  port::StorageStatus add_pieces(BytesView key, const mvcc::Digest& digest);
   port::StorageStatus add_parts(Table table, BytesView key, const Head& head, Summary& found);
 
   const std::string& path_;
   const Transaction& transaction_;
   const TableHandles& handles_;
+  std::optional<Cursor> parts_;
   std::string value_;  ///< The value of a row that has parts.
 };
 

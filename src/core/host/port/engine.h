@@ -6,11 +6,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/host/port/files.h"
+#include "core/mvcc/holds.h"
 #include "core/replica/snapshots/checkpoint.h"
 
 namespace metastore::port {
@@ -23,26 +26,59 @@ class RowVisitor {
   virtual BytesView first_key() const { return {}; }
   /// The engine asks after each row, and stops without an error if this is false.
   virtual bool wants_more() const { return true; }
+  /// If true, the engine may pass the outline of a record in place of its row (state_rows.h).
+  virtual bool wants_outlines() const { return false; }
 
  protected:
   ~RowVisitor() = default;
 };
 
-class Engine {
+struct RecordRead {
+  mvcc::Wanted record;
+  char* message = nullptr;  ///< Has room for the size in the digest.
+  bool is_found = false;
+};
+
+/// A file from which the missing values of a store can be read.
+class RecordSource {
  public:
-  virtual ~Engine() = default;
+  /// One thread may read in each lane, beside all other calls.
+  enum class Lane : std::uint8_t { light, bulk };
+
+  virtual ~RecordSource() = default;
+  /// For errors.
+  virtual std::string name() const { return "member/db"; }
+  /// Reads the messages that exist. It checks only their sizes; the caller checks their hashes.
+  virtual StorageStatus fetch(std::span<RecordRead> reads, Lane lane) = 0;
+};
+
+class Engine : public RecordSource {
+ public:
   /// Atomic, and durable when it returns. A failed call is never retried (law 4).
   virtual StorageStatus write(const Checkpoint& checkpoint) = 0;
   /// Reads only checked rows: damage is an error that names the file and the row, never a wrong value.
   virtual StorageStatus read(Table table, RowVisitor& visitor) = 0;
-  /// Rewrites the file without its unused space. The rows stay the same, even if the power fails meanwhile. The result
-  /// says why nothing was done, or is empty if the file was rewritten. An error stops the member.
-  virtual StorageResult<std::string> defragment() = 0;
+  /// Writes the first rows of `erases`, about `bytes` of records, like a checkpoint. Returns their size in `erases`.
+  virtual StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) = 0;
+
+  /// Rewrites the file without its unused space, about `bytes` in each call. Other calls may come in between. The rows
+  /// stay the same, even if the power fails meanwhile. The result is none until the last call. Then it says why nothing
+  /// was done, or is empty if the file was rewritten. An error stops the member.
+  virtual StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) = 0;
+  /// The same in one call.
+  StorageResult<std::string> defragment() {
+    for (;;) {
+      StorageResult<std::optional<std::string>> result = defragment_some(16 << 20);
+      if (!result) return result.error();
+      if (result.value()) return *std::move(result).value();
+    }
+  }
+
   /// Makes a second, empty engine beside this one; an existing second engine is replaced (law 3).
   virtual StorageResult<std::unique_ptr<Engine>> stage() = 0;
   /// The second engine that a former run has filled, or null. It has not been checked since.
   virtual StorageResult<std::unique_ptr<Engine>> staged() = 0;
-  /// Reads and checks every row, as open() does.
+  /// Reads and checks what open() does.
   virtual StorageStatus check() = 0;
   /// Replaces the contents of this engine by those of `staged`. Atomic, and durable when it returns.
   virtual StorageStatus install(std::unique_ptr<Engine> staged) = 0;

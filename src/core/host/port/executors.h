@@ -59,6 +59,12 @@ class CheckpointExecutor {
   virtual void stage(std::vector<ImageStep> steps) = 0;
 };
 
+class FetchExecutor {
+ public:
+  virtual ~FetchExecutor() = default;
+  virtual void fetch(std::vector<mvcc::Fetch> fetches) = 0;
+};
+
 class BackupExecutor {
  public:
   virtual ~BackupExecutor() = default;

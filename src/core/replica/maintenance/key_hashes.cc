@@ -6,6 +6,11 @@
 #include "core/replica/requests/responses.h"
 
 namespace metastore {
+namespace {
+
+constexpr mvcc::Holder hash_holder{mvcc::Holder::Kind::key_hash};
+
+}  // namespace
 
 void KeyHashes::begin(Instant now, const ClientRequest& client, const kv::HashKvRequest& request, Effects& effects) {
   const mvcc::Store& store = state_.store();
@@ -29,7 +34,15 @@ void KeyHashes::begin(Instant now, const ClientRequest& client, const kv::HashKv
                       .current = store.current_revision()});
 }
 
-void KeyHashes::run(Effects& effects) {
+Instant KeyHashes::wake_at(Instant now) const {
+  return pending_.empty() || state_.holds.is_waiting(hash_holder) ? Instant::never() : now;
+}
+
+void KeyHashes::run(Instant now, Effects& effects) {
+  // A large store takes longer than a request may wait.
+  if (!pending_.empty()) pending_.front().key = calls_.waiting.prolong(pending_.front().key, now);
+  if (state_.holds.is_waiting(hash_holder)) return;
+  state_.holds.release(hash_holder);
   while (!pending_.empty() && !calls_.waiting.contains(pending_.front().key)) pending_.pop_front();
   if (pending_.empty()) return;
   Pending& first = pending_.front();
@@ -41,7 +54,9 @@ void KeyHashes::run(Effects& effects) {
   }
   // A compaction has removed records since the scan began, so it starts again with the remaining ones.
   if (store.compact_revision() != first.scan.result().compacted) first.scan = mvcc::HashScan(store, revision);
-  if (!first.scan.go_on(store, state_.config.limits.hash_bytes_a_step)) return;
+  if (!first.scan.go_on(store, state_.config.limits.hash_bytes_a_step)) {
+    return state_.holds.hold(hash_holder, first.scan.due());
+  }
   results_.push_back(first.scan.result());
   if (results_.size() > state_.config.limits.hashes_told) results_.pop_front();
   calls_.answer(first.key, hash_kv_response(state_.header(), first.current, results_.back()), effects);

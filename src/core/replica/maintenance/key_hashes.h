@@ -19,11 +19,11 @@ class KeyHashes {
 
   void begin(Instant now, const ClientRequest& client, const kv::HashKvRequest& request, Effects& effects);
   /// Continues the first request, within the budget of a step.
-  void run(Effects& effects);
+  void run(Instant now, Effects& effects);
   /// Ends all requests, because a snapshot has replaced the state that they hash.
   void end_all(ErrorCode error, Effects& effects);
   bool is_idle() const { return pending_.empty(); }
-  Instant wake_at(Instant now) const { return pending_.empty() ? Instant::never() : now; }
+  Instant wake_at(Instant now) const;
 
  private:
   struct Pending {

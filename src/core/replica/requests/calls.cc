@@ -6,11 +6,11 @@
 
 namespace metastore {
 
-Calls::Calls(const Config& config)
+Calls::Calls(const Config& config, mvcc::Holds& holds)
     : waiting(config.request_timeout()),
       reads(config.incarnation),
-      watches(config.limits, config.watch_progress_interval, config.seed),
-      large_answers(config.limits) {}
+      watches(config.limits, config.watch_progress_interval, config.seed, holds),
+      large_answers(config.limits, holds) {}
 
 void Calls::answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects) {
   const auto id = waiting.take(key);

@@ -26,7 +26,7 @@ namespace metastore {
 constexpr RequestId own_request;
 
 struct Calls {
-  explicit Calls(const Config& config);
+  Calls(const Config& config, mvcc::Holds& holds);
 
   /// Replies to the request behind `key`, unless it has been answered.
   void answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects);

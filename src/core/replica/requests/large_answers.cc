@@ -27,26 +27,48 @@ constexpr std::uint64_t small_answer_keys = 256;
 
 }  // namespace
 
-LargeAnswers::LargeAnswers(const Limits& limits)
+LargeAnswers::LargeAnswers(const Limits& limits, mvcc::Holds& holds)
     : limits_(limits),
+      holds_(holds),
       chunk_bytes_(std::min({limits.range_chunk_bytes, limits.range_bytes_a_step, limits.stream_credit_bytes})),
       keys_left_(limits.range_keys_a_step),
       bytes_left_(limits.range_bytes_a_step) {}
 
 void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects) {
   // The usual txn must not queue behind lists. Its caller counts the reply toward the budget of its own step.
-  if (std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
+  std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
+  const bool is_small =
       !answer.is_of_range() && answer.measure(store, keys) &&
-      (answer.message_bytes() <= (is_paused_ ? small_answer_bytes : chunk_bytes_) ||
-       answer.pinned() == mvcc::unpinned)) {
-    return effects.replies.push_back({asker.id, answer.whole(store)});
-  }
+      (answer.message_bytes() <= (is_paused_ ? small_answer_bytes : chunk_bytes_) || answer.pinned() == mvcc::unpinned);
+  const auto shown = is_small && store.values().has_missing() ? answer.ahead(store) : std::vector<mvcc::Record>();
+  if (is_small && !mvcc::is_any_missing(shown)) return effects.replies.push_back({asker.id, answer.whole(store)});
+
   pins_.emplace(answer.pinned(), asker.id);
   if (asker.deadline != Instant::never()) deadlines_.emplace(asker.deadline, asker.id);
   of_proposals_ += asker.was_proposed;
   const auto [found, is_new] = answers_.try_emplace(asker.id, Sending{asker, std::move(answer)});
   ASSERT(is_new);
+  found->second.is_small = is_small;
+  if (is_small) return holds_.hold(found->second.holder(), shown);
   if (advance(found, store, keys_left_, effects)) make_ready(found);
+}
+
+void LargeAnswers::on_fetched(const mvcc::Store& store, RequestId id, Effects& effects) {
+  const auto found = answers_.find(id);
+  if (found->second.is_small) return send(found, {0, found->second.answer.whole(store)}, effects);
+  // Its first part does not queue behind lists, as in begin().
+  if (found->second.has_begun || advance(found, store, keys_left_, effects)) make_ready(found);
+}
+
+bool LargeAnswers::has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys,
+                              std::uint64_t bytes) {
+  if (!store.values().has_missing() || !mvcc::is_any_missing(sending.answer.ahead(store, keys, bytes))) return true;
+  const std::uint64_t credit = credit_bytes() - std::min(credit_bytes(), sending.undrained_bytes);
+  const std::uint64_t window = std::min(credit, limits_.fetch_bytes) / chunk_bytes_ * chunk_bytes_;
+  holds_.release(sending.holder());
+  holds_.hold(sending.holder(),
+              sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window)));
+  return false;
 }
 
 void LargeAnswers::run(const mvcc::Store& store, Instant now, Instant proposed_at, Effects& effects) {
@@ -76,7 +98,16 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   const std::uint64_t given = std::min(keys, keys_left_);
   std::uint64_t left = given;
   kv::Answer::Part part;
-  if (answer.measure(store, left) && bytes_left_ >= chunk_bytes_) {
+  const bool is_measured = answer.measure(store, left);
+  if (const std::vector<mvcc::Record> sorted = answer.take_sorted(); !is_measured && !sorted.empty()) {
+    if (mvcc::is_any_missing(sorted) && store.values().lent_bytes() > limits_.held_values_bytes_max) {
+      effects.log_lines.push_back(limit_line(&Limits::held_values_bytes_max));
+      end(found, ErrorCode::too_many_requests, effects);
+      return false;
+    }
+    holds_.hold(found->second.holder(), sorted);
+  }
+  if (is_measured && bytes_left_ >= chunk_bytes_) {
     const std::uint64_t whole = answer.message_bytes();
     if (!answer.is_stream() && whole > limits_.reply_bytes_max) {
       effects.log_lines.push_back(limit_line(&Limits::reply_bytes_max));
@@ -84,8 +115,9 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
       return false;
     }
     const bool fits = !answer.is_stream() && !found->second.has_begun && whole <= bytes_left_;
-    if (!is_paused_ || (fits && whole <= small_answer_bytes))
-      part = answer.read(store, left, fits ? whole : chunk_bytes_);
+    const std::uint64_t bytes = fits ? whole : chunk_bytes_;
+    if ((!is_paused_ || (fits && whole <= small_answer_bytes)) && has_values(found->second, store, left, bytes))
+      part = answer.read(store, left, bytes);
   }
   keys_left_ -= given - left;
   bytes_left_ -= std::min<std::uint64_t>(bytes_left_, part.bytes.size());
@@ -137,6 +169,7 @@ void LargeAnswers::end(Found found, std::optional<ErrorCode> error, Effects& eff
 }
 
 void LargeAnswers::forget(Found found) {
+  holds_.release(found->second.holder());
   pins_.erase({found->second.answer.pinned(), found->first});
   deadlines_.erase({found->second.asker.deadline, found->first});
   undrained_bytes_ -= found->second.undrained_bytes;
@@ -160,16 +193,21 @@ void LargeAnswers::end_all(ErrorCode error, Effects& effects) {
   while (!answers_.empty()) end(answers_.begin(), error, effects);
 }
 
-bool LargeAnswers::has_credit(const Sending& sending) const {
-  if (sending.undrained_bytes == 0) return true;
+std::uint64_t LargeAnswers::credit_bytes() const {
   // The more bytes all answers have under way, the less credit each gets. So many stalled clients cannot block one that
   // reads.
   const std::uint64_t free = limits_.ranges_credit_bytes - std::min(limits_.ranges_credit_bytes, undrained_bytes_);
-  return sending.undrained_bytes + chunk_bytes_ <= std::min(limits_.stream_credit_bytes, free / 8);
+  return std::min(limits_.stream_credit_bytes, free / 8);
+}
+
+bool LargeAnswers::has_credit(const Sending& sending) const {
+  return sending.undrained_bytes == 0 || sending.undrained_bytes + chunk_bytes_ <= credit_bytes();
 }
 
 void LargeAnswers::make_ready(Found found) {
-  if (found->second.is_ready || !has_credit(found->second)) return;
+  if (found->second.is_ready || holds_.is_waiting(found->second.holder())) return;
+  // A client that does not read must not take the room of others.
+  if (!has_credit(found->second)) return holds_.release(found->second.holder());
   found->second.is_ready = true;
   ready_.push_back(found->first);
 }
@@ -204,7 +242,7 @@ void LargeAnswers::check_invariants() const {
     held += sending.held_bytes;
     undrained += sending.undrained_bytes;
     ASSERT(pins_.contains({sending.answer.pinned(), id}));
-    ASSERT((sending.is_ready || sending.undrained_bytes > 0));
+    ASSERT((sending.is_ready || sending.undrained_bytes > 0 || holds_.is_waiting(sending.holder())));
   }
   ASSERT(held == held_bytes_);
   ASSERT(undrained == undrained_bytes_);

@@ -32,7 +32,7 @@ struct Asker {
 
 class LargeAnswers {
  public:
-  explicit LargeAnswers(const Limits& limits);
+  LargeAnswers(const Limits& limits, mvcc::Holds& holds);
 
   /// Replies at once if the answer is small, or if this step's remaining budget suffices.
   void begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects);
@@ -43,6 +43,8 @@ class LargeAnswers {
   void pause(bool is_on) { is_paused_ = is_on; }
   bool is_paused() const { return is_paused_; }
 
+  /// The values that the answer has waited for are in memory.
+  void on_fetched(const mvcc::Store& store, RequestId id, Effects& effects);
   void drained(RequestId id, std::uint64_t bytes);
   /// Forgets the answer, if there is one with this id.
   void close(RequestId id);
@@ -71,21 +73,31 @@ class LargeAnswers {
     std::uint64_t undrained_bytes = 0;
     bool is_ready = false;   ///< It is in `ready_`.
     bool has_begun = false;  ///< A part of the response was sent.
-    METASTORE_FIELDS(asker, answer, held_bytes, undrained_bytes, is_ready, has_begun);
+    bool is_small = false;   ///< It only waits for its values, and is then sent at once.
+
+    mvcc::Holder holder() const {
+      return {is_small ? mvcc::Holder::Kind::small_answer : mvcc::Holder::Kind::answer, asker.id.value()};
+    }
+    METASTORE_FIELDS(asker, answer, held_bytes, undrained_bytes, is_ready, has_begun, is_small);
   };
   using Found = absl::btree_map<RequestId, Sending>::iterator;
 
   /// Reads up to `keys` keys, as far as the budget allows. Returns false if the answer has ended.
   bool advance(Found found, const mvcc::Store& store, std::uint64_t keys, Effects& effects);
+  /// Whether the values of the next part are in memory. If not, it holds all that its credit lets it send.
+  bool has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes);
   void send(Found found, kv::Answer::Part part, Effects& effects);
   void end(Found found, std::optional<ErrorCode> error, Effects& effects);
   void forget(Found found);
   void count_held(Sending& sending, std::uint64_t bytes);
   bool can_go_on() const { return !ready_.empty() && !is_paused_; }
+  /// What an answer may have under way.
+  std::uint64_t credit_bytes() const;
   bool has_credit(const Sending& sending) const;
   void make_ready(Found found);
 
   const Limits limits_;
+  mvcc::Holds& holds_;
   const std::uint64_t chunk_bytes_;  ///< The approximate size of a chunk.
   absl::btree_map<RequestId, Sending> answers_;
   std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have ended meanwhile.

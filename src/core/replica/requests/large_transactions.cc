@@ -36,7 +36,8 @@ Instant LargeTransactions::wake_at(Instant now) const {
     const bool is_news = logged_by_.has_value() ? has_ended() : !waiting_.contains(*running_);
     return is_news ? now : Instant::never();
   }
-  return queue_.empty() ? Instant::never() : rested_at_;
+  // The turn that finishes an entry takes the next one. That entry may wait for a value meanwhile.
+  return queue_.empty() || state_.applier->is_half_applied() ? Instant::never() : rested_at_;
 }
 
 }  // namespace metastore

@@ -57,6 +57,17 @@ Read Reads::take_next() {
   return read;
 }
 
+void Reads::suspend(Read read) {
+  const Waiting::Key key = read.key;
+  suspended_.emplace(key, std::move(read));
+}
+
+void Reads::resume(Waiting::Key key) { serve_later(std::move(suspended_.extract(key).mapped())); }
+
+void Reads::resume_all() {
+  while (!suspended_.empty()) resume(suspended_.begin()->first);
+}
+
 void Reads::forget_late(const Waiting& waiting) {
   const auto forget = [&waiting](std::vector<Read>& reads) {
     std::erase_if(reads, [&waiting](const Read& read) { return !waiting.contains(read.key); });

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -71,6 +72,11 @@ class Reads {
   /// Takes out the next ready read. Requires: has_ready().
   Read take_next();
 
+  /// A ready read waits for values, until it is resumed.
+  void suspend(Read read);
+  void resume(Waiting::Key key);
+  void resume_all();
+
   /// Drops reads that have timed out. Ready reads are not searched; they are dropped when their turn comes.
   void forget_late(const Waiting& waiting);
 
@@ -86,7 +92,8 @@ class Reads {
   std::vector<Read> gathered_;
   std::deque<Round> rounds_;  ///< In the order of their contexts.
   std::deque<Read> ready_;
-  METASTORE_FIELDS(last_context_, gathered_, rounds_, ready_);
+  std::map<Waiting::Key, Read> suspended_;
+  METASTORE_FIELDS(last_context_, gathered_, rounds_, ready_, suspended_);
 };
 
 }  // namespace metastore

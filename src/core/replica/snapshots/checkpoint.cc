@@ -7,12 +7,23 @@
 
 namespace metastore {
 
+std::size_t row_size(BytesView key, std::size_t value_size) {
+  return 2 + varint_size(key.size()) + key.size() + varint_size(value_size) + value_size;
+}
+
+char* begin_row(char* out, Table table, BytesView key, std::size_t value_size) {
+  *out++ = static_cast<char>(table);
+  out = write_varint(out, key.size());
+  out += key.copy(out, key.size());
+  *out++ = 1;
+  return write_varint(out, value_size);
+}
+
 void RowWriter::put(Table table, BytesView key, BytesView value_head, BytesView value_tail) {
-  Encoder out(rows_);
-  out.u64(static_cast<std::uint64_t>(table));
-  out.bytes(key);
-  out.boolean(true);
-  out.u64(value_head.size() + value_tail.size());
+  const std::size_t begin = rows_.size();
+  const std::size_t value_size = value_head.size() + value_tail.size();
+  rows_.resize(begin + row_size(key, value_size) - value_size);
+  begin_row(&rows_[begin], table, key, value_size);
   rows_.append(value_head);
   rows_.append(value_tail);
 }

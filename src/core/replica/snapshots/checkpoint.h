@@ -41,6 +41,11 @@ struct Checkpoint {
   METASTORE_FIELDS(applied_index, rows, erases_bytes);
 };
 
+/// The size of a row that RowWriter::put() writes.
+std::size_t row_size(BytesView key, std::size_t value_size);
+/// Writes such a row up to its value. Returns where that begins.
+char* begin_row(char* out, Table table, BytesView key, std::size_t value_size);
+
 class RowWriter {
  public:
   void put(Table table, BytesView key, BytesView value) { put(table, key, {}, value); }
@@ -64,6 +69,8 @@ class RowReader {
   explicit RowReader(BytesView rows) : in_(rows) {}
   /// The next row, as a view of the bytes. None at the end. Requires: RowWriter wrote the bytes.
   std::optional<Row> next();
+  /// The rows after that.
+  BytesView rest() const { return in_.rest(); }
 
  private:
   Decoder in_;

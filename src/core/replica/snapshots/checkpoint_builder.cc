@@ -9,6 +9,7 @@ void CheckpointBuilder::on_written(LogIndex applied_index) {
   ASSERT(is_under_way());
   ASSERT(applied_index == emitted_);
   written_ = applied_index;
+  written_revision_ = revision_;
   is_under_way_ = false;
 }
 
@@ -47,7 +48,10 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
     cluster_version_ = cluster_version;
     put_cluster_version(rows_, cluster_version);
   }
-  applier.store().take_changes([&](mvcc::Record record) { put_record(rows_, record); },
+  const std::size_t before_records = rows_.size();
+  std::vector<mvcc::Record> records;
+  records.reserve(applier.store().unsaved_count());
+  applier.store().take_changes([&](mvcc::Record record) { records.push_back(record); },
                                [&](mvcc::RevisionPair revision) { kept_erases_.push_back(revision); });
   applier.lessor().take_changes(
       [&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
@@ -67,8 +71,9 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
     rows_.erase(Table::records, NumberKey(kept_erases_.front()).view());
     kept_erases_.pop_front();
   }
-  const Bytes rows = rows_.take();
-  return {emitted_, rows, rows.size() - before_erases};
+  const Bytes others = rows_.take();
+  return {emitted_, join_rows(others.view().substr(0, before_records), records, others.view().substr(before_records)),
+          others.size() - before_erases};
 }
 
 }  // namespace metastore

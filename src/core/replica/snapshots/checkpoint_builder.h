@@ -28,6 +28,8 @@ class CheckpointBuilder {
 
   /// The last applied entry in the engine's durable state.
   LogIndex written() const { return written_; }
+  /// No record up to this revision is missing there.
+  Revision written_revision() const { return written_revision_; }
   void on_written(LogIndex applied_index);
   bool is_under_way() const { return is_under_way_; }
   /// The last applied entry in the newest checkpoint, durable or not.
@@ -65,6 +67,7 @@ class CheckpointBuilder {
   Instant emitted_at_;
   bool is_under_way_ = false;
   Revision revision_;  ///< Of the last checkpoint.
+  Revision written_revision_;
   std::optional<std::uint64_t> keeps_from_;
   std::uint64_t first_kept_ = 0;
   std::deque<mvcc::RevisionPair> kept_erases_;
@@ -72,8 +75,8 @@ class CheckpointBuilder {
   std::uint64_t members_version_ = 0;
   std::string cluster_version_;
   // Empty between turns: rows_.
-  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, keeps_from_, first_kept_, kept_erases_,
-                   members_version_, cluster_version_);
+  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, written_revision_, keeps_from_,
+                   first_kept_, kept_erases_, members_version_, cluster_version_);
 };
 
 }  // namespace metastore

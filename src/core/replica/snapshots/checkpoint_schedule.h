@@ -34,6 +34,7 @@ class CheckpointSchedule {
   bool may_free() const { return checkpoints_.may_free(state_.store(), state_.config.erases_wait); }
 
   LogIndex written() const { return checkpoints_.written(); }
+  Revision written_revision() const { return checkpoints_.written_revision(); }
   LogIndex emitted() const { return checkpoints_.emitted(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
   /// The limit that is exceeded if too many entries wait to be applied, or too many changes for the engine. Else null.

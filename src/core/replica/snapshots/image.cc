@@ -26,8 +26,8 @@ std::string refusal(std::string_view table, BytesView key, std::string_view reas
 
 }  // namespace
 
-Image::Image(Source source)
-    : applier(std::make_unique<kv::Applier>()),
+Image::Image(Source source, const mvcc::Residence& residence)
+    : applier(std::make_unique<kv::Applier>(residence)),
       source_(source),
       records_(std::make_unique<mvcc::Restoration>(applier->store())) {}
 
@@ -79,6 +79,11 @@ Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
 
 Status<std::string> Image::take_record(BytesView key, BytesView value) {
   const auto revision = decode_revision(key);
+  if (const auto outline = source_ == Source::checkpoint && revision ? decode_outline(value) : std::nullopt) {
+    if (!records_->add(*revision, outline->message, outline->digest))
+      return refusal("records", key, "is not a valid outline");
+    return Done{};
+  }
   if (!revision.has_value() || value.empty() || static_cast<unsigned char>(value[0]) > 1) {
     return refusal("records", key, "cannot be read");
   }

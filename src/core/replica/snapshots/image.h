@@ -18,10 +18,10 @@ namespace metastore {
 class Image {
  public:
   enum class Source : std::uint8_t {
-    checkpoint,  ///< Rows come by table number, and within a table by key.
+    checkpoint,  ///< Rows come by table number, and within a table by key. Records may be outlines.
     snapshot,    ///< Rows come in the order of ImageReader.
   };
-  explicit Image(Source source = Source::checkpoint);
+  explicit Image(Source source = Source::checkpoint, const mvcc::Residence& residence = {});
 
   /// Adds the next row.
   [[nodiscard]] Status<std::string> take(Table table, BytesView key, BytesView value);

@@ -37,7 +37,9 @@ std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(con
 
 Bytes record_rows(const mvcc::Store& store) {
   RowWriter rows;
-  for (const auto& [revision, record] : records_by_revision(store, store.freed_revision())) put_record(rows, record);
+  for (const auto& [revision, record] : records_by_revision(store, store.freed_revision())) {
+    put_record(rows, record, store.values().recall(record));
+  }
   return rows.take();
 }
 
@@ -52,10 +54,22 @@ ImageReader::ImageReader(raft::Mark applied, const kv::Applier& applier, const M
 
 std::optional<Bytes> ImageReader::read(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys) {
   ASSERT(!is_finished());
+  needed_bytes_ = 0;
   if (stage_ == Stage::small_tables) read_small_tables(bytes);
   if (stage_ == Stage::settled && !read_settled(store, bytes, keys)) return std::nullopt;
   if (stage_ == Stage::history) read_history(store, bytes);
+  if (!needed_.empty()) return std::nullopt;
   return rows_.take();
+}
+
+void ImageReader::add(mvcc::Record record) {
+  if (needed_.empty() && !record.is_missing()) return put_record(rows_, record);
+  needed_bytes_ += needed_.emplace_back(record).size();
+}
+
+bool ImageReader::is_full(std::size_t bytes) const {
+  constexpr std::uint64_t parts_a_fetch = 8;
+  return needed_.empty() ? rows_.size() >= bytes : needed_bytes_ >= parts_a_fetch * bytes;
 }
 
 void ImageReader::read_small_tables(std::size_t bytes) {
@@ -80,15 +94,16 @@ bool ImageReader::read_settled(const mvcc::Store& store, std::size_t bytes, std:
   rest.key = next_key_;
   std::optional<std::string> next;
   store.keys(rest, compacted_, [&](mvcc::Record newest, mvcc::Record record) {
-    if (keys == 0 || rows_.size() >= bytes) {
+    if (keys == 0 || is_full(bytes)) {
       next = newest.key();
       return false;
     }
     --keys;
     // Records of the compacted revision itself are read with the history.
-    if (record && record.mod_revision() < compacted_) put_record(rows_, record);
+    if (record && record.mod_revision() < compacted_) add(record);
     return true;
   });
+  if (!needed_.empty()) next = needed_.front().key();
   if (!next.has_value()) {
     stage_ = Stage::history;
     return true;
@@ -101,15 +116,16 @@ void ImageReader::read_history(const mvcc::Store& store, std::size_t bytes) {
   bool is_whole = true;
   store.unfreed_history(next_revision_, [&](mvcc::Record record) {
     if (record.mod_revision() > current_) return false;
-    if (rows_.size() >= bytes) {
+    if (is_full(bytes)) {
       next_revision_ = record.revision();
       is_whole = false;
       return false;
     }
-    put_record(rows_, record);
+    add(record);
     return true;
   });
-  if (!is_whole) return;
+  if (!needed_.empty()) next_revision_ = needed_.front().revision();
+  if (!is_whole || !needed_.empty()) return;
   put_applied(rows_, applied_);
   stage_ = Stage::finished;
 }

@@ -29,6 +29,7 @@ Bytes small_tables(const kv::Applier& applier, const Members& members, std::stri
 std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(const mvcc::Store& store,
                                                                              Revision compacted);
 /// The same as rows, with the records that are compacted and not yet freed.
+/// Requires: the store can recall its values.
 Bytes record_rows(const mvcc::Store& store);
 
 class ImageReader {
@@ -49,11 +50,16 @@ class ImageReader {
   /// `keys` by one. None if `keys` reached 0 first; the next call continues. Requires: !is_finished(), and no record
   /// that it still reads was freed.
   std::optional<Bytes> read(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys);
+  /// It also returns none at a missing value. These are then the records of some next parts; otherwise there are none.
+  std::vector<mvcc::Record> take_needed() { return std::exchange(needed_, {}); }
 
  private:
   enum class Stage : std::uint8_t { small_tables, settled, history, finished };
 
   void read_small_tables(std::size_t bytes);
+  /// Adds the record to the rows. From a missing one on, it adds them to `needed_` instead.
+  void add(mvcc::Record record);
+  bool is_full(std::size_t bytes) const;
   /// Reads the records older than the compaction. False if `keys` was used up first.
   bool read_settled(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys);
   void read_history(const mvcc::Store& store, std::size_t bytes);
@@ -67,6 +73,9 @@ class ImageReader {
   Bytes small_tables_;  ///< Their rows that were not read yet.
   std::string next_key_;
   mvcc::RevisionPair next_revision_;
+  std::vector<mvcc::Record> needed_;
+  std::uint64_t needed_bytes_ = 0;
+  // Of no use between steps: needed_, needed_bytes_.
   METASTORE_FIELDS(applied_, current_, compacted_, state_hash_, stage_, rows_, small_tables_, next_key_,
                    next_revision_);
 };

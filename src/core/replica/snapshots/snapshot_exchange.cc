@@ -12,8 +12,10 @@ namespace metastore {
 SnapshotExchange::SnapshotExchange(ReplicaState& state, CheckpointSchedule& checkpoints)
     : state_(state),
       checkpoints_(checkpoints),
-      sender_(state.config.member, state.config.incarnation, state.config.election_timeout, state.config.limits),
-      receiver_(state.config.member, state.config.incarnation, state.config.limits, !state.config.is_redacted) {}
+      sender_(state.config.member, state.config.incarnation, state.config.election_timeout, state.config.limits,
+              state.holds),
+      receiver_(state.config.member, state.config.incarnation, state.config.limits, !state.config.is_redacted,
+                state.config.residence()) {}
 
 void SnapshotExchange::on_reply(Instant now, MemberId from, const raft::SnapshotReply& reply) {
   if (!sender_.on_reply(now, from, reply)) return;

@@ -32,7 +32,7 @@ const raft::Mark snapshot_mark{LogIndex(9), Term(2), {{sending, receiving}, {}}}
 struct Exchange {
   explicit Exchange(int keys, const Limits& limits_ = small_limits())
       : limits(limits_),
-        sender(sending, 1, Duration::seconds(1), limits),
+        sender(sending, 1, Duration::seconds(1), limits, holds),
         receiver(receiving, 1, limits),
         now(Instant::from_nanoseconds(0)) {
     for (int key = 0; key < keys; ++key) {
@@ -94,6 +94,7 @@ struct Exchange {
 
   const Limits limits;
   kv::Applier applier;
+  mvcc::Holds holds;
   SnapshotSender sender;
   SnapshotReceiver receiver;
   Instant now;
@@ -281,8 +282,9 @@ struct TwoLeaders {
   const Limits limits;
   const Instant now = Instant::from_nanoseconds(0);
   kv::Applier applier;
-  SnapshotSender first{sending, 1, Duration::seconds(1), limits};
-  SnapshotSender second{MemberId(3), 1, Duration::seconds(1), limits};
+  mvcc::Holds holds;
+  SnapshotSender first{sending, 1, Duration::seconds(1), limits, holds};
+  SnapshotSender second{MemberId(3), 1, Duration::seconds(1), limits, holds};
   SnapshotReceiver receiver{receiving, 1, limits};
   std::vector<std::uint64_t> offered;
 };

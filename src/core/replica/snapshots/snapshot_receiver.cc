@@ -20,7 +20,7 @@ void SnapshotReceiver::on_offer(MemberId from, const raft::SnapshotOffer& offer)
     if (offer.term < current.term || (offer.term == current.term && is_late)) return;
   }
   // The engine discards older staged rows when it stages the first part of this image.
-  transfer_.emplace(++last_number_, from, offer);
+  transfer_.emplace(++last_number_, from, offer, residence_);
   owes_reply_ = true;
 }
 
@@ -110,7 +110,7 @@ void SnapshotReceiver::refuse(const std::string& why, Effects& effects) {
   const MemberId from = transfer_->from;
   const raft::SnapshotOffer offer = transfer_->offer;
   drop(effects);
-  transfer_.emplace(++last_number_, from, offer);
+  transfer_.emplace(++last_number_, from, offer, residence_);
   transfer_->refusal = why;
   owes_reply_ = true;
 }

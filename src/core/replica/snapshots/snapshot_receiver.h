@@ -1,7 +1,7 @@
 // The follower's side of snapshots. It takes the parts of an offered image in order. From their rows it builds a second
-// state in memory, and the engine stages them in a second file. The new state becomes visible only when it is complete
-// and verified: each part by its checksum, the whole by its last entry and its hash. The work per step and the waiting
-// parts are bounded.
+// state, without its large values, and the engine stages them in a second file. The new state becomes visible only when
+// it is complete and verified: each part by its checksum, the whole by its last entry and its hash. The work per step
+// and the waiting parts are bounded.
 #ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_SNAPSHOT_RECEIVER_H_
 #define METASTORE_CORE_REPLICA_SNAPSHOTS_SNAPSHOT_RECEIVER_H_
 
@@ -25,8 +25,9 @@ namespace metastore {
 
 class SnapshotReceiver {
  public:
-  SnapshotReceiver(MemberId self, std::uint64_t incarnation, const Limits& limits, bool checks_hashes = true)
-      : self_(self), incarnation_(incarnation), limits_(limits), checks_hashes_(checks_hashes) {}
+  SnapshotReceiver(MemberId self, std::uint64_t incarnation, const Limits& limits, bool checks_hashes = true,
+                   const mvcc::Residence& residence = {})
+      : self_(self), incarnation_(incarnation), limits_(limits), checks_hashes_(checks_hashes), residence_(residence) {}
 
   /// Requires: Raft needs the offered snapshot.
   void on_offer(MemberId from, const raft::SnapshotOffer& offer);
@@ -56,13 +57,13 @@ class SnapshotReceiver {
 
  private:
   struct Transfer {
-    Transfer(std::uint64_t number_, MemberId from_, raft::SnapshotOffer offer_)
-        : number(number_), from(from_), offer(std::move(offer_)) {}
+    Transfer(std::uint64_t number_, MemberId from_, raft::SnapshotOffer offer_, const mvcc::Residence& residence)
+        : number(number_), from(from_), offer(std::move(offer_)), image(Image::Source::snapshot, residence) {}
 
     std::uint64_t number;  ///< Identifies the image to the engine.
     MemberId from;
     raft::SnapshotOffer offer;
-    Image image{Image::Source::snapshot};
+    Image image;
     std::deque<SnapshotPart> waiting;
     std::uint64_t waiting_bytes = 0;
     std::uint64_t received = 0;  ///< Number of parts received.
@@ -84,6 +85,7 @@ class SnapshotReceiver {
   const std::uint64_t incarnation_;
   const Limits limits_;
   const bool checks_hashes_;
+  const mvcc::Residence residence_;
   std::optional<Transfer> transfer_;
   std::uint64_t last_number_ = 0;
   bool has_staged_ = false;  ///< The engine has staged rows, of this transfer or of an earlier one that it replaced.

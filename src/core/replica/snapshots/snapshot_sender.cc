@@ -8,6 +8,8 @@
 namespace metastore {
 namespace {
 
+mvcc::Holder snapshot_holder(MemberId peer) { return {mvcc::Holder::Kind::snapshot, peer.value()}; }
+
 Duration milliseconds(std::uint64_t count) { return Duration::milliseconds(static_cast<std::int64_t>(count)); }
 
 }  // namespace
@@ -17,13 +19,14 @@ std::uint64_t checksum_of(std::uint64_t checksum_before, BytesView rows) {
   return checksum_before * 0x9e37'79b9'7f4a'7c15 + mvcc::hash_of(rows);
 }
 
-SnapshotSender::SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits)
-    : self_(self), offer_interval_(offer_interval), limits_(limits), last_image_(incarnation << 32) {}
+SnapshotSender::SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits,
+                               mvcc::Holds& holds)
+    : self_(self), offer_interval_(offer_interval), limits_(limits), holds_(holds), last_image_(incarnation << 32) {}
 
 Duration SnapshotSender::silence_max() const { return milliseconds(limits_.snapshot_silence_ms); }
 
 void SnapshotSender::open(Instant now, Term term, MemberId peer, ImageReader reader, std::uint64_t size_bytes) {
-  transfers_.erase(peer);
+  close(peer);
   transfers_.emplace(peer, Transfer{.term = term,
                                     .image = ++last_image_,
                                     .reader = std::move(reader),
@@ -31,6 +34,15 @@ void SnapshotSender::open(Instant now, Term term, MemberId peer, ImageReader rea
                                     .heard_at = now,
                                     .offer_at = now,
                                     .parts = {}});
+}
+
+void SnapshotSender::close(MemberId peer) {
+  transfers_.erase(peer);
+  holds_.release(snapshot_holder(peer));
+}
+
+void SnapshotSender::close_all() {
+  while (!transfers_.empty()) close(transfers_.begin()->first);
 }
 
 bool SnapshotSender::on_reply(Instant now, MemberId peer, const raft::SnapshotReply& reply) {
@@ -84,18 +96,22 @@ void SnapshotSender::send(MemberId peer, Transfer& transfer, const mvcc::Store& 
     for (; transfer.sent < transfer.acknowledged + transfer.parts.size(); ++transfer.sent) {
       out.push_back({self_, peer, transfer.parts[transfer.sent - transfer.acknowledged]});
     }
-    if (transfer.reader.is_finished()) return;
+    if (transfer.reader.is_finished() || holds_.is_waiting(snapshot_holder(peer))) return;
     // One part may always be under way, even if it is larger than the window.
     if (!transfer.parts.empty() && transfer.bytes >= window_bytes()) return;
-    if (bytes_left_ == 0 || keys_left_ == 0 || !read(transfer, store)) {
-      has_more_ = true;
+    if (bytes_left_ == 0 || keys_left_ == 0 || !read(peer, transfer, store)) {
+      has_more_ = has_more_ || !holds_.is_waiting(snapshot_holder(peer));
       return;
     }
   }
 }
 
-bool SnapshotSender::read(Transfer& transfer, const mvcc::Store& store) {
+bool SnapshotSender::read(MemberId peer, Transfer& transfer, const mvcc::Store& store) {
   std::optional<Bytes> rows = transfer.reader.read(store, limits_.snapshot_part_bytes, keys_left_);
+  if (const std::vector<mvcc::Record> needed = transfer.reader.take_needed(); !needed.empty()) {
+    holds_.release(snapshot_holder(peer));
+    holds_.hold(snapshot_holder(peer), needed);
+  }
   if (!rows.has_value()) return false;
   bytes_left_ -= std::min<std::uint64_t>(bytes_left_, rows->size());
   transfer.bytes += rows->size();
@@ -113,12 +129,10 @@ bool SnapshotSender::read(Transfer& transfer, const mvcc::Store& store) {
 
 std::vector<MemberId> SnapshotSender::take_lost(Instant now) {
   std::vector<MemberId> lost;
-  std::erase_if(transfers_, [&](const auto& entry) {
-    const Transfer& transfer = entry.second;
-    if (!transfer.is_lost && now < transfer.heard_at + silence_max()) return false;
-    lost.push_back(entry.first);
-    return true;
-  });
+  for (const auto& [peer, transfer] : transfers_) {
+    if (transfer.is_lost || now >= transfer.heard_at + silence_max()) lost.push_back(peer);
+  }
+  for (const MemberId peer : lost) close(peer);
   return lost;
 }
 

@@ -27,14 +27,15 @@ std::uint64_t checksum_of(std::uint64_t checksum_before, BytesView rows);
 class SnapshotSender {
  public:
   /// `offer_interval`: an offer is repeated when no part was acknowledged for this long.
-  SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits);
+  SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits,
+                 mvcc::Holds& holds);
 
   /// Starts to send this image to `peer`, instead of any earlier one. Requires: `reader` has not read yet.
   void open(Instant now, Term term, MemberId peer, ImageReader reader, std::uint64_t size_bytes);
   /// Returns whether the peer does not want the image any more.
   [[nodiscard]] bool on_reply(Instant now, MemberId peer, const raft::SnapshotReply& reply);
-  void close(MemberId peer) { transfers_.erase(peer); }
-  void close_all() { transfers_.clear(); }
+  void close(MemberId peer);
+  void close_all();
 
   /// Reads within the budget of a step, sends the parts that fit into the windows, and repeats offers.
   void run(Instant now, const mvcc::Store& store, std::vector<Envelope>& out);
@@ -77,7 +78,7 @@ class SnapshotSender {
 
  private:
   void send(MemberId peer, Transfer& transfer, const mvcc::Store& store, std::vector<Envelope>& out);
-  bool read(Transfer& transfer, const mvcc::Store& store);
+  bool read(MemberId peer, Transfer& transfer, const mvcc::Store& store);
   Duration silence_max() const;
   /// At most half of the queue for one peer. The queue drops messages when it is full, and a dropped part is only sent
   /// again after the next offer.
@@ -88,6 +89,7 @@ class SnapshotSender {
   const MemberId self_;
   const Duration offer_interval_;
   const Limits limits_;
+  mvcc::Holds& holds_;
   std::uint64_t last_image_;
   std::map<MemberId, Transfer> transfers_;
   std::uint64_t bytes_left_ = 0;  ///< In this step.

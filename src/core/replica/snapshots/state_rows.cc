@@ -3,6 +3,9 @@
 namespace metastore {
 namespace {
 
+/// The first byte of an outline. A whole row has 0 there, or 1 for a tombstone.
+constexpr char outline_mark = 2;
+
 NumberKey key_of(LeaseId id) { return NumberKey(static_cast<std::uint64_t>(id.value())); }
 
 void put_member(RowWriter& rows, const Member& member) {
@@ -65,9 +68,51 @@ void put_cluster_version(RowWriter& rows, std::string_view cluster_version) {
   rows.put(Table::state, row_keys::cluster_version, value);
 }
 
-void put_record(RowWriter& rows, mvcc::Record record) {
+void put_record(RowWriter& rows, mvcc::Record record) { put_record(rows, record, record.encoded()); }
+
+void put_record(RowWriter& rows, mvcc::Record record, BytesView message) {
   const BytesView is_tombstone = record.tombstone() ? BytesView("\1", 1) : BytesView("\0", 1);
-  rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, record.encoded());
+  rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, message);
+}
+
+Bytes join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after) {
+  const NumberKey any_key{mvcc::RevisionPair()};
+  std::size_t size = before.size() + after.size();
+  for (const mvcc::Record record : records) size += row_size(any_key.view(), 1 + record.size());
+  return Bytes::build(size, [&](char* out) {
+    out += before.copy(out, before.size());
+    for (const mvcc::Record record : records) {
+      const BytesView message = record.encoded();
+      out = begin_row(out, Table::records, NumberKey(record.revision()).view(), 1 + message.size());
+      *out++ = record.tombstone() ? 1 : 0;
+      out += message.copy(out, message.size());
+    }
+    after.copy(out, after.size());
+  });
+}
+
+std::string outline_row(BytesView key, BytesView value) {
+  if (value.size() <= mvcc::small_value_bytes_max || value.front() != 0) return {};
+  const std::optional<mvcc::RevisionPair> revision = decode_revision(key);
+  mvcc::RecordFields fields;
+  if (!revision || !mvcc::parse(value.substr(1), fields) || fields.value.size() <= mvcc::small_value_bytes_max)
+    return {};
+  fields.mod.sub = revision->sub;
+  fields = mvcc::outline_of(fields, value.substr(1));
+  std::string row(1, outline_mark);
+  Encoder out(row);
+  out.u64(fields.digest.hash);
+  out.u64(fields.digest.size);
+  return row.append(mvcc::encode(fields).view());
+}
+
+std::optional<Outline> decode_outline(BytesView row) {
+  if (!row.starts_with(outline_mark)) return std::nullopt;
+  Decoder in(row.substr(1));
+  const std::uint64_t hash = in.u64();
+  const std::uint64_t size = in.u64();
+  if (!in.ok() || size > UINT32_MAX) return std::nullopt;
+  return Outline{in.rest(), {hash, static_cast<std::uint32_t>(size)}};
 }
 
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "core/kv/applier.h"
@@ -53,11 +54,25 @@ class NumberKey {
 std::optional<std::uint64_t> decode_number(BytesView key);
 std::optional<mvcc::RevisionPair> decode_revision(BytesView key);
 
+/// What a store needs of a record whose value stays on disk.
+struct Outline {
+  BytesView message;  ///< Without the value.
+  mvcc::Digest digest;
+};
+/// The row that may stand for a row of Table::records, for a store with a disk. Empty unless the value is large in
+/// every store. The whole row is a zero byte and the message.
+std::string outline_row(BytesView key, BytesView value);
+/// None if the row is whole.
+std::optional<Outline> decode_outline(BytesView row);
+
 /// These write one kind of row each.
 void put_applied(RowWriter& rows, const raft::Mark& applied);
 void put_revisions(RowWriter& rows, const mvcc::Store& store);
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
 void put_record(RowWriter& rows, mvcc::Record record);
+void put_record(RowWriter& rows, mvcc::Record record, BytesView message);
+/// The rows of the records between other rows, with one copy of each.
+Bytes join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after);
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds);
 void erase_lease(RowWriter& rows, LeaseId id);
 void put_alarm(RowWriter& rows, const kv::Alarm& alarm);

@@ -1,12 +1,12 @@
 // Makes a port::RowVisitor of a function. The function takes a key and a value, and returns a StorageStatus.
-#ifndef METASTORE_BACKUP_EACH_ROW_H_
-#define METASTORE_BACKUP_EACH_ROW_H_
+#ifndef METASTORE_STORAGE_EACH_ROW_H_
+#define METASTORE_STORAGE_EACH_ROW_H_
 
 #include <utility>
 
 #include "core/host/port/engine.h"
 
-namespace metastore::backup {
+namespace metastore::storage {
 
 template <typename Visit>
 class EachRow final : public port::RowVisitor {
@@ -18,6 +18,6 @@ class EachRow final : public port::RowVisitor {
   Visit visit_;
 };
 
-}  // namespace metastore::backup
+}  // namespace metastore::storage
 
-#endif  // METASTORE_BACKUP_EACH_ROW_H_
+#endif  // METASTORE_STORAGE_EACH_ROW_H_

@@ -1,0 +1,41 @@
+// Keeps the store's large values within value_cache_bytes, and moves them between memory and the engine (decisions:
+// Values past a budget). It drops a value only when its checkpoint is durable. It fetches what readers hold, and fills
+// free room with the newest missing values.
+#ifndef METASTORE_CORE_REPLICA_VALUES_VALUE_CACHE_H_
+#define METASTORE_CORE_REPLICA_VALUES_VALUE_CACHE_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "core/replica/effects.h"
+#include "core/replica/input.h"
+#include "core/replica/replica_state.h"
+#include "core/replica/snapshots/checkpoint_schedule.h"
+
+namespace metastore {
+
+class ValueCache {
+ public:
+  ValueCache(ReplicaState& state, const CheckpointSchedule& checkpoints) : state_(state), checkpoints_(checkpoints) {}
+
+  /// Returns the reader that now has all that it holds, if there is one.
+  std::optional<mvcc::Holder> on_fetched(const Fetched& event, Effects& effects);
+  /// Called at the very end of a turn, when no reader holds or releases any more.
+  void run(Effects& effects);
+  Instant wake_at(Instant now) const;
+
+ private:
+  mvcc::Values& values() const { return state_.applier->store().values(); }
+  bool must_drop() const;
+  void warm();
+
+  ReplicaState& state_;
+  const CheckpointSchedule& checkpoints_;
+  bool is_warming_ = false;
+
+  METASTORE_FIELDS(is_warming_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_VALUES_VALUE_CACHE_H_

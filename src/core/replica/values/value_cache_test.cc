@@ -1,0 +1,145 @@
+// A replica whose large values do not fit its budget.
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "core/replica/driver_test.h"
+
+namespace metastore::value_cache_test {
+namespace {
+
+using testing::encoded;
+
+constexpr std::uint64_t budget = 2'500;
+
+std::string value_of(int key) { return std::string(1'000, static_cast<char>('z' - key)); }
+std::string key_of(int key) { return "key" + std::to_string(key); }
+
+Config tight() {
+  Config config = testing::test_config();
+  config.limits.value_cache_bytes = budget;
+  config.limits.txn_keys_at_once = 5;
+  config.version = published_version(CommandLevel::newest);
+  return config;
+}
+
+/// It has ten keys. Only the last two have their values in memory.
+struct Spilled : testing::Driver {
+  explicit Spilled(const Config& config_ = tight()) : Driver(config_) {
+    lead();
+    for (int key = 0; key < 10; ++key) ask(100 + key, kv::Method::put, testing::put(key_of(key), value_of(key)));
+    REQUIRE(values().missing_bytes() == 0);
+    save();
+    REQUIRE(values().cached_bytes() <= budget);
+  }
+  const mvcc::Values& values() const { return replica.store().values(); }
+  void ask(std::uint64_t id, kv::Method method, Bytes message) {
+    turn({request(id, method, std::move(message))});
+    settle();
+  }
+  void save() {
+    now = now + Duration::seconds(1);
+    settle();
+  }
+  void end_fetches() {
+    is_fetching = true;
+    settle();
+  }
+  std::string got(std::uint64_t id) { return answer<etcdserverpb::RangeResponse>(id).value().kvs(0).value(); }
+  static Bytes all_by_value() {
+    etcdserverpb::RangeRequest all;
+    all.set_key("key");
+    all.set_range_end("kez");
+    all.set_sort_target(etcdserverpb::RangeRequest::VALUE);
+    return encoded(all);
+  }
+};
+
+TEST_CASE_FIXTURE(Spilled, "a get waits for its value alone, and the value leaves memory with the reply") {
+  is_fetching = false;
+  ask(1, kv::Method::range, testing::range(key_of(0)));
+  ask(2, kv::Method::range, testing::range(key_of(9)));
+  ask(3, kv::Method::put, testing::put(key_of(1), "small"));
+  CHECK_FALSE(has_answered(1));
+  CHECK(got(2) == value_of(9));
+  CHECK(has_answered(3));
+  end_fetches();
+  CHECK(got(1) == value_of(0));
+  CHECK(values().lent_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Spilled, "an entry that compares a missing value holds up later ones, and the member sleeps") {
+  etcdserverpb::TxnRequest txn;
+  etcdserverpb::Compare& compare = *txn.add_compare();
+  compare.set_target(etcdserverpb::Compare::VALUE);
+  compare.set_key(key_of(0));
+  compare.set_value(value_of(0));
+  txn.add_success()->mutable_request_put()->set_key("done");
+  is_fetching = false;
+  ask(1, kv::Method::txn, encoded(txn));
+  ask(2, kv::Method::put, testing::put(key_of(0), "later"));
+  compare.set_range_end("kez");
+  ask(3, kv::Method::txn, encoded(txn));
+  CHECK_FALSE(has_answered(2));
+  CHECK(wake_at > now);
+  end_fetches();
+  CHECK(answer<etcdserverpb::TxnResponse>(1).value().succeeded());
+  CHECK(has_answered(2));
+  CHECK_FALSE(answer<etcdserverpb::TxnResponse>(3).value().succeeded());
+}
+
+TEST_CASE_FIXTURE(Spilled, "a get whose record is compacted and erased during its fetch gets the new value") {
+  is_fetching = false;
+  ask(1, kv::Method::range, testing::range(key_of(0)));
+  ask(2, kv::Method::put, testing::put(key_of(0), value_of(20)));
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(replica.store().current_revision().value());
+  ask(3, kv::Method::compact, encoded(compaction));
+  save();
+  REQUIRE(take(fetches.front()).messages.front().empty());
+  end_fetches();
+  CHECK(got(1) == value_of(20));
+  CHECK_FALSE(lost_record.has_value());
+}
+
+TEST_CASE_FIXTURE(Spilled, "a row that the engine has lost stops the member, and no client gets an answer") {
+  const mvcc::RevisionPair first{Revision(2)};
+  REQUIRE(rows.erase({Table::records, std::string(NumberKey(first).view())}) == 1);
+  ask(1, kv::Method::range, testing::range(key_of(0)));
+  CHECK(lost_record == first);
+  CHECK_FALSE(has_answered(1));
+}
+
+TEST_CASE_FIXTURE(Spilled, "a list is sorted by values that are on disk") {
+  ask(1, kv::Method::range, all_by_value());
+  const auto sorted = answer<etcdserverpb::RangeResponse>(1).value().kvs();
+  REQUIRE(sorted.size() == 10);
+  for (int i = 0; i < 10; ++i) CHECK(sorted[i].value() == value_of(9 - i));
+  CHECK(values().lent_bytes() == 0);
+}
+
+TEST_CASE("a sort that would hold too many values is refused") {
+  Config config = tight();
+  config.limits.held_values_bytes_max = 3'000;
+  config.limits.range_keys_a_step = 16;
+  Spilled member(config);
+  member.ask(1, kv::Method::range, Spilled::all_by_value());
+  CHECK(member.error(1) == ErrorCode::too_many_requests);
+  CHECK(member.values().lent_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Spilled, "values come back into memory when a compaction has made room") {
+  etcdserverpb::DeleteRangeRequest erase;
+  erase.set_key(key_of(2));
+  erase.set_range_end("kez");
+  ask(1, kv::Method::delete_range, encoded(erase));
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(replica.store().current_revision().value());
+  ask(2, kv::Method::compact, encoded(compaction));
+  save();
+  CHECK(values().missing_bytes() == 0);
+  CHECK(values().cached_bytes() > 2'000);
+}
+
+}  // namespace
+}  // namespace metastore::value_cache_test

@@ -1,0 +1,61 @@
+// Executes the replica's fetches. Each lane has a worker thread of its own, so a small read waits neither for a list
+// nor for a checkpoint. Fetches that wait share one job. A value that does not have its hash never reaches the replica:
+// the member stops (law 4).
+#ifndef METASTORE_STORAGE_FETCHER_H_
+#define METASTORE_STORAGE_FETCHER_H_
+
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <vector>
+
+#include "core/host/port/engine.h"
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+
+namespace metastore::storage {
+
+/// Reads the messages, and checks the hashes of those that it finds. A page that is outdated has valid checksums.
+port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::RecordRead> reads,
+                                  port::RecordSource::Lane lane);
+
+/// Must outlive the last jobs of both workers: destroy them first.
+class Fetcher final : public port::FetchExecutor {
+ public:
+  Fetcher(port::RecordSource& source, port::Worker& light, port::Worker& bulk, port::Inbox& inbox,
+          std::uint64_t job_bytes)
+      : source_(source),
+        inbox_(inbox),
+        job_bytes_(job_bytes),
+        light_(*this, light, port::RecordSource::Lane::light),
+        bulk_(*this, bulk, port::RecordSource::Lane::bulk) {}
+
+  void fetch(std::vector<mvcc::Fetch> fetches) override;
+
+ private:
+  struct Lane final : port::Job {
+    Lane(Fetcher& owner_, port::Worker& worker_, port::RecordSource::Lane lane_)
+        : owner(owner_), worker(worker_), lane(lane_) {}
+    void begin();
+    void run() override { status = fetch_checked(owner.source_, reads, lane); }
+    void done() override;
+
+    Fetcher& owner;
+    port::Worker& worker;
+    const port::RecordSource::Lane lane;
+    std::deque<mvcc::Fetch> waiting;
+    std::vector<Fetched> under_way;  ///< The worker fills their messages.
+    std::vector<port::RecordRead> reads;
+    port::StorageStatus status = Done{};
+  };
+
+  port::RecordSource& source_;
+  port::Inbox& inbox_;
+  const std::uint64_t job_bytes_;
+  Lane light_;
+  Lane bulk_;
+};
+
+}  // namespace metastore::storage
+
+#endif  // METASTORE_STORAGE_FETCHER_H_

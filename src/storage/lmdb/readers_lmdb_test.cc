@@ -1,0 +1,156 @@
+// Large records in the engine's file: their outlines, and fetches beside the writer.
+#include <doctest/doctest.h>
+
+#include <atomic>
+#include <fstream>
+#include <string>
+#include <thread>
+
+#include "core/mvcc/hash.h"
+#include "core/replica/snapshots/state_rows.h"
+#include "storage/fetcher.h"
+#include "storage/files_posix.h"
+#include "storage/lmdb/engine_lmdb.h"
+#include "storage/temp_directory_posix.h"
+
+namespace metastore::storage::readers_lmdb_test {
+namespace {
+
+using Lane = port::RecordSource::Lane;
+
+mvcc::RevisionPair at(std::int64_t main) { return {Revision(main)}; }
+
+/// The revision decides the value. Sizes lie on both sides of an outline's least size, and of a piece's.
+std::string message_at(std::int64_t main) {
+  constexpr std::size_t sizes[] = {15'000, 500, 1'025, 4'070, 4'080, 70'000};
+  const std::string value(sizes[main % 6], static_cast<char>('a' + main % 26));
+  return std::string(mvcc::encode({.key = "key", .mod = at(main), .version = 1, .value = value}).view());
+}
+
+/// "whole", "none", or the error.
+std::string fetch(port::Engine& engine, std::int64_t main, Lane lane = Lane::light) {
+  const std::string message = message_at(main);
+  const mvcc::Digest digest{mvcc::hash_of(message, at(main), false), static_cast<std::uint32_t>(message.size())};
+  std::string got(message.size(), '\0');
+  port::RecordRead read{{at(main), digest}, got.data()};
+  if (const auto status = fetch_checked(engine, {&read, 1}, lane); !status) return status.error().message;
+  return !read.is_found ? "none" : got == message ? "whole" : "other bytes";
+}
+
+struct LargeRecords {
+  LargeRecords() { open(); }
+  void open() {
+    engine.reset();
+    auto opened = EnginesLmdb(*files.value(), directory.path(), {.file_bytes_max = 1 << 30, .syncs = false}).open();
+    REQUIRE_MESSAGE(opened, opened.error().message);
+    engine = std::move(opened).value();
+  }
+  void put(std::int64_t first, std::int64_t last) {
+    RowWriter rows;
+    for (std::int64_t main = first; main <= last; ++main) {
+      rows.put(Table::records, NumberKey(at(main)).view(), BytesView("\0", 1), message_at(main));
+    }
+    REQUIRE(engine->write({{}, rows.take()}));
+  }
+  static Bytes erases(std::int64_t first, std::int64_t last) {
+    RowWriter rows;
+    for (std::int64_t main = first; main <= last; ++main) rows.erase(Table::records, NumberKey(at(main)).view());
+    return rows.take();
+  }
+  std::string path() const { return directory.path() + "/member/db/data.mdb"; }
+  std::string bytes() const {
+    std::ifstream in(path(), std::ios::binary);
+    return {std::istreambuf_iterator<char>(in), {}};
+  }
+
+  TempDirectory directory;
+  port::StorageResult<std::unique_ptr<PosixFiles>> files = PosixFiles::open_exclusively(directory.path());
+  std::unique_ptr<port::Engine> engine;
+};
+
+struct Sizes final : port::RowVisitor {
+  explicit Sizes(bool are_outlined_) : are_outlined(are_outlined_) {}
+  port::StorageStatus row(BytesView, BytesView value) override {
+    bytes += value.size();
+    return Done{};
+  }
+  bool wants_outlines() const override { return are_outlined; }
+
+  const bool are_outlined;
+  std::size_t bytes = 0;
+};
+
+TEST_CASE_FIXTURE(LargeRecords, "a file has format 1 until its first large value, and a start reads only outlines") {
+  put(1, 1);
+  CHECK(bytes().find("metastore-engine 2") == std::string::npos);
+  put(2, 6);
+  CHECK(bytes().find("metastore-engine 2") != std::string::npos);
+  open();
+  for (const bool are_outlined : {true, false}) {
+    Sizes sizes(are_outlined);
+    REQUIRE(engine->read(Table::records, sizes));
+    CHECK((are_outlined ? sizes.bytes < 1'000 : sizes.bytes > 94'000));
+  }
+  for (std::int64_t main = 1; main <= 6; ++main) CHECK(fetch(*engine, main) == "whole");
+  CHECK(fetch(*engine, 7) == "none");
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "a damaged value passes the start, and fails each fetch, read and erase") {
+  put(1, 6);
+  engine.reset();
+  std::string damaged = bytes();
+  damaged[damaged.find(std::string(4'000, 'g')) + 100] = 'x';
+  std::ofstream(path(), std::ios::binary) << damaged;
+  open();
+  CHECK(fetch(*engine, 5) == "whole");
+  CHECK(fetch(*engine, 6).starts_with(path() + " is damaged: row 0000000000000006"));
+  Sizes sizes(false);
+  CHECK_FALSE(engine->read(Table::records, sizes));
+  CHECK_FALSE(engine->erase_some(erases(6, 6).view(), 1));
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "erases stop at their budget") {
+  put(1, 12);
+  const Bytes all = erases(1, 12);
+  CHECK(engine->erase_some(all.view(), 20'000).value() == all.size() / 12 * 5);
+  CHECK(fetch(*engine, 5) == "none");
+  CHECK(fetch(*engine, 6) == "whole");
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "fetches are whole while pages are reused, the file grows and it is defragmented") {
+  constexpr std::int64_t kept = 30;
+  put(1, kept);
+  std::atomic<std::int64_t> oldest = 1;
+  std::atomic<int> fetched = 0;
+  std::atomic<int> wrong = 0;
+  const auto read = [&](const std::stop_token& stop, Lane lane) {
+    for (std::int64_t i = 0; !stop.stop_requested(); ++i, ++fetched) {
+      const std::int64_t main = oldest + i % kept;
+      const std::string result = fetch(*engine, main, lane);
+      if (result != "whole" && (result != "none" || main >= oldest)) ++wrong;
+    }
+  };
+  int defragmentations = 0;
+  {
+    const std::jthread light(read, Lane::light);
+    const std::jthread bulk(read, Lane::bulk);
+    for (int round = 0; round < 60 || fetched < 1'000; ++round) {
+      const std::int64_t first = oldest;
+      put(first + kept, first + kept + (round == 50 ? 2'000 : 4));
+      oldest = first + 5;
+      REQUIRE(engine->write({{}, erases(first, first + 4)}));
+      if (round >= 50) continue;
+      const auto done = engine->defragment_some(200'000);
+      REQUIRE(done);
+      defragmentations += done.value() == "";
+    }
+  }
+  CHECK(wrong == 0);
+  CHECK(defragmentations > 1);
+  open();
+  CHECK(fetch(*engine, oldest - 1) == "none");
+  for (std::int64_t main = oldest; main < oldest + kept; ++main) CHECK(fetch(*engine, main) == "whole");
+}
+
+}  // namespace
+}  // namespace metastore::storage::readers_lmdb_test

@@ -1,0 +1,110 @@
+#include "storage/upkeep.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/replica/snapshots/state_rows.h"
+
+namespace metastore::storage {
+
+namespace {
+
+/// A member counts as busy for so long after a checkpoint.
+constexpr Duration busy_time = Duration::milliseconds(250);
+
+}  // namespace
+
+void Upkeep::on_checkpoint(std::uint64_t bytes, BytesView erases) {
+  busy_until_ = loop_.now() + busy_time;
+  checkpointed_bytes_ = erases_done_ == erases_taken_ ? bytes : checkpointed_bytes_ + bytes;
+  erases_ += erases;
+  erases_taken_ += erases.size();
+  run();
+}
+
+void Upkeep::defragment() {
+  defragments_at_ = erases_taken_;
+  run();
+}
+
+void Upkeep::check_values(Revision revision) {
+  checks_to_ = revision;
+  run();
+}
+
+void Upkeep::on_replacing() {
+  is_replaced_ = true;
+  erases_.clear();
+  erases_done_ = erases_taken_;
+  checks_to_.reset();
+}
+
+void Upkeep::run() {
+  const bool has_work = erases_done_ < erases_taken_ || defragments_at_ || checks_to_;
+  if (is_working_ || !has_work || jobs_.is_failure_reported) return;
+  if (const Instant at = std::min(rests_until_, busy_until_); loop_.now() < at) return loop_.run_at(*this, at);
+
+  if (std::exchange(is_replaced_, false) || slice_.erased == slice_.erases.size()) {
+    slice_.erases = std::exchange(erases_, {});
+    slice_.erased = 0;
+  }
+  // LMDB writes the list of the pages that a transaction has freed again and again, until they are used up. So the
+  // list must be short.
+  slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
+  slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
+  is_checking_ = checks_to_ && !slice_.defragments;
+  slice_.checks_to = is_checking_ ? checks_to_ : std::nullopt;
+  erased_before_ = slice_.erased;
+  is_working_ = true;
+  jobs_.worker.submit(slice_);
+}
+
+void Upkeep::Slice::run() {
+  if (owner.jobs_.worker_has_failed) return;
+  status = work(*owner.jobs_.engine);
+  owner.jobs_.worker_has_failed = !status;
+}
+
+port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
+  if (erased < erases.size()) {
+    const port::StorageResult<std::size_t> more = engine.erase_some(BytesView(erases).substr(erased), erased_bytes_max);
+    if (!more) return more.error();
+    erased += more.value();
+  }
+  if (defragments) {
+    auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes);
+    if (!result) return result.error();
+    defragmented = std::move(result).value();
+  }
+  if (!checks_to) return Done{};
+  checked_bytes = 0;
+  const port::StorageStatus checked = engine.read(Table::records, *this);
+  if (wants_more()) checks_to.reset();
+  return checked;
+}
+
+port::StorageStatus Upkeep::Slice::row(BytesView key, BytesView value) {
+  // The engine has checked the row.
+  checked_bytes += key.size() + value.size();
+  next_key.assign(key) += '\0';
+  if (key >= NumberKey(mvcc::RevisionPair{checks_to->next()}).view()) checks_to.reset();
+  return Done{};
+}
+
+void Upkeep::on_done() {
+  if (!jobs_.has_succeeded(slice_.status)) return;
+  is_working_ = false;
+  rests_until_ = loop_.now() + Duration::microseconds(static_cast<std::int64_t>(limits_.upkeep_rest_us));
+  if (!is_replaced_) erases_done_ += slice_.erased - erased_before_;
+  if (slice_.defragmented) {
+    defragments_at_.reset();
+    jobs_.inbox.post(Defragmented{*std::exchange(slice_.defragmented, std::nullopt)});
+  }
+  if (is_checking_ && checks_to_ && !slice_.checks_to) {
+    checks_to_.reset();
+    log_.log({{LogLevel::info, "checked all values on disk", {}}});
+  }
+  run();
+}
+
+}  // namespace metastore::storage
