@@ -2,8 +2,8 @@
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
 the median of the rounds. Prints a table and writes it as JSON.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | recovery | growth | recorder] [--quick | --smoke]
-                [--only=WORD] [--json=PATH]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | store | recovery | growth | recorder] [--quick | --smoke]
+                [--only=WORD] [--gigabytes=N] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
 the number of puts, and the kernel wrote at least the puts' bytes to disk for this server. Before anything is measured,
@@ -33,11 +33,16 @@ from large_value_rows import add_large_value_rows
 from login_rows import add_login_rows
 from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk, resident_megabytes
 from recorder_rows import SIDES, add_recorder_rows
+from store_rows import StoreRows
 from tls_rows import add_tls_rows
 
 VALUE_BYTES = 256
 OURS, ETCD = "ours", "etcd"
 QUIET_SYNC_US = 150
+# What runs in place of the usual rows.
+PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
+         "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
+         "recovery": lambda bench: ClusterRows(bench).recovery()}
 
 
 class Invalid(Exception):
@@ -46,13 +51,10 @@ class Invalid(Exception):
 
 class Settings:
     def __init__(self, words):
-        self.recovery = "recovery" in words
-        self.is_kubernetes = "kubernetes" in words
-        self.is_growth = "growth" in words
-        self.is_recorder = "recorder" in words
+        self.part = next((word for word in words if word in PARTS), None)
         self.quick = "--quick" in words
         self.smoke = "--smoke" in words
-        values = dict(word[2:].split("=", 1) for word in words if word.startswith("--") and "=" in word)
+        self.values = values = dict(word[2:].split("=", 1) for word in words if word.startswith("--") and "=" in word)
         self.only = values.get("only", "")
         self.json = values.get("json", "build/bench.json")
         self.rounds = 1 if self.smoke else 3 if self.quick else 5
@@ -148,6 +150,13 @@ class Bench:
             for server in servers.values():
                 server.kill()
                 shutil.rmtree(server.directory, ignore_errors=True)
+
+    @staticmethod
+    def listen_with_tls(server: Server, encrypted: str, is_http_apart: bool) -> None:
+        """Its own endpoint stays without TLS, for health checks."""
+        plain = f"http://{server.endpoint}"
+        server.arguments += ([f"--listen-client-urls={encrypted}", f"--listen-client-http-urls={plain}"]
+                             if is_http_apart else [f"--listen-client-urls={encrypted},{plain}"])
 
     def has_http_port(self, side: str) -> bool:
         """etcd serves gRPC faster on a port without HTTP. Release 3.4 lacks the flag for that."""
@@ -414,17 +423,8 @@ class Bench:
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
         print(LAYOUT.format("metric", *self.columns, "", "ratio", "target", "met"))
-        if self.settings.is_kubernetes:
-            KubernetesRows(self).run()
-            return
-        if self.settings.is_growth:
-            GrowthRows(self).run()
-            return
-        if self.settings.is_recorder:
-            add_recorder_rows(self)
-            return
-        if self.settings.recovery:
-            ClusterRows(self).recovery()
+        if self.settings.part:
+            PARTS[self.settings.part](self)
             return
         with self.servers() as servers:
             for server in servers.values():
@@ -470,9 +470,9 @@ def main():
     # Next to the JSON file: the system's temporary directory may be in memory, where a sync costs nothing.
     with tempfile.TemporaryDirectory(prefix="bench-", dir=os.path.dirname(os.path.abspath(settings.json))) as scratch:
         binaries = {OURS: metastore, ETCD: etcd}
-        if settings.is_growth:
+        if settings.part == "growth":
             binaries = {f"{keys:,} keys": metastore for keys in settings.growth}
-        if settings.is_recorder:
+        if settings.part == "recorder":
             binaries = dict.fromkeys(SIDES, metastore)
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()

@@ -1,9 +1,11 @@
 // The load of ./dev bench kubernetes: one apiserver for each member, with a connection and a watch for each type of
 // resource. Writes are due at a fixed rate, whatever the answers do, and their latency counts from when they were due.
 // Each apiserver must get each event once, in order and with the previous value. It prints one line of JSON.
+// A fill writes each node lease and pod once more. SIGTERM ends a run early.
 //
 // Usage: kubernetes_client ENDPOINT,ENDPOINT,... fill|run|list [name=number]...
 #include <chrono>
+#include <csignal>
 #include <deque>
 #include <map>
 #include <sstream>
@@ -27,6 +29,8 @@ constexpr Type mix[] = {nodes, nodes, nodes, pods, nodes, nodes, nodes, events, 
 constexpr std::uint64_t events_a_lease = 1'000;
 constexpr std::uint64_t page_objects = 500;
 constexpr std::uint64_t full_page_objects = 10'000;
+
+volatile std::sig_atomic_t is_stopped = 0;
 
 std::string prefix(std::size_t type) {
   constexpr const char* names[] = {"leases/kube-node-lease", "pods", "events"};
@@ -110,6 +114,7 @@ class Load {
 
   void fill() {
     constexpr std::uint64_t at_once = 64;
+    for (const Type type : {nodes, pods}) read_all(type, 1);
     for (const Type type : {nodes, pods}) {
       for (std::uint64_t object = 0; object < revisions_[type].size(); ++object) {
         while (open_ >= at_once) step(-1);
@@ -134,7 +139,7 @@ class Load {
     const milliseconds lag_max(numbers_["lag_ms"]);
     const auto interval = std::chrono::nanoseconds(1'000'000'000 / numbers_["rate"]);
     const std::uint64_t writes = numbers_["rate"] * numbers_["milliseconds"] / 1'000;
-    for (std::uint64_t tick = 0; due_.size() < writes && errors_ == 0; step(1)) {
+    for (std::uint64_t tick = 0; due_.size() < writes && errors_ == 0 && !is_stopped; step(1)) {
       const Clock::time_point now = Clock::now();
       for (; began + tick * tick_time <= now; ++tick) on_tick(tick, now);
       for (;;) {
@@ -362,6 +367,7 @@ int run(const std::vector<std::string>& words) {
     found->second = std::stoull(words[i].substr(equals + 1));
   }
   if (numbers["types"] < written_types || numbers["rate"] == 0) die("it needs three types and a rate");
+  std::signal(SIGTERM, [](int) { is_stopped = 1; });
   Load load(words[1], std::move(numbers));
   (load.*phases.at(words[2]))();
   load.print();

@@ -80,9 +80,7 @@ class KubernetesRows:
                           directory=tempfile.mkdtemp(prefix=side + "-kubernetes-", dir=self.bench.scratch))
         endpoints = [f"https://{HOST}:{port}" for port in free_ports(len(cluster.members))]
         for member, encrypted in zip(cluster.members, endpoints, strict=True):
-            plain = f"http://{member.endpoint}"
-            member.arguments += ([f"--listen-client-urls={encrypted}", f"--listen-client-http-urls={plain}"]
-                                 if has_http_port else [f"--listen-client-urls={encrypted},{plain}"])
+            self.bench.listen_with_tls(member, encrypted, has_http_port)
             member.arguments.append(f"--advertise-client-urls={encrypted}")
         return cluster, ",".join(endpoints)
 

@@ -16,3 +16,12 @@ def add_large_value_rows(bench: Any) -> None:
                                3, 0.2)
         bench.add_rate_and_cpu("put of 12 KB, 64 in flight on 8 connections",
                                bench.calls(servers, "put", 64, writes=True, connections=8, **sizes), 3, 0.25)
+    with bench.servers(arguments=[f"--quota-backend-bytes={8 << 30}"]) as servers:
+        servers[bench.sides[0]].arguments.append(f"--value-cache-bytes={sizes['keys'] * VALUE_BYTES // 10}")
+        for server in servers.values():
+            bench.client(server.start(), "fill", in_flight=2, **sizes)
+        for what, workload, in_flight, connections in (("range", "range", 1, 1), ("range", "range", 64, 8),
+                                                       ("list of 500", "list", 8, 1), ("put", "put", 64, 8)):
+            found = bench.calls(servers, workload, in_flight, writes=workload == "put", connections=connections,
+                                **sizes)
+            bench.add_rate_and_cpu(f"12 KB, nine tenths on disk: {what}, {in_flight} in flight", found, 1, 1)

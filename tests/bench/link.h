@@ -150,6 +150,7 @@ void turn(AnyLinks& links, int wait_ms = -1) {
     wanted.push_back(link->wanted());
   }
   const int ready = poll(wanted.data(), wanted.size(), wait_ms < 0 ? 60'000 : wait_ms);
+  if (ready < 0 && errno == EINTR) return;
   if (ready <= 0 && wait_ms < 0) die("no answer for 60 seconds");
   for (std::size_t i = 0; i < links.size(); ++i) {
     if ((wanted[i].revents & (POLLIN | POLLHUP | POLLERR)) != 0) links[i]->receive();

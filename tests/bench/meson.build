@@ -10,6 +10,9 @@ if bench_etcd.found()
   test('bench smoke, Kubernetes', python, suite: 'integration', timeout: 120, depends: kubernetes_client,
     args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'kubernetes', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_kubernetes.json'])
+  test('bench smoke, a large store', python, suite: 'ecosystem', timeout: 300, depends: kubernetes_client,
+    args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'store', '--smoke',
+      '--json=' + meson.current_build_dir() / 'smoke_store.json'])
 else
   test('bench smoke', skip, args: 'it needs build/etcd', suite: 'integration')
 endif

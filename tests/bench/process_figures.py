@@ -2,6 +2,8 @@
 
 import os
 import re
+import threading
+from typing import Any
 
 TICK = os.sysconf("SC_CLK_TCK")
 
@@ -35,3 +37,36 @@ def megabytes_on_disk(directory: str, without: str = "") -> float:
                 continue
             blocks[status.st_ino] = status.st_blocks
     return sum(blocks.values()) * 512 / 2**20
+
+
+class AnonymousPeak:
+    """Looks at a server's anonymous memory every 50 ms, also across its restarts."""
+
+    def __init__(self, server: Any) -> None:
+        self.server = server
+        self.most = self.recent = 0
+        self.is_over = threading.Event()
+        self.thread = threading.Thread(target=self.look)
+
+    def look(self) -> None:
+        while True:
+            try:
+                self.recent = max(self.recent, self.server.resident("RssAnon"))
+                self.most = max(self.most, self.recent)
+            except (OSError, StopIteration):  # It is not running.
+                pass
+            if self.is_over.wait(0.05):
+                return
+
+    def take(self) -> int:
+        """The most since the last call."""
+        recent, self.recent = self.recent, 0
+        return recent
+
+    def __enter__(self) -> "AnonymousPeak":
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.is_over.set()
+        self.thread.join()

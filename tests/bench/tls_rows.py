@@ -16,9 +16,8 @@ def add_tls_rows(bench: Any) -> None:
     for is_apart in (True, False) if all(map(bench.has_http_port, bench.sides)) else (False,):
         with bench.servers() as servers:
             for server in servers.values():
-                plain, encrypted = f"http://{server.endpoint}", f"https://{HOST}:{free_ports(1)[0]}"
-                server.arguments += ([f"--listen-client-urls={encrypted}", f"--listen-client-http-urls={plain}"]
-                                     if is_apart else [f"--listen-client-urls={plain},{encrypted}"])
+                encrypted = f"https://{HOST}:{free_ports(1)[0]}"
+                bench.listen_with_tls(server, encrypted, is_apart)
                 server.arguments += [f"--cert-file={certificate}", f"--key-file={key}"]
                 bench.encrypted[server] = encrypted
                 bench.client(server.start(), "fill")

@@ -1,0 +1,207 @@
+"""The benchmark's rows for a store that is larger than memory: one member under Kubernetes' load, through a restart, a
+backup, a joining member, a compaction and a defragmentation. One product runs after the other."""
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from kubernetes_rows import FIXED_RATE
+from memory_cap import memory_cap
+from process_figures import AnonymousPeak, bytes_to_disk, cpu_seconds, megabytes_on_disk
+from servers import Server, etcdctl
+
+POD_BYTES = 15_000
+CACHE_SHARE = 16  # The store is so many times larger than --value-cache-bytes,
+CAP_SHARE = 4  # and than the memory of a member with its page cache.
+CAP_BYTES_MIN = 2 << 30
+PATIENCE_SECONDS = 3_600
+NEVER_MS = 1_000 * PATIENCE_SECONDS
+EVENTS = ("a backup", "a joining member", "a compaction", "a defragmentation")
+# The name, the unit, and the largest ratio to etcd that meets the target.
+ROWS = (
+    ("writing the store", "s", 1),
+    *((name, "ms", 1) for name in ("writes: p50", "writes: p99", "writes: p99.9", "events: p50", "events: p99",
+                                   "pages of 500 pods: p50")),
+    ("CPU", "cores", 1),
+    ("bytes written for a byte of values", "", 1),
+    ("list of all pods", "s", 1),
+    ("disk", "MiB", 1),
+    ("disk, of that for the recorder", "MiB", None),
+    ("restart to first answer", "s", 1),
+    *((event, "s", 1) for event in EVENTS),
+    *((f"writes: p99.9 beside {event}", "ms", 1) for event in EVENTS),
+    ("disk at the end", "MiB", 1),
+    ("anonymous memory, the most", "MiB", None),
+    ("anonymous memory of the joining member, the most", "MiB", None),
+    ("anonymous memory at the end", "MiB", None),
+)
+
+
+class Failed(Exception):
+    """Why a step has no figure."""
+
+
+class StoreRows:
+    def __init__(self, bench: Any) -> None:
+        self.bench = bench
+        settings = bench.settings
+        self.client = os.path.join(os.path.dirname(bench.load_client), "kubernetes_client")
+        self.bytes = int(float(settings.values.get("gigabytes", 0.004 if settings.smoke else 8)) * 2**30)
+        self.sizes = {"pods": self.bytes // 2 // POD_BYTES, "compact_ms": NEVER_MS, "lag_ms": NEVER_MS,
+                      "rate": FIXED_RATE, **({"nodes": 50, "types": 4, "list_ms": 200} if settings.smoke else {})}
+        self.seconds = 0.5 if settings.smoke else 20
+        self.figures: dict[str, float | str] = {}
+
+    def run(self) -> None:
+        found = {side: self.measure(side) for side in self.bench.binaries}
+        for name, unit, target in ROWS:
+            self.bench.add(f"{self.bytes / 2**30:.3g} GiB: {name}", {side: found[side][name] for side in found}, unit,
+                           target, smaller_is_better=True)
+
+    def measure(self, side: str) -> dict[str, float | str]:
+        self.figures = {}
+        with self.member(side, "m1") as member:
+            member.start()
+            with AnonymousPeak(member) as peak:
+                for name, step in (("writing the store", self.fill), ("the load alone", self.run_alone),
+                                   ("list of all pods", self.list), ("restart", self.restart),
+                                   *zip(EVENTS, (self.back_up, lambda one: self.join(side, one), self.compact,
+                                                 self.defragment), strict=True)):
+                    self.beside(name, step, member) if name in EVENTS else step(member)
+                    print(f"  {side}: {name}: done, with {peak.take() / 2**20:.0f} MiB of anonymous memory", flush=True)
+                self.figures["anonymous memory, the most"] = peak.most / 2**20
+            self.figures["anonymous memory at the end"] = member.resident("RssAnon") / 2**20
+            self.figures["disk at the end"] = megabytes_on_disk(member.data_directory)
+        # The other product may take an hour, or fail.
+        print(f"  {side}: {json.dumps({name: self.figures[name] for name, *_ in ROWS})}", flush=True)
+        return self.figures
+
+    @contextlib.contextmanager
+    def member(self, side: str, name: str) -> Iterator[Server]:
+        flags = [f"--quota-backend-bytes={4 * self.bytes + 2**30}"]
+        if side == self.bench.sides[0]:
+            flags.append(f"--value-cache-bytes={min(self.bytes // CACHE_SHARE, 512 << 20)}")
+        with memory_cap(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN)) as wrapper:
+            if not wrapper and name == "m1":
+                print(f"  {side}: no cgroup caps the page cache", flush=True)
+            member = self.bench.server(side, arguments=flags, name=name, wrapper=wrapper)
+            try:
+                yield member
+            finally:
+                member.kill()
+                shutil.rmtree(member.directory, ignore_errors=True)
+
+    def load(self, member: Server, phase: str, **numbers: int) -> subprocess.Popen[str]:
+        words = [f"{name}={number}" for name, number in {**self.sizes, **numbers}.items()]
+        return subprocess.Popen([self.client, member.endpoint, phase, *words], stdout=subprocess.PIPE,
+                                stderr=subprocess.PIPE, text=True)
+
+    @staticmethod
+    def seen_by(load: subprocess.Popen[str]) -> dict[str, Any]:
+        out, err = load.communicate(timeout=PATIENCE_SECONDS)
+        seen: dict[str, Any] = json.loads(out) if load.returncode == 0 else {"errors": 1, "first_error": err.strip()}
+        if seen["errors"]:
+            raise Failed(seen["first_error"])
+        return seen
+
+    @staticmethod
+    def control(member: Server, *words: str) -> str:
+        code, out, err = etcdctl(member.endpoint, f"--command-timeout={PATIENCE_SECONDS}s", *words,
+                                 seconds=PATIENCE_SECONDS)
+        if code != 0:
+            raise Failed(err.strip())
+        return str(out)
+
+    def status(self, member: Server) -> Any:
+        return json.loads(self.control(member, "endpoint", "status", "-w", "json"))[0]["Status"]
+
+    def fill(self, member: Server) -> None:
+        began = time.monotonic()
+        for _ in range(2):
+            self.seen_by(self.load(member, "fill"))
+        self.figures["writing the store"] = time.monotonic() - began
+
+    def run_alone(self, member: Server) -> None:
+        assert member.process
+        pid = member.process.pid
+        # The first run lets the work end that the fill has left.
+        self.seen_by(self.load(member, "run", milliseconds=int(self.seconds * 250)))
+        before = cpu_seconds(pid), bytes_to_disk(pid)
+        seen = self.seen_by(self.load(member, "run", milliseconds=int(self.seconds * 1000)))
+        for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists")):
+            self.figures |= {f"{name}: {percentile}": value for percentile, value in seen[kind].items()}
+        self.figures["CPU"] = (cpu_seconds(pid) - before[0]) / self.seconds
+        self.figures["bytes written for a byte of values"] = (bytes_to_disk(pid) - before[1]) / seen["value_bytes"]
+        self.figures["disk"] = disk = megabytes_on_disk(member.data_directory)
+        self.figures["disk, of that for the recorder"] = disk - megabytes_on_disk(member.data_directory, "trace")
+
+    def list(self, member: Server) -> None:
+        self.figures["list of all pods"] = self.seen_by(self.load(member, "list"))["lists"]["p50"] / 1e3
+
+    def restart(self, member: Server) -> None:
+        member.terminate(seconds=PATIENCE_SECONDS)
+        began = time.monotonic()
+        member.start(wait=False).wait_ready(seconds=PATIENCE_SECONDS)
+        self.figures["restart to first answer"] = time.monotonic() - began
+
+    def beside(self, event: str, step: Callable[[Server], None], member: Server) -> None:
+        """Runs the load during the step, and for at least as long as it ran alone."""
+        load = self.load(member, "run", milliseconds=NEVER_MS)
+        try:
+            revision = self.status(member)["header"]["revision"]
+            while self.status(member)["header"]["revision"] == revision and load.poll() is None:
+                time.sleep(0.05)
+            began = time.monotonic()
+            step(member)
+            self.figures[event] = time.monotonic() - began
+            time.sleep(max(0, began + self.seconds - time.monotonic()))
+        finally:
+            load.terminate()
+        try:
+            self.figures[f"writes: p99.9 beside {event}"] = self.seen_by(load)["writes"]["p99.9"]
+        except Failed as reason:
+            self.figures[f"writes: p99.9 beside {event}"] = str(reason)
+
+    def back_up(self, member: Server) -> None:
+        """The file would go to another machine, so it is only counted."""
+        with subprocess.Popen(["curl", "-sS", "--http2-prior-knowledge", "-H", "content-type: application/grpc", "-H",
+                               "te: trailers", "--data-binary", "@-", "-o", os.devnull, "-w", "%{size_download}",
+                               f"http://{member.endpoint}/etcdserverpb.Maintenance/Snapshot"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as call:
+            if int(call.communicate(bytes(5))[0]) < self.bytes * 0.9:
+                raise Failed("the backup is too short")
+
+    def join(self, side: str, member: Server) -> None:
+        with self.member(side, "m2") as learner:
+            added = self.control(member, "member", "add", learner.name, "--learner", f"--peer-urls={learner.peer_url}",
+                                 "-w", "json")
+            learner.initial_cluster += "," + member.initial_cluster
+            learner.arguments.append("--initial-cluster-state=existing")
+            revision = self.status(member)["header"]["revision"]
+            with AnonymousPeak(learner.start(wait=False)) as peak:
+                while not self.has_reached(learner, revision):
+                    time.sleep(0.2)
+                self.figures["anonymous memory of the joining member, the most"] = peak.most / 2**20
+            self.control(member, "member", "remove", f"{json.loads(added)['member']['ID']:x}")
+            # Removing its files would disturb the load.
+            learner.kill()
+            shutil.move(learner.directory, member.directory)
+
+    def has_reached(self, learner: Server, revision: int) -> bool:
+        assert learner.process
+        if learner.process.poll() is not None:
+            raise Failed(learner.log()[-2_000:])
+        code, out, _ = etcdctl(learner.endpoint, "--command-timeout=2s", "endpoint", "status", "-w", "json")
+        return code == 0 and json.loads(out)[0]["Status"]["header"].get("revision", 0) >= revision
+
+    def compact(self, member: Server) -> None:
+        """It spares the watchers."""
+        self.control(member, "compact", "--physical", str(self.status(member)["header"]["revision"] - 200))
+
+    def defragment(self, member: Server) -> None:
+        self.control(member, "defrag")
