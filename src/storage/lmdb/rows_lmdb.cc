@@ -39,9 +39,8 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
     found.add(head.value().crc);
     found.has_outlines = found.has_outlines || head.value().outline.has_value();
-    const bool is_in_head =
-        head.value().outline ? visitor.wants_outlines() : head.value().first.size() == head.value().value_size;
-    const StorageResult<BytesView> whole = is_in_head ? head.value().first : value(table, row, head.value(), found);
+    const bool passes_outline = head.value().outline && visitor.wants_outlines();
+    const StorageResult<BytesView> whole = passes_outline ? head.value().first : value(table, row, head.value(), found);
     if (!whole) return whole.error();
     if (found.items > bound.items) return damaged(path_, "it has more rows than were written");
     if (const StorageStatus status = visitor.row(row, whole.value()); !status || !visitor.wants_more()) return status;
@@ -80,7 +79,7 @@ StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MD
 
 StorageStatus Rows::add_pieces(BytesView key, const mvcc::Digest& digest) {
   value_.assign(1, '\0');
-  const StorageStatus status =
+  StorageStatus status =
       pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) { value_ += to_view(piece); });
   if (!status || mvcc::hash_of(BytesView(value_).substr(1), *decode_revision(key), false) == digest.hash) return status;
   return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");

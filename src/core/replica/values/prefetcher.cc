@@ -31,9 +31,8 @@ void Prefetcher::add(const kv::TxnRequest& txn) {
 }
 
 void Prefetcher::run() {
-  using Kind = mvcc::Holder::Kind;
   for (; !batches_.empty() && batches_.front().last <= state_.applied_index; batches_.pop_front()) {
-    state_.holds.release({Kind::later_entries, batches_.front().id});
+    state_.holds.release({mvcc::Holder::Kind::later_entries, batches_.front().id});
     bytes_ -= batches_.front().bytes;
   }
   const raft::Raft& raft = state_.raft;
@@ -52,7 +51,7 @@ void Prefetcher::run() {
   }
   if (missing_.empty()) return;
   batches_.push_back({++last_id_, seen_, bytes_ - bytes_before});
-  state_.holds.hold({Kind::later_entries, last_id_}, missing_);
+  state_.holds.hold({mvcc::Holder::Kind::later_entries, last_id_}, missing_);
   missing_.clear();
 }
 
