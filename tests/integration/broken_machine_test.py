@@ -223,7 +223,7 @@ class Disk(BrokenMachine):
         while etcdctl(self.member.endpoint, "put", "large", stdin="v" * 1_000_000)[0] == 0:
             pass
         self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
-        self.assertRegex(self.member.said()[-1], "^metastore: out of memory. Lower --value-cache-bytes")
+        self.assertRegex(self.member.said()[-1], "^metastore: out of memory\\. Lower --value-cache-bytes, .*memory$")
         self.holds(count)
 
     def test_a_device_error_stops_the_member_without_a_retry(self):
@@ -277,10 +277,10 @@ class Directory(BrokenMachine):
 
     def test_a_newer_format(self):
         self.written()
-        for name, ours, newer in (("member/identity", b"metastore-identity 1", b"metastore-identity 3"),
-                                  (ENGINE_FILE, b"metastore-engine 1", b"metastore-engine 3")):
+        for name, kind, version in (("member/identity", b"identity", 2), (ENGINE_FILE, b"engine", 3)):
+            ours, newer = (b"metastore-%s %d" % (kind, number) for number in (1, version))
             change(self.member.path(name), ours, newer)
-            self.refuses(name, "format 3", "start a newer build")
+            self.refuses(name, f"format {version}", "start a newer build")
             change(self.member.path(name), newer, ours)
         self.holds(100)
 
