@@ -37,11 +37,7 @@ struct EtcdMember {
 StorageResult<Database> load_file(port::Files& files, const std::string& path, port::Logger* progress) {
   auto file = files.open(path, port::OpenMode::read);
   if (!file) return file.error();
-  auto reader = open_snapshot(*file.value(), path, HashCheck::skipped, progress);
-  if (!reader) return reader.error();
-  StorageResult<Database> database = load_database(std::move(reader).value(), 0, {.has_disk = true});
-  if (database) database.value().file = std::move(file).value();
-  return database;
+  return load_snapshot(std::move(file).value(), path, HashCheck::skipped, 0, progress);
 }
 
 /// The newest valid file *.snap that the database includes. Without one, the members begin with the log.

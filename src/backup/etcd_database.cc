@@ -214,4 +214,13 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
   return database;
 }
 
+StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
+                                      std::uint64_t bump, port::Logger* progress) {
+  auto reader = open_snapshot(*file, name, check, progress);
+  if (!reader) return reader.error();
+  StorageResult<Database> database = load_database(std::move(reader).value(), bump, {.has_disk = true});
+  if (database) database.value().file = std::move(file);
+  return database;
+}
+
 }  // namespace metastore::backup

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backup/bolt_reader.h"
+#include "backup/snapshot_file.h"
 #include "core/kv/applier.h"
 #include "core/replica/members/members.h"
 
@@ -22,13 +23,16 @@ struct Database {
   Members members = {};                   ///< Reliable from etcd 3.6 on (etcd_members.h).
   std::string cluster_version = {};       ///< Empty in a restored database.
   std::string storage_version = {};       ///< Empty before etcd 3.6.
-  std::unique_ptr<port::File> file = {};  ///< For a caller that leaves the file to the database.
+  std::unique_ptr<port::File> file = {};  ///< Set by load_snapshot().
   std::unique_ptr<port::RecordSource> values = {};  ///< Reads the large values from the file.
 };
 
 /// If `bump` is not 0, the revision is raised by it and all history is compacted. If the state has a disk, its large
 /// values stay in the reader's file, which must outlive the database.
 port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence);
+/// Opens a snapshot and loads it. The database keeps the file, and its large values stay there.
+port::StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
+                                            std::uint64_t bump, port::Logger* progress);
 
 }  // namespace metastore::backup
 

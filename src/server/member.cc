@@ -206,7 +206,9 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
       options.initial_peers_cluster != ClusterId() && options.initial_peers_cluster != config.cluster;
   if (knows_others) config.initial_peers.clear();
   config.incarnation = recovery.identity.incarnation;
-  config.has_engine = config.erases_wait = ports_.storage.has_value();
+  config.has_engine = ports_.storage.has_value();
+  // The checkpointer executes erases in later slices.
+  config.erases_wait = config.has_engine;
   config.data_id = recovery.identity.data_id;
   config.seed = ports_.loop.entropy()[0];
   announce(options, config, recovery);

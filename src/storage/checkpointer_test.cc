@@ -47,11 +47,10 @@ class RecordingInbox final : public port::Inbox, public port::Logger {
     }
   }
   void storage_failed(const port::StorageError& error) override { failures.push_back(error.message); }
-  void log(const std::vector<LogLine>& lines) override { logged.emplace_back(lines.front().message); }
+  void log(const std::vector<LogLine>&) override {}
 
   sim::World world;
   sim::LoopSim loop{world, Prng(1, "loop")};
-  std::vector<std::string> logged;
   std::vector<std::uint64_t> written;
   std::vector<std::pair<std::uint64_t, std::uint64_t>> staged;
   std::vector<std::uint64_t> installed;

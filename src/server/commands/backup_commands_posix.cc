@@ -53,11 +53,7 @@ StorageResult<backup::Database> load(const std::string& path, backup::HashCheck 
                                      ProgressLines& progress) {
   auto file = open_source(path);
   if (!file) return file.error();
-  auto reader = backup::open_snapshot(*file.value(), path, check, &progress);
-  if (!reader) return reader.error();
-  StorageResult<backup::Database> database = backup::load_database(std::move(reader).value(), bump, {.has_disk = true});
-  if (database) database.value().file = std::move(file).value();
-  return database;
+  return backup::load_snapshot(std::move(file).value(), path, check, bump, &progress);
 }
 
 /// The directories to write must be missing or empty. A mount point has lost+found.

@@ -344,7 +344,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
-  write_values(page, sources.replica.metrics(), sources.replica.config().limits);
+  write_values(page, metrics, sources.replica.config().limits);
   write_recorder(page, sources.recorded);
   write_limits(page, sources.limits);
   write_pages(page, sources.pages);
