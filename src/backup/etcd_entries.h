@@ -41,7 +41,7 @@ Bytes to_etcd(const raft::Entry& entry);
 /// The parts of the replicated state.
 struct StateView {
   kv::Applier& applier;
-  port::RecordSource* values;  ///< Its missing ones. It may be null if there are none.
+  port::RecordSource* values;  ///< Reads the applier's missing values. May be null if there are none.
   Members& members;
   std::string& cluster_version;
 };

@@ -51,9 +51,9 @@ class SnapshotWriter final : private port::RowVisitor {
   bool is_surveying_ = false;  ///< In the first pass.
   BoltWriter writer_;
   std::optional<BoltWriter> counter_;  ///< Takes the records in the second pass.
-  std::string filler_;
-  std::string next_key_;        ///< Where the pass continues; empty at its beginning and end.
-  std::size_t bytes_left_ = 0;  ///< In this slice.
+  std::string filler_;                 ///< Stands for a large message in that pass.
+  std::string next_key_;               ///< Where the pass continues; empty at its beginning and end.
+  std::size_t bytes_left_ = 0;         ///< In this slice.
   bool wants_more_ = true;
   std::uint64_t remaining_bytes_ = 0;
   Sha256 hash_;

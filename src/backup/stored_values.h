@@ -10,7 +10,7 @@
 
 namespace metastore::backup {
 
-/// The message of a record, in `buffer` if it is missing. `source` may be null if no value is, here and below.
+/// The message of a record. A missing one is read into `buffer`. `source` may be null if no value is missing.
 port::StorageResult<BytesView> message_of(mvcc::Record record, port::RecordSource* source, std::string& buffer);
 
 /// kv::Applier::apply() for a state with missing values.

@@ -15,7 +15,7 @@
 
 namespace metastore::storage {
 
-/// Reads the messages, and checks the hashes of those that it finds. A page that is outdated has valid checksums.
+/// Reads the messages, and checks the hashes of those that it finds. Checksums alone would pass an outdated page.
 port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::RecordRead> reads,
                                   port::RecordSource::Lane lane);
 

@@ -41,7 +41,7 @@ inline constexpr std::size_t item_bytes_max = 4080;
 struct Summary {
   std::uint64_t items = 0;
   std::uint64_t sum = 0;
-  bool has_outlines = false;  ///< Or has had one.
+  bool has_outlines = false;  ///< Stays true after the last outline is erased.
 
   void add(std::uint32_t crc) {
     ++items;

@@ -48,8 +48,8 @@ void Upkeep::run() {
     slice_.erases = std::exchange(erases_, {});
     slice_.erased = 0;
   }
-  // LMDB writes the list of the pages that a transaction has freed again and again, until they are used up. So the
-  // list must be short.
+  // Later transactions rewrite the list of the pages that this one frees, until those are used up. So a slice erases
+  // little.
   slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
   slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
   is_checking_ = checks_to_ && !slice_.defragments;

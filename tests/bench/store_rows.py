@@ -16,8 +16,8 @@ from process_figures import AnonymousPeak, bytes_to_disk, cpu_seconds, megabytes
 from servers import Server, etcdctl
 
 POD_BYTES = 15_000
-CACHE_SHARE = 16  # The store is so many times larger than --value-cache-bytes,
-CAP_SHARE = 4  # and than the memory of a member with its page cache.
+CACHE_SHARE = 16  # The store's size divided by --value-cache-bytes.
+CAP_SHARE = 4  # The store's size divided by the memory of a member, with its page cache.
 CAP_BYTES_MIN = 2 << 30
 PATIENCE_SECONDS = 3_600
 NEVER_MS = 1_000 * PATIENCE_SECONDS
@@ -200,7 +200,7 @@ class StoreRows:
         return code == 0 and json.loads(out)[0]["Status"]["header"].get("revision", 0) >= revision
 
     def compact(self, member: Server) -> None:
-        """It spares the watchers."""
+        """Keeps the last 200 revisions, so that no watcher is canceled."""
         self.control(member, "compact", "--physical", str(self.status(member)["header"]["revision"] - 200))
 
     def defragment(self, member: Server) -> None:

@@ -80,7 +80,7 @@ class Applier {
   /// The same, but a command that compares or deletes many keys stops after `bytes` of work, and there is no result
   /// yet. The next call must then pass the same bytes, at the same address.
   std::optional<Applied> apply_some(BytesView command, const Header& header, Instant now, std::uint64_t bytes);
-  /// A command also stops at a missing value. These are then the records that it needs next.
+  /// The records that a command needs next, if apply_some() has stopped at a missing value. Otherwise empty.
   std::span<const mvcc::Record> needed() const {
     return execution_ ? execution_->needed() : std::span<const mvcc::Record>();
   }

@@ -52,7 +52,7 @@ class Execution {
 
   /// Stops within an interval of keys once it has done `bytes` of work. Returns true when the execution is over.
   bool go_on(std::uint64_t bytes);
-  /// It also stops at a missing value. These are then the records that it needs next; otherwise there are none.
+  /// The records that it needs next, if go_on() has stopped at a missing value. Otherwise empty.
   const std::vector<mvcc::Record>& needed() const { return needed_; }
   /// Errors: those of put(), future_revision, compacted, txn_too_large. After an error, nothing has changed.
   Result<Answer> take_answer(const Header& header);

@@ -23,7 +23,7 @@ namespace metastore::mvcc {
 /// A reader of large values.
 struct Holder {
   enum class Kind : std::uint8_t {
-    // There are few of these, so they never wait for room.
+    // The order matters. The first seven are few, so they never wait for room. The last four of them are bulk work.
     entry,
     later_entries,
     live_watchers,
@@ -69,14 +69,14 @@ bool is_any_missing(std::span<const Record> records);
 
 class Holds {
  public:
-  /// A fetch for clients begins only while those before it, with the values that they brought, take less than
-  /// `room_bytes`.
+  /// Fetches under way, and fetched values that are still held, take room. A fetch for a client waits while its room
+  /// has `room_bytes` or more.
   explicit Holds(std::uint64_t room_bytes = UINT64_MAX) : room_bytes_(room_bytes) {}
 
   /// Adds the large ones of `records` to what the holder holds. Values that are written after `since` stay in memory
   /// too.   Requires: !is_waiting(holder).
   void hold(Holder holder, std::span<const Record> records, Revision since = unpinned);
-  /// The holder need not hold anything. Its values stay in memory until take_released().
+  /// Does nothing for an unknown holder. The values stay in memory until take_released().
   void release(Holder holder) {
     if (!holds_.empty()) erase(holder);
   }
@@ -96,11 +96,10 @@ class Holds {
   const Fetch* find(std::uint64_t fetch) const;
   /// Whether its holder still waits for it.   Requires, here and below: it is under way.
   bool is_awaited(std::uint64_t fetch) const;
-  /// Returns the holder that can go on now. After a fetch that has failed, it waits until it releases.
+  /// Returns the holder that can go on now. The holder of a failed fetch keeps waiting until release().
   std::optional<Holder> end_fetch(std::uint64_t fetch, bool has_succeeded);
   /// The fetches under way will never end. They begin again.
   void repeat_fetches();
-  bool is_fetching() const { return !under_way_.empty(); }
   /// Since the start; for metrics.
   std::uint64_t fetched_bytes() const { return fetched_bytes_; }
 

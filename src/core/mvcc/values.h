@@ -37,7 +37,7 @@ class Values {
     return value.size() > residence_.small_value_bytes || value.size() > small_value_bytes_max;
   }
 
-  /// Takes a new large record. Without a message, it is missing.   Requires: then no record is cached.
+  /// Takes a new large record. An empty message makes it a missing one, which requires that no record is cached.
   void add(Record record, Bytes message);
   void erase(Record record);
   /// None unless the store has a large record with this revision.

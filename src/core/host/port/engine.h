@@ -58,7 +58,8 @@ class Engine : public RecordSource {
   virtual StorageStatus write(const Checkpoint& checkpoint) = 0;
   /// Reads only checked rows: damage is an error that names the file and the row, never a wrong value.
   virtual StorageStatus read(Table table, RowVisitor& visitor) = 0;
-  /// Writes the first rows of `erases`, about `bytes` of records, like a checkpoint. Returns their size in `erases`.
+  /// Executes the first of `erases` like a checkpoint, until about `bytes` of records are erased. Returns how many
+  /// bytes of `erases` it has used.
   virtual StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) = 0;
 
   /// Rewrites the file without its unused space, about `bytes` in each call. Other calls may come in between. The rows

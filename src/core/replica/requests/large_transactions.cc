@@ -36,7 +36,7 @@ Instant LargeTransactions::wake_at(Instant now) const {
     const bool is_news = logged_by_.has_value() ? has_ended() : !waiting_.contains(*running_);
     return is_news ? now : Instant::never();
   }
-  // The turn that finishes an entry takes the next one. That entry may wait for a value meanwhile.
+  // A half-applied entry may wait long for a value. The turn that finishes it also calls take().
   return queue_.empty() || state_.applier->is_half_applied() ? Instant::never() : rested_at_;
 }
 

@@ -28,7 +28,7 @@ class CheckpointBuilder {
 
   /// The last applied entry in the engine's durable state.
   LogIndex written() const { return written_; }
-  /// No record up to this revision is missing there.
+  /// The last revision in the engine's durable state.
   Revision written_revision() const { return written_revision_; }
   void on_written(LogIndex applied_index);
   bool is_under_way() const { return is_under_way_; }

@@ -50,7 +50,7 @@ class ImageReader {
   /// `keys` by one. None if `keys` reached 0 first; the next call continues. Requires: !is_finished(), and no record
   /// that it still reads was freed.
   std::optional<Bytes> read(const mvcc::Store& store, std::size_t bytes, std::uint64_t& keys);
-  /// It also returns none at a missing value. These are then the records of some next parts; otherwise there are none.
+  /// The records of the next parts, if read() has returned none at a missing value. Otherwise empty.
   std::vector<mvcc::Record> take_needed() { return std::exchange(needed_, {}); }
 
  private:

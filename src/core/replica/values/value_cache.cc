@@ -24,7 +24,7 @@ std::optional<mvcc::Holder> ValueCache::on_fetched(const Fetched& event, Effects
       values().lend(record, event.messages[i]);
       continue;
     }
-    // A snapshot may have replaced the engine's rows already. The holder then waits until it replaces the store too.
+    // A snapshot may have replaced the engine's rows already. The holder then waits for the new store.
     if (!checkpoints_.is_paused()) effects.lost_record = wanted[i].revision;
     return state_.holds.end_fetch(event.id, false);
   }
