@@ -222,6 +222,13 @@ bool WatchJudge::is_excused(const Replica& replica, const Stream& stream) {
   return std::cmp_greater_equal(stream.undrained_bytes, std::min(limits.stream_credit_bytes, limits.range_chunk_bytes));
 }
 
+bool WatchJudge::awaits_values(const Replica& replica, RequestId stream) {
+  using enum mvcc::Holder::Kind;
+  const mvcc::Holds& holds = replica.holds();
+  return holds.is_waiting({live_watchers}) || holds.is_waiting({lagging_watchers}) ||
+         holds.is_waiting({outbox, stream.value()});
+}
+
 std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::span<const Input> inputs,
                                                 const Effects& effects) {
   for (const Input& input : inputs) {
@@ -241,6 +248,10 @@ std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::spa
   for (const RequestId id : std::exchange(owed_, {})) {
     const auto found = streams_.find(id);
     if (found == streams_.end() || found->second.owed.empty() || is_excused(replica, found->second)) continue;
+    if (awaits_values(replica, id)) {
+      owed_.insert(id);
+      continue;
+    }
     const Watcher& watcher = found->second.watchers.at(*found->second.owed.begin());
     return about_watcher(found->second.call, watcher.watch,
                          loss_text(watcher, now) + ": its client reads, and the member has nothing more to send");

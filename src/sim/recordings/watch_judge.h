@@ -57,6 +57,8 @@ class WatchJudge {
   std::string loss_text(const Watcher& watcher, Instant now) const;
   /// Whether the member may keep events of the stream back.
   static bool is_excused(const Replica& replica, const Stream& stream);
+  /// Whether it waits for values from its disk. The stream is judged once they have come.
+  static bool awaits_values(const Replica& replica, RequestId stream);
 
   const Ledger& ledger_;
   std::size_t offered_;  ///< Watchers know of so many changes.
