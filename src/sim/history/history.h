@@ -108,6 +108,9 @@ class History {
   /// A leader was elected, or has applied the first entry of its term. Only then does it count leases down, each from
   /// at most its full time. A long uncommitted log can lie between the two.
   void renewed_leases(Instant now) { renewals_.push_back(now); }
+  /// A leader has applied the grant, and counts the lease down from now on. A follower may have answered the client
+  /// earlier, while the leader waited for its disk.
+  void counts_down(std::int64_t lease, Instant now) { counted_from_.try_emplace(lease, now); }
 
   const std::deque<Operation>& operations() const { return operations_; }
   const std::map<std::int64_t, Survey>& surveys() const { return surveys_; }
@@ -119,6 +122,11 @@ class History {
   /// Start times by member.
   const std::map<std::uint64_t, std::vector<Instant>>& boots() const { return boots_; }
   const std::vector<Instant>& renewals() const { return renewals_; }
+  /// Instant() if no leader has counted it.
+  Instant counted_from(std::int64_t lease) const {
+    const auto found = counted_from_.find(lease);
+    return found == counted_from_.end() ? Instant() : found->second;
+  }
   /// Whether this member was a learner at some moment between `from` and `to`.
   bool was_learner(std::uint64_t member, Instant from, Instant to) const;
   /// Whether it was a learner all the time between `from` and `to`.
@@ -163,6 +171,7 @@ class History {
   std::deque<LockCall> lock_calls_;
   std::map<std::uint64_t, std::vector<Instant>> boots_;
   std::vector<Instant> renewals_;
+  std::map<std::int64_t, Instant> counted_from_;
   std::map<std::uint64_t, std::vector<Stretch>> learners_;  ///< By member.
   std::vector<std::int64_t> leases_;
   std::vector<bool> known_;  ///< By revision.

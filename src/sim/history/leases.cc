@@ -283,6 +283,7 @@ class LeaseCheck {
     // The renewal may come after the request was sent, because a request waits for a leader.
     Instant last =
         std::max(last_renewal(sign.returned), happened(story.grants.front()->invoked, story.grants.front()->returned));
+    last = std::max(last, history_.counted_from(id));
     for (const KeepAlive* asked : story.keep_alives) {
       if (asked->asked <= sign.asked) last = std::max(last, happened(asked->asked, asked->returned));
     }
@@ -304,7 +305,7 @@ class LeaseCheck {
     if (reply.granted_seconds != ttl_seconds)
       return fail(operation.returned, id, "another time was granted: " + describe(operation));
     Instant earliest = Instant();
-    Instant renewed = Instant();
+    Instant renewed = std::min(history_.counted_from(id), operation.invoked);
     Instant renewal_asked = Instant();
     for (const Promise& promise : story.promises) {
       if (promise.asked <= operation.returned) renewed = std::max(renewed, promise.returned);

@@ -78,6 +78,10 @@ class Story {
     truth_.lease_ends.push_back({lease, truth_.model.revision()});
     return done(second, second, Get{.keys = {"x", ""}}, {0, GetReply{}});
   }
+  Story& counted(std::int64_t second) {
+    history_.counts_down(lease, at(second));
+    return *this;
+  }
   Story& boots(std::int64_t second) {
     history_.booted(member_, at(second));
     history_.renewed_leases(at(second));
@@ -192,6 +196,15 @@ TEST_CASE("O6 rejects a lease that outlives its last renewal by too much") {
   CHECK(Story().grant(1, 3, 3).boots(6).time(8, 2, 3).verdict() == "");
   // The new leader was elected after the request was sent.
   CHECK(Story().grant(1, 3, 3).boots(9).time(8, 2, 3).verdict() == "");
+}
+
+TEST_CASE("O6 counts from the moment at which the leader applies a grant that a follower has answered") {
+  CHECK(Story().grant(1, 10, 10).counted(5).time(7, 8, 10).verdict() == "");
+  CHECK(Story().grant(1, 10, 10).counted(5).time(7, 9, 10).verdict() ==
+        "lease 7: more time is left than it was given:");
+  CHECK(Story().grant(1, 3, 3).counted(5).time(10, -2, 3).verdict() == "");
+  CHECK(Story().grant(1, 3, 3).counted(5).time(11, -3, 3).verdict() ==
+        "lease 7: it had a time to live at 12.000000s, but it had to end by 10.000000s");
 }
 
 TEST_CASE("O6 rejects a time to live that does not count down from the promised time") {

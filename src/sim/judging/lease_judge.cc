@@ -18,6 +18,7 @@ void LeaseJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   if (!subject_.is_on_own_disk || !subject_.history.is_complete()) return;
   tell_of_leases(status.applied_index);
   if (judge_.lease_log().facts.empty()) return;
+  tell_of_countdowns(status);
   judge_.take(countdown_.on_turn(subject_.replica(), status, effects, subject_.loop->now()));
 }
 
@@ -47,6 +48,15 @@ void LeaseJudge::tell_of_leases(LogIndex applied) {
     } else if (const auto* note = get_if<kv::LeaseCheckpoint>(&command->body)) {
       for (const lease::Remaining& left : note->leases) add(left.id, LeaseFact::Kind::noted, left.seconds);
     }
+  }
+}
+
+void LeaseJudge::tell_of_countdowns(const ReplicaStatus& status) {
+  if (!counts_leases(subject_.replica(), status)) return;
+  const std::vector<LeaseFact>& facts = judge_.lease_log().facts;
+  for (; facts_told_ < facts.size() && facts[facts_told_].index <= status.applied_index; ++facts_told_) {
+    const LeaseFact& fact = facts[facts_told_];
+    if (fact.kind == LeaseFact::Kind::granted) subject_.history.counts_down(fact.lease.value(), subject_.world.now());
   }
 }
 

@@ -26,10 +26,13 @@ class LeaseJudge {
   void tell_of_leadership(const ReplicaStatus& status);
   /// Adds what the log says about leases to the shared LeaseLog, as soon as one member has applied it.
   void tell_of_leases(LogIndex applied);
+  /// Tells the history of the grants that this member has applied as a leader.
+  void tell_of_countdowns(const ReplicaStatus& status);
 
   const Subject& subject_;
   Judge& judge_;
   Countdown countdown_;
+  std::size_t facts_told_ = 0;
   Term led_term_;                       ///< The latest term that this run of the member led.
   Term lease_term_;                     ///< The last term in which it began to count leases down.
   std::uint64_t leases_inherited_ = 0;  ///< In former runs of the member, as the next.
