@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
-the median of the rounds. Prints a table and writes it as JSON.
+the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor (floor_server.cc)
+takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | store | recovery | growth | recorder] [--quick | --smoke]
                 [--only=WORD] [--gigabytes=N] [--json=PATH]
@@ -27,18 +28,22 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
 from cluster_rows import ClusterRows
+from floor import FLOOR, FloorServer
 from growth_rows import GrowthRows
 from kubernetes_rows import KubernetesRows
 from large_value_rows import add_large_value_rows
 from login_rows import add_login_rows
-from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk, resident_megabytes
+from process_figures import bytes_to_disk, children_cpu_seconds, cpu_seconds, megabytes_on_disk, resident_megabytes
 from recorder_rows import SIDES, add_recorder_rows
 from store_rows import StoreRows
 from tls_rows import add_tls_rows
 
 VALUE_BYTES = 256
 OURS, ETCD = "ours", "etcd"
+COSTS = ("rate", "cpu_us", "client_busy")
 QUIET_SYNC_US = 150
+NEAR_FLOOR = 1.3  # A row whose CPU is at most so many times the floor's has met its targets.
+BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time limits the rate.
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
@@ -122,28 +127,31 @@ class Bench:
         self.rows = []
         self.encrypted = {}  # The endpoints of servers that are called with TLS.
         self.rejected = []
-        self.floors = []
+        self.sync_times = []
 
     def await_quiet(self):
         """Waits briefly until other work on the machine has passed, and records how long a sync takes now. On busy CPUs
         a sync may take 4 ms instead of 50 µs, and a put would measure that."""
         until = time.monotonic() + (0 if self.settings.smoke else 3)
         while True:
-            floor = sync_us(os.path.join(self.scratch, "floor"))
-            if floor < QUIET_SYNC_US or time.monotonic() > until:
+            took = sync_us(os.path.join(self.scratch, "syncs"))
+            if took < QUIET_SYNC_US or time.monotonic() > until:
                 break
             time.sleep(0.1)
-        self.floors.append(floor)
-        return floor
+        self.sync_times.append(took)
 
     def server(self, side, **more):
         directory = tempfile.mkdtemp(prefix=side + "-", dir=self.scratch)
+        if side == FLOOR:
+            return FloorServer(os.path.join(os.path.dirname(self.load_client), "floor_server"), directory=directory,
+                               **more)
         return Server(self.binaries[side], directory=directory, **more)
 
     @contextlib.contextmanager
-    def servers(self, **more: Any) -> Iterator[dict[str, Server]]:
+    def servers(self, has_floor: bool = False, **more: Any) -> Iterator[dict[str, Server]]:
         """One server for each side, not yet started."""
-        servers = {side: self.server(side, **more) for side in self.binaries}
+        sides = (*self.sides, FLOOR) if has_floor else self.sides
+        servers = {side: self.server(side, **more) for side in sides}
         try:
             yield servers
         finally:
@@ -189,7 +197,7 @@ class Bench:
         """Runs load() and adds the server's CPU time to its result. Rejects a round that made other than `puts`
         puts."""
         pid = server.process.pid
-        before = cpu_seconds(pid), bytes_to_disk(pid)
+        before = cpu_seconds(pid), bytes_to_disk(pid), children_cpu_seconds(), time.monotonic()
         seen = load()
         seen["cpu_us"] = (cpu_seconds(pid) - before[0]) * 1e6 / seen["done"]
         if seen["revisions"] != puts:
@@ -197,6 +205,7 @@ class Bench:
         if bytes_to_disk(pid) - before[1] < puts * VALUE_BYTES:
             raise Invalid("fewer bytes went to the disk than were put")
         seen["rate"] = seen["done"] / seen["seconds"]
+        seen["client_busy"] = (children_cpu_seconds() - before[2]) / (time.monotonic() - before[3])
         return seen
 
     def revision_rise(self, server, load):
@@ -234,12 +243,12 @@ class Bench:
 
     # --- rows --------------------------------------------------------------------------------------------------------
 
-    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None, error=None):
+    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None, error=None, note=""):
         """`values` by server: a number, or why there is none. `target` is a ratio, `limit` is for ours alone. `error`
         is two standard errors of the ratio."""
         one, other = self.sides
-        row = {"metric": metric, "unit": unit, one: values[one], other: values[other]}
-        good = all(isinstance(value, (int, float)) for value in values.values()) and values[other] > 0
+        row = {"metric": metric, "unit": unit, **values, "note": note}
+        good = are_numbers(values[one], values[other]) and values[other] > 0
         ratio = values[one] / values[other] if good else None
         row["ratio"] = ratio
         if error is not None:
@@ -255,8 +264,16 @@ class Bench:
 
     def add_rate_and_cpu(self, load: str, found: dict[str, Any], rate: float | None, cpu: float | None) -> None:
         """`rate` and `cpu` are the targets."""
-        self.add(load, found["rate"], "/s", rate)
-        self.add(load + ": CPU", found["cpu_us"], "µs", cpu, smaller_is_better=True)
+        ours, floor = found["cpu_us"][self.sides[0]], found["cpu_us"].get(FLOOR)
+        busy = found["client_busy"][self.sides[0]]
+        note = ""
+        if are_numbers(ours, floor) and floor > 0:
+            note = f"{ours / floor:.1f}x the floor" + (", which counts as met" if ours <= NEAR_FLOOR * floor else "")
+            if ours < floor:
+                note = "FAULT of the benchmark: the floor is dearer"
+        self.add(load, found["rate"], "/s", rate,
+                 note="the client limits it" if are_numbers(busy) and busy > BUSY_CLIENT else "")
+        self.add(load + ": CPU", found["cpu_us"], "µs", cpu, smaller_is_better=True, note=note)
 
     def wanted(self, name):
         return self.settings.only in name
@@ -274,10 +291,10 @@ class Bench:
             except (Invalid, OSError, subprocess.SubprocessError) as reason:
                 reasons[side] = str(reason)
         for number in range(self.settings.rounds):
-            floor = self.await_quiet()
+            self.await_quiet()
             for side in sorted(requests, reverse=number % 2 == 1):
                 try:
-                    results[side].append({**load(servers[side], requests[side]), "sync_us": floor})
+                    results[side].append(load(servers[side], requests[side]))
                 except (Invalid, OSError, subprocess.SubprocessError) as reason:
                     reasons[side] = str(reason)
                     self.rejected.append(f"{name}, round {number + 1}, {side}: {reason}")
@@ -291,14 +308,14 @@ class Bench:
             seen = self.measured(server, requests if writes else 0, lambda: self.client(
                 server, workload, requests=requests, in_flight=in_flight, seed=time.monotonic_ns(), **numbers))
             return {**seen, "calls": requests}
-        return self.rounds(workload, servers, load, ["rate", "cpu_us", "p50_us", "p99_us", "sync_us"])
+        return self.rounds(workload, servers, load, [*COSTS, "p50_us", "p99_us"])
 
     def one_key(self, servers, kind, in_flight):
         def load(server, requests):
             seen = self.measured(server, requests if kind == "Put" else 0, lambda: self.revision_rise(
                 server, lambda: self.h2load(server, kind, in_flight, requests)))
             return {**seen, "calls": requests}
-        return self.rounds("h2load " + kind, servers, load, ["rate", "cpu_us"])
+        return self.rounds("h2load " + kind, servers, load, COSTS)
 
     def unary_rows(self, servers):
         if self.wanted("h2load") and shutil.which("h2load"):
@@ -315,10 +332,6 @@ class Bench:
             alone = self.calls(servers, workload, 1, writes=workload == "put")
             self.add(f"{what}, 1 in flight, {keys}: median", alone["p50_us"], "µs",
                      0.35 if workload == "put" else None, smaller_is_better=True)
-            if workload == "put":
-                over = {side: median if isinstance(median, str) else median - alone["sync_us"][side]
-                        for side, median in alone["p50_us"].items()}
-                self.add(f"{what}, 1 in flight, {keys}: median, less a sync", over, "µs", limit=50)
             found = self.calls(servers, workload, 64, writes=workload == "put")
             self.add_rate_and_cpu(f"{what}, 64 in flight, {keys}", found, 5, cpu_target)
             self.add(f"{what}, 64 in flight, {keys}: p99", found["p99_us"], "µs")
@@ -338,7 +351,7 @@ class Bench:
         # With -D, the server is the process that is started, and strace runs beside it.
         delay = ["strace", "-D", "-f", "-qq", "-o", os.devnull, "--seccomp-bpf", "-e", "trace=fdatasync", "-e",
                  "inject=fdatasync:delay_exit=2000"]
-        with self.servers(wrapper=delay) as servers:
+        with self.servers(has_floor=True, wrapper=delay) as servers:
             for server in servers.values():
                 self.client(server.start(), "fill")
             self.add_rate_and_cpu("put, 64 in flight, a sync takes 2 ms", self.calls(servers, "put", 64, writes=True),
@@ -358,10 +371,9 @@ class Bench:
                 if seen["done"] != events * watchers:
                     raise Invalid(f"{seen['done']} events of {events * watchers}")
                 return {**seen, "calls": events}
-            found = self.rounds(name, servers, load, ["rate", "p99_us", "cpu_us"])
-            self.add(name + ": events delivered", found["rate"], "/s", 8)
+            found = self.rounds(name, servers, load, [*COSTS, "p99_us"])
+            self.add_rate_and_cpu(name + ", events", found, 8, 0.1)
             self.add(name + ": p99", found["p99_us"], "µs", 0.3, smaller_is_better=True)
-            self.add(name + ": CPU an event", found["cpu_us"], "µs", 0.1, smaller_is_better=True)
         for workload, what, targets in (("grant", "lease grant", (5, 0.08)),
                                         ("keep_alive", "lease keep-alive", (3, 0.2))):
             if self.wanted(workload):
@@ -422,11 +434,12 @@ class Bench:
         syncs = {side: self.see_fsync(side) for side in self.binaries}
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
-        print(LAYOUT.format("metric", *self.columns, "", "ratio", "target", "met"))
+        print(LAYOUT.format("metric", *self.columns, "" if self.settings.part else FLOOR, "", "ratio", "target", "met",
+                            ""))
         if self.settings.part:
             PARTS[self.settings.part](self)
             return
-        with self.servers() as servers:
+        with self.servers(has_floor=True) as servers:
             for server in servers.values():
                 self.client(server.start(), "fill")
                 self.client(server, "put", requests=1, in_flight=1)
@@ -442,13 +455,17 @@ class Bench:
 
 # --- the table -------------------------------------------------------------------------------------------------------
 
+def are_numbers(*values: object) -> bool:
+    return all(isinstance(value, (int, float)) for value in values)
+
+
 def shown(value):
-    if isinstance(value, (int, float)):
+    if are_numbers(value):
         return f"{value:,.0f}" if value >= 100 else f"{value:.2f}"
     return "-"
 
 
-LAYOUT = "{:<62} {:>14} {:>12} {:>5} {:>12} {:>10} {}"
+LAYOUT = "{:<62} {:>14} {:>12} {:>10} {:>5} {:>12} {:>10} {:<3} {}"
 
 
 def print_row(row, sides):
@@ -456,10 +473,10 @@ def print_row(row, sides):
     if "error" in row:
         ratio = f"{row['ratio']:.3f} ±{row['error']:.3f}"
     met = {True: "yes", False: "NO", None: ""}[row.get("met")]
-    print(LAYOUT.format(row["metric"], *(shown(row[side]) for side in sides), row["unit"], ratio, row.get("target", ""),
-                        met), flush=True)
-    for side in sides:
-        if isinstance(row[side], str):
+    print(LAYOUT.format(row["metric"], *(shown(row[side]) for side in sides), shown(row[FLOOR]) if FLOOR in row else "",
+                        row["unit"], ratio, row.get("target", ""), met, row["note"]).rstrip(), flush=True)
+    for side in (*sides, FLOOR):
+        if isinstance(row.get(side), str):
             print(f"    {side}: {row[side]}", flush=True)
 
 
@@ -477,19 +494,20 @@ def main():
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()
         bench.run()
-    floors = sorted(bench.floors)
-    if floors:
-        print(f"a sync of 16 KiB when a round began: {floors[len(floors) // 2]:.0f} µs in the median, "
-              f"{floors[0]:.0f} to {floors[-1]:.0f}")
+    syncs = sorted(bench.sync_times)
+    if syncs:
+        print(f"a sync of 16 KiB when a round began: {syncs[len(syncs) // 2]:.0f} µs in the median, "
+              f"{syncs[0]:.0f} to {syncs[-1]:.0f}")
     for line in bench.rejected:
         print("does not count: " + line)
     with open(settings.json, "w", encoding="utf-8") as file:
         json.dump({"at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "machine": before,
-                   "columns": bench.columns, "rounds": settings.rounds, "sync_us": floors,
+                   "columns": bench.columns, "rounds": settings.rounds, "sync_us": syncs,
                    "rows": bench.rows, "rejected": bench.rejected}, file, indent=1)
     if settings.smoke:
         # These times are too short to be measured; only their presence is checked.
-        missing = [row["metric"] for row in bench.rows if any(isinstance(row[side], str) for side in bench.sides)]
+        missing = [row["metric"] for row in bench.rows
+                   if any(isinstance(row.get(side), str) for side in (*bench.sides, FLOOR))]
         if missing or not bench.rows or bench.rejected:
             raise SystemExit(f"bench: no figures for {missing}")
 

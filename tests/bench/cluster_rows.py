@@ -39,8 +39,7 @@ class ClusterRows:
         alone = self.bench.calls(leaders, "put", 1, writes=True)
         self.bench.add("three members: put, 1 in flight: median", alone["p50_us"], "µs")
         found = self.bench.calls(leaders, "put", 64, writes=True)
-        self.bench.add("three members: put, 64 in flight", found["rate"], "/s", 6)
-        self.bench.add("three members: put, 64 in flight: the leader's CPU", found["cpu_us"], "µs")
+        self.bench.add_rate_and_cpu("three members: put at the leader, 64 in flight", found, 6, 0.08)
 
     def pause_row(self, clusters):
         """The longest time without a successful answer from a follower, while its leader is killed."""

@@ -9,7 +9,7 @@ def add_large_value_rows(bench: Any) -> None:
     if not bench.wanted("large"):
         return
     sizes = {"keys": max(600, bench.settings.keys // 5), "value": VALUE_BYTES}
-    with bench.servers(arguments=[f"--quota-backend-bytes={8 << 30}"]) as servers:
+    with bench.servers(has_floor=True, arguments=[f"--quota-backend-bytes={8 << 30}"]) as servers:
         for server in servers.values():
             bench.client(server.start(), "fill", in_flight=2, **sizes)
         bench.add_rate_and_cpu("list of 500 values of 12 KB, 8 in flight", bench.calls(servers, "list", 8, **sizes),

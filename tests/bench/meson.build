@@ -3,10 +3,13 @@ load_client = executable('load_client', 'load_client.cc', include_directories: r
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
 kubernetes_client = executable('kubernetes_client', 'kubernetes_client.cc', include_directories: root_inc,
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
+floor_server = executable('floor_server', 'floor_server.cc', include_directories: root_inc,
+  dependencies: [net_dep, tls_dep, nghttp2_dep, script_dep, allocator_dep], build_by_default: false)
 bench_etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', required: false)
 if bench_etcd.found()
-  test('bench smoke', python, suite: 'integration', timeout: 120, args: [files('bench.py'), metastore,
-    bench_etcd.full_path(), load_client, '--smoke', '--json=' + meson.current_build_dir() / 'smoke.json'])
+  test('bench smoke', python, suite: 'integration', timeout: 120, depends: floor_server,
+    args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, '--smoke',
+      '--json=' + meson.current_build_dir() / 'smoke.json'])
   test('bench smoke, Kubernetes', python, suite: 'integration', timeout: 120, depends: kubernetes_client,
     args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'kubernetes', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_kubernetes.json'])

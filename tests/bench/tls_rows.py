@@ -14,7 +14,7 @@ def add_tls_rows(bench: Any) -> None:
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
                     "-subj", "/CN=bench", "-days", "2"], check=True, capture_output=True)
     for is_apart in (True, False) if all(map(bench.has_http_port, bench.sides)) else (False,):
-        with bench.servers() as servers:
+        with bench.servers(has_floor=True) as servers:
             for server in servers.values():
                 encrypted = f"https://{HOST}:{free_ports(1)[0]}"
                 bench.listen_with_tls(server, encrypted, is_apart)
