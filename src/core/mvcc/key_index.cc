@@ -11,14 +11,14 @@ namespace metastore::mvcc {
 namespace {
 
 /// The first of the items [first, last) for which `is_before(item)` is false; true for none after it. A binary search
-/// would wait for one cache miss after the other. So this one looks at eight places, which `fetch(item)` asks the
-/// processor to load at the same time, and then searches between two of them.
-template <typename Item, typename Fetch, typename IsBefore>
-const Item* first_after(const Item* first, const Item* last, const Fetch& fetch, const IsBefore& is_before) {
+/// would wait for one cache miss after the other. So this one looks at eight places, which the processor loads at the
+/// same time, and then searches between two of them.
+template <typename Item, typename IsBefore>
+const Item* first_after(const Item* first, const Item* last, const IsBefore& is_before) {
   constexpr std::ptrdiff_t places = 8;
   while (last - first > places) {
     const std::ptrdiff_t step = (last - first) / places;
-    for (std::ptrdiff_t place = 1; place < places; ++place) fetch(first[place * step]);
+    for (std::ptrdiff_t place = 1; place < places; ++place) first[place * step].fetch();
     std::ptrdiff_t before = 0;
     std::ptrdiff_t after = places;
     while (after - before > 1) {
@@ -28,7 +28,7 @@ const Item* first_after(const Item* first, const Item* last, const Fetch& fetch,
     if (after < places) last = first + after * step;
     first += before * step;
   }
-  for (const Item* item = first; item != last; ++item) fetch(*item);
+  for (const Item* item = first; item != last; ++item) item->fetch();
   return std::partition_point(first, last, is_before);
 }
 
@@ -42,25 +42,26 @@ void KeyIndex::Free::operator()(Node* node) const {
   }
 }
 
+template <typename Item>
+template <typename IsBefore>
+std::size_t KeyIndex::NodeOf<Item>::search(BytesView key, const IsBefore& is_before) const {
+  const auto [first, last] = hints.find(key, keys(), key_at());
+  const Item* const found = first_after(items.data() + keyed + first, items.data() + keyed + last,
+                                        [&](const Item& item) { return is_before(item.key()); });
+  return static_cast<std::size_t>(found - items.data());
+}
+
 KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
   Position at;
   if (size_ == 0) return at;
   Node* node = root_.get();
   for (std::size_t level = levels_; level-- > 0;) {
     auto* const branch = static_cast<Branch*>(node);
-    const Child* const children = branch->items.data();
-    const Child* const next = first_after(
-        children + 1, children + branch->size, [](const Child& child) { __builtin_prefetch(&child); },
-        [&](const Child& child) { return child.bound <= key; });
-    at.steps[level] = {branch, static_cast<std::size_t>(next - children) - 1};
-    node = std::prev(next)->node.get();
+    at.steps[level] = {branch, branch->search(key, [key](BytesView bound) { return bound <= key; }) - 1};
+    node = at.steps[level].child().node.get();
   }
   at.leaf = static_cast<Leaf*>(node);
-  const Entry* const entries = at.leaf->items.data();
-  const Entry* const found = first_after(
-      entries, entries + at.leaf->size, [](const Entry& entry) { entry.fetch(); },
-      [&](const Entry& entry) { return entry.newest.key() < key; });
-  at.slot = static_cast<std::size_t>(found - entries);
+  at.slot = at.leaf->search(key, [key](BytesView other) { return other < key; });
   return at;
 }
 
@@ -104,7 +105,7 @@ void KeyIndex::insert(Position at, Record record) {
   Entry* const entries = at.leaf->items.data();
   std::move_backward(entries + at.slot, entries + at.leaf->size, entries + at.leaf->size + 1);
   entries[at.slot] = Entry(record);
-  ++at.leaf->size;
+  at.leaf->hints.insert(at.slot, ++at.leaf->size, at.leaf->key_at());
   add(at, summary_of(entries[at.slot]));
 }
 
@@ -128,6 +129,7 @@ void KeyIndex::erase(const Position& at) {
   add(at, {.sums = Sums() - sums_of(entries[at.slot].newest)});
   std::move(entries + at.slot + 1, entries + at.leaf->size, entries + at.slot);
   --at.leaf->size;
+  at.leaf->hints.erase(at.slot);
 
   if (!merge<Entry>(at.steps[0])) return;
   --leaves_;
@@ -229,6 +231,10 @@ KeyIndex::NodeOf<Item>* KeyIndex::split(const Position::Step& step, std::size_t 
   std::move_backward(children + step.place + 1, children + step.branch->size, children + step.branch->size + 1);
   children[step.place + 1] = {std::move(bound), std::unique_ptr<Node, Free>(right), moved};
   ++step.branch->size;
+  // A full node that only gets a neighbour keeps its hints.
+  if (right->size > 0) left.rebuild_hints();
+  right->rebuild_hints();
+  step.branch->rebuild_hints();
   return right;
 }
 
@@ -244,12 +250,14 @@ bool KeyIndex::merge(const Position::Step& step) {
     if constexpr (std::is_same_v<Item, Child>) next.items[0].bound = std::move(gone->bound);
     std::move(next.items.data(), next.items.data() + next.size, node.items.data() + node.size);
     node.size += next.size;
+    node.rebuild_hints();
     step.child().summary += gone->summary;
   } else if (node.size > 0) {
     return false;
   }
   std::move(gone + 1, children + step.branch->size, gone);
   children[--step.branch->size] = Child();
+  step.branch->rebuild_hints();
   return true;
 }
 
@@ -271,6 +279,7 @@ KeyIndex::Summary KeyIndex::check(const Node& node, std::size_t level, BytesView
       ASSERT(!seen.last || seen.last.key() < entry.newest.key());
       seen.last = entry.newest;
     }
+    ASSERT(leaf.hints.fit(leaf.keys(), leaf.key_at()));
     ++seen.leaves;
     seen.keys += leaf.size;
     return summary_of(leaf);
@@ -278,6 +287,7 @@ KeyIndex::Summary KeyIndex::check(const Node& node, std::size_t level, BytesView
   ++seen.branches;
   Summary sum;
   const auto& branch = static_cast<const Branch&>(node);
+  ASSERT(branch.hints.fit(branch.keys(), branch.key_at()));
   for (std::size_t i = 0; i < branch.size; ++i) {
     const Child& child = branch.items[i];
     ASSERT(child.node->size > 0);

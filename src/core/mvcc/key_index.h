@@ -2,8 +2,8 @@
 // as a chain. A deleted key stays until compaction.
 //
 // The index is a B+ tree. Its leaves hold the entries, and branches lead to them by the leaves' lower bounds, which are
-// copies of keys. The branches are small enough for the processor's caches, so a lookup among millions of keys has
-// cache misses for only a few records.
+// copies of keys. Each node has hints of its keys (key_hints.h), so a lookup among millions of keys usually reads only
+// the record that it finds.
 //
 // An entry also stores when its key was last changed and whether that was a delete, and a branch stores for each child
 // how many of its keys exist and when they were last changed. So counting the keys of a range at the newest revision
@@ -23,6 +23,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
+#include "core/mvcc/key_hints.h"
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/record.h"
 
@@ -64,6 +65,7 @@ class KeyIndex {
     explicit Entry(Record record)
         : newest(record), change(record.mod_revision().value() * 2 + (record.tombstone() ? 1 : 0)) {}
     bool is_tombstone() const { return change % 2 != 0; }
+    BytesView key() const { return newest.key(); }
     /// Asks the processor to load the record's beginning.
     void fetch() const { __builtin_prefetch(newest.data()); }
 
@@ -90,16 +92,32 @@ class KeyIndex {
   struct Node {
     const bool is_leaf;
     std::size_t size = 0;
+    KeyHints<fanout> hints = {};
   };
   template <typename Item>
   struct NodeOf : Node {
+    /// The first item that has a key.
+    static constexpr std::size_t keyed = std::is_same_v<Item, Entry> ? 0 : 1;
+
     NodeOf() : Node{std::is_same_v<Item, Entry>} {}
+    std::size_t keys() const { return size - std::min(size, keyed); }
+    auto key_at() const {
+      return [this](std::size_t place) { return items[keyed + place].key(); };
+    }
+    void rebuild_hints() { hints.rebuild(keys(), key_at()); }
+    /// The place of the first item whose key is not before `key`. `is_before(its key)` decides.
+    template <typename IsBefore>
+    std::size_t search(BytesView key, const IsBefore& is_before) const;
+
     std::array<Item, fanout> items;
   };
   struct Free {
     void operator()(Node* node) const;
   };
   struct Child {
+    BytesView key() const { return bound; }
+    void fetch() const { __builtin_prefetch(this); }
+
     std::string bound;
     std::unique_ptr<Node, Free> node;
     Summary summary;

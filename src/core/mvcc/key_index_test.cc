@@ -84,6 +84,21 @@ TEST_CASE("an index agrees with a map while it grows and shrinks") {
   pair.check_invariants();
 }
 
+TEST_CASE("keys that begin with each other, or differ only in zeros and high bytes, are told apart") {
+  Pair pair;
+  Prng prng(2, "key index");
+  const auto draw = [&] {
+    std::string key = prng.chance(1, 2) ? "k" : "k/long/shared/prefix";
+    for (std::uint64_t left = prng.below(9); left > 0; --left) key += "\0\1\xff"[prng.below(3)];
+    return key;
+  };
+  for (int i = 0; i < 20'000; ++i) {
+    prng.chance(i < 10'000 ? 3 : 1, 4) ? pair.insert(draw()) : pair.erase(draw());
+    if (i % 20 == 0) pair.check(draw(), draw());
+    if (i % 500 == 0) pair.check_invariants();
+  }
+}
+
 TEST_CASE("a key can be inserted at every position of a full leaf") {
   for (std::uint64_t at = 0; at <= 64; ++at) {
     Pair pair;
@@ -114,7 +129,7 @@ TEST_CASE("an index with three levels of branches counts ranges, and shrinks to 
 TEST_CASE("keys inserted in ascending order need little more memory than their entries") {
   Pair pair;
   for (std::uint64_t i = 0; i < 10'000; ++i) pair.insert(padded(i));
-  CHECK(pair.index().memory_bytes() < 10'000 * 20);
+  CHECK(pair.index().memory_bytes() < 10'000 * 24);
 }
 
 }  // namespace

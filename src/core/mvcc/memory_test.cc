@@ -73,15 +73,15 @@ void put_all(Store& store) {
   save(store);
 }
 
-TEST_CASE("a key with a value of 256 bytes takes at most 350 bytes, and 335 once its history is compacted") {
+TEST_CASE("a key with a value of 256 bytes takes at most 352 bytes, and 335 once its history is compacted") {
   const std::size_t before = allocated_bytes;
   Store store;
   put_all(store);
   // Unused slabs use no physical memory, but operator new counts a whole region of 4 MiB.
   const std::size_t spare = std::size_t{4} << 20;
   const std::size_t fresh = allocated_bytes - before;
-  CHECK((fresh - spare) / keys <= 350);
-  CHECK(store.memory().total() / keys <= 350);
+  CHECK((fresh - spare) / keys <= 352);
+  CHECK(store.memory().total() / keys <= 352);
 
   CHECK(store.compact(store.current_revision()).ok());
   CHECK(store.compact_some(keys));
