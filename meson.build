@@ -3,7 +3,9 @@ project('metastore', 'cpp',
   meson_version: '>=1.0.0',
   # Several sources at once are compiled in a fifth of the time that they take one by one: most of it goes into headers.
   default_options: ['cpp_std=c++20', 'warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on',
-    'unity_size=32'])
+    'unity_size=32',
+    # g++ does not inline a function that a shared library could replace.
+    'b_staticpic=false'])
 
 # Which part of the house a build directory holds (docs/HACKING.md): `product` is the server and the simulator; `all`
 # adds every test; `checked` is what runs under AddressSanitizer; `pure` is the simulator alone, all of it optimised;
