@@ -71,7 +71,7 @@ std::string describe(const tcp::endpoint& endpoint) {
 }
 
 /// The socket and its pending operations. Once `user_` is null, no callback is called.
-class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
+class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>, private port::Task {
  public:
   Stream(LoopAsio& loop, AnyStream::socket socket)
       : loop_(loop), socket_(std::move(socket)), remote_address_(address_of(socket_)) {
@@ -89,6 +89,7 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
 
   void silence_and_close() {
     user_ = nullptr;
+    loop_.cancel(*this);
     error_code ignored;  // The connection has no user any more.
     socket_.close(ignored);
   }
@@ -96,9 +97,13 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
   void write(std::string bytes) {
     ASSERT(!writing_ && !ending_);
     writing_ = true;
+    // Usually the socket takes everything at once. Asio would report that only after another look at all sockets.
+    error_code ignored;  // The second attempt fails in the same way.
+    const std::size_t taken = socket_.write_some(boost::asio::buffer(bytes), ignored);
+    if (taken == bytes.size()) return loop_.run_soon(*this);
     outgoing_ = std::move(bytes);
     boost::asio::async_write(
-        socket_, boost::asio::buffer(outgoing_),
+        socket_, boost::asio::buffer(outgoing_) + taken,
         [self = shared_from_this()](const error_code& error, std::size_t) { self->on_written(error); });
   }
 
@@ -113,6 +118,9 @@ class ConnectionAsio::Stream : public std::enable_shared_from_this<Stream> {
   }
 
  private:
+  /// The user may destroy its connection meanwhile.
+  void run() override { shared_from_this()->on_written({}); }
+
   void read() {
     if (reading_ || paused_ || user_ == nullptr) return;
     reading_ = true;

@@ -44,18 +44,16 @@ void LoopAsio::run_soon(port::Task& task) {
 }
 
 void LoopAsio::run_batch() {
-  // Tasks added during the batch wait for the next one, after the sockets.
-  const std::size_t batch = soon_.size();
-  for (std::size_t i = 0; i < batch; ++i) {
-    port::Task* task = std::exchange(soon_[i], nullptr);
-    if (task == nullptr) continue;
+  ++batches_;
+  // A task that is added meanwhile joins the batch, unless it has run in it. Then it waits until the sockets were read.
+  for (std::size_t i = 0; i < soon_.size(); ++i) {
+    if (soon_[i] == nullptr || std::exchange(soon_[i]->place.batch, batches_) == batches_) continue;
+    port::Task* const task = std::exchange(soon_[i], nullptr);
     task->place.soon = 0;
     task->run();
   }
-  soon_.erase(soon_.begin(), soon_.begin() + static_cast<std::ptrdiff_t>(batch));
-  for (std::size_t i = 0; i < soon_.size(); ++i) {
-    if (soon_[i] != nullptr) soon_[i]->place.soon = i + 1;
-  }
+  std::erase(soon_, nullptr);
+  for (std::size_t i = 0; i < soon_.size(); ++i) soon_[i]->place.soon = i + 1;
   if (!soon_.empty()) boost::asio::post(context_, [this] { run_batch(); });
 }
 

@@ -1,7 +1,8 @@
 // The loop of a real member: Asio's io_context on one thread, the system's clocks and its entropy.
 // run_soon() collects tasks into one batch, which runs after the handlers that are already ready. So everything that
-// arrived in this turn is in the host's inbox before the host steps. All functions are called on the loop's thread;
-// other threads only post handlers to context() (worker_asio).
+// arrived in this turn is in the host's inbox before the host steps. A task that another task schedules joins the
+// batch, but no task runs twice in it. All functions are called on the loop's thread; other threads only post handlers
+// to context() (worker_asio).
 #ifndef METASTORE_NET_LOOP_ASIO_H_
 #define METASTORE_NET_LOOP_ASIO_H_
 
@@ -49,6 +50,7 @@ class LoopAsio final : public port::Loop {
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   boost::asio::steady_timer timer_;
   std::vector<port::Task*> soon_;  ///< In order; a canceled task leaves a null. Task::Place::soon is its index + 1.
+  std::uint64_t batches_ = 0;
   std::set<std::pair<Instant, port::Task*>> deadlines_;
   std::array<char, 64 * 1024> read_buffer_;
   Instant armed_at_ = Instant::never();  ///< When the timer fires; it may be earlier than the first deadline.

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <boost/asio/post.hpp>
 #include <functional>
 #include <string>
 
@@ -42,6 +43,25 @@ TEST_CASE("a task that schedules itself runs in the next batch, after handlers t
   loop.run_soon(first);
   loop.context().poll();
   CHECK(order == "thtt");
+}
+
+TEST_CASE("a task that another one schedules runs in the same batch, unless it has run in it") {
+  LoopAsio loop;
+  std::string order;
+  port::Task* back = nullptr;
+  Call second([&] {
+    order += '2';
+    if (order.size() < 3) loop.run_soon(*back);
+  });
+  Call first([&] {
+    order += '1';
+    boost::asio::post(loop.context(), [&] { order += 'h'; });
+    loop.run_soon(second);
+  });
+  back = &first;
+  loop.run_soon(first);
+  loop.context().poll();
+  CHECK(order == "12h12h");
 }
 
 TEST_CASE("a canceled task does not run, also when a task of the same batch cancels it") {

@@ -22,6 +22,7 @@ class Task {
   /// The loop's own data about this task, so that it need not search or allocate. Only loops use it.
   struct Place {
     std::size_t soon = 0;
+    std::uint64_t batch = 0;  ///< The last one in which it ran.
     Instant deadline = Instant::never();
   };
   Place place;
@@ -40,7 +41,7 @@ class Loop {
   /// 16 unpredictable bytes. A simulation draws them from the seed.
   virtual std::array<std::uint64_t, 2> entropy() = 0;
 
-  /// Runs `task` once in a later turn, never within this call. A second call before the task ran has no effect.
+  /// Runs `task` once and soon, never within this call. A second call before the task ran has no effect.
   virtual void run_soon(Task& task) = 0;
   /// Runs `task` once at or after `at`. A task has one deadline: the latest call wins, and Instant::never() clears it.
   virtual void run_at(Task& task, Instant at) = 0;
