@@ -65,7 +65,7 @@ struct Flag final : port::Task {
 /// A client with its own socket, on the test's thread.
 class Client {
  public:
-  explicit Client(int port) : socket_(context_), session_({}) {
+  explicit Client(int port) : socket_(context_) {
     socket_.connect(tcp::endpoint(boost::asio::ip::address_v4::loopback(), static_cast<unsigned short>(port)));
     socket_.non_blocking(true);
   }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
-the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor (floor_server.cc)
-takes its turns too.
+the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor
+(floor_server.cc) takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | store | recovery | growth | recorder] [--quick | --smoke]
                 [--only=WORD] [--gigabytes=N] [--json=PATH]
@@ -36,6 +36,7 @@ from login_rows import add_login_rows
 from process_figures import bytes_to_disk, children_cpu_seconds, cpu_seconds, megabytes_on_disk, resident_megabytes
 from recorder_rows import SIDES, add_recorder_rows
 from store_rows import StoreRows
+from table import are_numbers, print_head, print_row
 from tls_rows import add_tls_rows
 
 VALUE_BYTES = 256
@@ -434,8 +435,7 @@ class Bench:
         syncs = {side: self.see_fsync(side) for side in self.binaries}
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
-        print(LAYOUT.format("metric", *self.columns, "" if self.settings.part else FLOOR, "", "ratio", "target", "met",
-                            ""))
+        print_head(self.columns, has_floor=not self.settings.part)
         if self.settings.part:
             PARTS[self.settings.part](self)
             return
@@ -451,33 +451,6 @@ class Bench:
         add_login_rows(self)
         self.memory_rows()
         ClusterRows(self).run()
-
-
-# --- the table -------------------------------------------------------------------------------------------------------
-
-def are_numbers(*values: object) -> bool:
-    return all(isinstance(value, (int, float)) for value in values)
-
-
-def shown(value):
-    if are_numbers(value):
-        return f"{value:,.0f}" if value >= 100 else f"{value:.2f}"
-    return "-"
-
-
-LAYOUT = "{:<62} {:>14} {:>12} {:>10} {:>5} {:>12} {:>10} {:<3} {}"
-
-
-def print_row(row, sides):
-    ratio = "-" if row["ratio"] is None else f"{row['ratio']:.2f}"
-    if "error" in row:
-        ratio = f"{row['ratio']:.3f} ±{row['error']:.3f}"
-    met = {True: "yes", False: "NO", None: ""}[row.get("met")]
-    print(LAYOUT.format(row["metric"], *(shown(row[side]) for side in sides), shown(row[FLOOR]) if FLOOR in row else "",
-                        row["unit"], ratio, row.get("target", ""), met, row["note"]).rstrip(), flush=True)
-    for side in (*sides, FLOOR):
-        if isinstance(row.get(side), str):
-            print(f"    {side}: {row[side]}", flush=True)
 
 
 def main():

@@ -83,8 +83,9 @@ def main() -> None:
     for name, count in own.most_common(15):
         print(f"{100 * count / own.total():5.1f}%  {name}")
     with open(picture, "w", encoding="utf-8") as file:
-        subprocess.run(["perl", FLAME_GRAPH, "--width=1600", "--title=" + " ".join(sys.argv[4:])], text=True, check=True,
-                       input="".join(f"{';'.join(stack)} {count}\n" for stack, count in stacks.items()), stdout=file)
+        subprocess.run(["perl", FLAME_GRAPH, "--width=1600", "--title=" + " ".join(sys.argv[4:])], stdout=file,
+                       input="".join(f"{';'.join(stack)} {count}\n" for stack, count in stacks.items()), text=True,
+                       check=True)
     print(f"The flame graph, for a browser: {os.path.relpath(picture)}")
 
 

@@ -12,7 +12,7 @@ class FloorServer(Server):
     def wait_ready(self, health: str = "", seconds: float = READY_SECONDS) -> None:
         """It has no pages. It is ready when it listens."""
         deadline = time.monotonic() + seconds
-        while self.process.poll() is None and time.monotonic() < deadline:
+        while self.process and self.process.poll() is None and time.monotonic() < deadline:
             with socket.socket() as probe:
                 if probe.connect_ex((HOST, self.client_port)) == 0:
                     return

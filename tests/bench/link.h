@@ -1,4 +1,4 @@
-// One connection of a load generator: our own HTTP/2 client on a non-blocking socket.
+// One connection of a load generator: an HTTP/2 client on a non-blocking socket.
 #ifndef METASTORE_TESTS_BENCH_LINK_H_
 #define METASTORE_TESTS_BENCH_LINK_H_
 
@@ -29,12 +29,13 @@ namespace metastore::bench {
   std::exit(1);
 }
 
-class Link {
+template <typename Client, typename Result>
+class BasicLink {
  public:
   /// `endpoint`: HOST:PORT, or https://HOST:PORT for TLS. The server may have any certificate; the client's own and its
   /// key are in the file that CLIENT_CERTIFICATE names. `receive_bytes` limits the system's receive buffer, for a slow
   /// reader.
-  explicit Link(std::string endpoint, int receive_bytes = 0) : descriptor_(socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit BasicLink(std::string endpoint, int receive_bytes = 0) : descriptor_(socket(AF_INET, SOCK_STREAM, 0)) {
     const bool is_encrypted = endpoint.starts_with("https://");
     if (is_encrypted) endpoint.erase(0, 8);
     if (receive_bytes > 0) setsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
@@ -51,12 +52,12 @@ class Link {
     if (is_encrypted) encrypt();
     fcntl(descriptor_, F_SETFL, O_NONBLOCK);
   }
-  ~Link() {
+  ~BasicLink() {
     SSL_free(ssl_);
     close(descriptor_);
   }
-  Link(const Link&) = delete;
-  Link& operator=(const Link&) = delete;
+  BasicLink(const BasicLink&) = delete;
+  BasicLink& operator=(const BasicLink&) = delete;
 
   /// Sends what can be sent now.
   void send() {
@@ -97,8 +98,8 @@ class Link {
 
   pollfd wanted() const { return {descriptor_, static_cast<short>(out_.empty() ? POLLIN : POLLIN | POLLOUT), 0}; }
 
-  api::Http2Client client{{}};
-  std::vector<api::CallResult> results;
+  Client client;
+  std::vector<Result> results;
   bool hung_up = false;
 
  private:
@@ -134,9 +135,10 @@ class Link {
   const int descriptor_;
   SSL* ssl_ = nullptr;
   std::string out_;
-  std::array<char, 256 * 1024> bytes_;
+  static inline std::array<char, 256 * 1024> bytes_;  ///< One for all links, so that it stays in the cache.
 };
 
+using Link = BasicLink<api::Http2Client, api::CallResult>;
 using Links = std::vector<std::unique_ptr<Link>>;
 
 /// Sends on all links, waits until one is readable, and receives. `AnyLinks` holds pointers of any kind. With

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "core/base/prng.h"
+#include "tests/bench/lean_client.h"
 #include "tests/bench/link.h"
 #include "tests/bench/wire.h"
 
@@ -30,9 +31,10 @@ struct Options {
 };
 
 std::string key_name(std::uint64_t key) {
-  char buffer[32];
-  std::snprintf(buffer, sizeof buffer, "/bench/%09llu", static_cast<unsigned long long>(key));
-  return buffer;
+  std::string name = "/bench/000000000";
+  for (auto digit = name.rbegin(); key > 0 && *digit != '/'; ++digit, key /= 10)
+    *digit = static_cast<char>('0' + key % 10);
+  return name;
 }
 
 std::string put_request(std::uint64_t key, const std::string& value) {
@@ -46,7 +48,7 @@ std::string txn_if_exists(std::uint64_t key, const std::string& operation) {
 }
 
 struct Call {
-  std::string path;
+  std::string_view path;
   std::string message;
 };
 
@@ -57,7 +59,7 @@ class Workload {
       : options_(options), prng_(options["seed"], "bench"), value_(static_cast<std::size_t>(options["value"]), 'v') {}
 
   Call next() {
-    std::string kind = options_.workload;
+    std::string_view kind = options_.workload;
     if (kind == "mixed") kind = prng_.chance(1, 2) ? "put" : "range";
     const std::uint64_t key = prng_.below(options_["keys"]);
     if (kind == "put") return {"/etcdserverpb.KV/Put", put_request(key, value_)};
@@ -82,7 +84,7 @@ class Workload {
       for (; filled_ < end; ++filled_) txn += bytes_field(2, bytes_field(2, put_request(filled_, value_)));
       return {"/etcdserverpb.KV/Txn", txn};
     }
-    die("no such workload: " + kind);
+    die("no such workload: " + std::string(kind));
   }
 
   std::uint64_t requests() const {
@@ -147,19 +149,18 @@ std::uint64_t revision(Links& links) {
   return number_in(bytes_in(result.message.view(), 1), 3);
 }
 
-Report run_calls(Links& links, const Options& options) {
+Report run_calls(LeanLinks& links, const Options& options) {
   Workload workload(options);
   Report report;
   const std::uint64_t requests = workload.requests();
   const std::uint64_t at_once = std::max<std::uint64_t>(1, options["in_flight"] / links.size());
+  const std::size_t answer_bytes_min = workload.answer_bytes_min();
+  const std::uint64_t interval_ms = options["interval_ms"];
   std::uint64_t asked = 0;
-  // A connection's streams are numbered 1, 3, 5 ...
-  std::vector<std::vector<Clock::time_point>> began(links.size());
-  const auto place = [](api::StreamId stream) { return static_cast<std::size_t>(stream.value()) / 2; };
+  std::vector<std::vector<Clock::time_point>> began(links.size());  // By connection and call.
   const auto ask = [&](std::size_t i) {
     const Call call = workload.next();
-    const api::StreamId stream = links[i]->client.call(call.path, Bytes::copy_of(call.message), std::nullopt);
-    began[i].resize(place(stream) + 1);
+    began[i].resize(links[i]->client.call(call.path, call.message) + 1);
     began[i].back() = Clock::now();
     ++asked;
   };
@@ -169,16 +170,16 @@ Report run_calls(Links& links, const Options& options) {
     for (std::uint64_t n = 0; n < at_once && asked < requests; ++n) ask(i);
   }
   while (report.done < requests) {
-    if (options["interval_ms"] > 0) poll(nullptr, 0, static_cast<int>(options["interval_ms"]));
+    if (interval_ms > 0) poll(nullptr, 0, static_cast<int>(interval_ms));
     turn(links);
     for (std::size_t i = 0; i < links.size(); ++i) {
-      for (const api::CallResult& result : std::exchange(links[i]->results, {})) {
+      for (const LeanClient::Result& result : std::exchange(links[i]->results, {})) {
         ++report.done;
-        report.latency(Clock::now() - began[i][place(result.stream)]);
-        if (result.code != StatusCode::ok) {
+        report.latency(Clock::now() - began[i][result.call]);
+        if (!result.is_ok) {
           report.error(result.text);
-        } else if (result.message.size() < workload.answer_bytes_min()) {
-          report.error("an answer of " + std::to_string(result.message.size()) + " bytes");
+        } else if (result.body_bytes < api::message_prefix_bytes + answer_bytes_min) {
+          report.error("an answer of " + std::to_string(result.body_bytes) + " bytes");
         }
         if (asked < requests) ask(i);
       }
@@ -242,7 +243,7 @@ Report run_pauses(Links& links, const Options& options) {
 
 /// Sends `in_flight` calls in one write, awaits all answers, and repeats. So the server's cost of each burst is
 /// comparable.
-Report run_bursts(Links& links, const Options& options, const std::string& kind) {
+Report run_bursts(LeanLinks& links, const Options& options, const std::string& kind) {
   // After a small request of another client, such as run() makes, the server reads a burst in pieces for 10 ms.
   std::this_thread::sleep_for(std::chrono::milliseconds(10));
   Options calls = options;
@@ -369,12 +370,23 @@ class FanOut {
   Report report_;
 };
 
-Report run(Links& links, const Options& options) {
-  if (options.workload == "watch") return FanOut(links, options).run();
-  if (options.workload == "keep_alive") return run_keep_alive(links, options);
-  if (options.workload == "pauses") return run_pauses(links, options);
-  if (options.workload == "put_bursts") return run_bursts(links, options, "put");
-  if (options.workload == "range_bursts") return run_bursts(links, options, "range");
+template <typename AnyLinks>
+AnyLinks connect(const Options& options, std::uint64_t count) {
+  AnyLinks links(count);
+  for (auto& link : links) link = std::make_unique<typename AnyLinks::value_type::element_type>(options.endpoint);
+  return links;
+}
+
+Report run(const Options& options) {
+  const std::string& workload = options.workload;
+  if (workload == "watch" || workload == "keep_alive" || workload == "pauses") {
+    auto links = connect<Links>(options, options["connections"] + (workload == "watch" ? 1 : 0));
+    if (workload == "watch") return FanOut(links, options).run();
+    return workload == "pauses" ? run_pauses(links, options) : run_keep_alive(links, options);
+  }
+  auto links = connect<LeanLinks>(options, options["connections"]);
+  if (workload == "put_bursts") return run_bursts(links, options, "put");
+  if (workload == "range_bursts") return run_bursts(links, options, "range");
   return run_calls(links, options);
 }
 
@@ -388,15 +400,11 @@ int run(int argc, char** argv) {
     if (equals == std::string::npos || found == options.numbers.end()) die("no such option: " + word);
     found->second = std::stoull(word.substr(equals + 1));
   }
-  Links links;
-  for (std::uint64_t i = 0; i < options["connections"]; ++i) links.push_back(std::make_unique<Link>(options.endpoint));
-  if (options.workload == "watch") links.push_back(std::make_unique<Link>(options.endpoint));
-  Links observer;
-  observer.push_back(std::make_unique<Link>(options.endpoint));
+  auto observer = connect<Links>(options, 1);
   // Logins need authentication, and the observer has no user.
   const bool can_observe = options.workload != "login";
   const std::uint64_t before = can_observe ? revision(observer) : 0;
-  Report report = run(links, options);
+  Report report = run(options);
   const std::uint64_t after = can_observe ? revision(observer) : 0;
   std::replace(report.first_error.begin(), report.first_error.end(), '"', '\'');
   std::printf(

@@ -20,6 +20,7 @@ inline std::string number_field(int number, std::uint64_t value) {
 
 inline std::string bytes_field(int number, std::string_view value) {
   std::string bytes;
+  bytes.reserve(value.size() + 16);
   append_varint(bytes, static_cast<std::uint64_t>(number) << 3 | 2);
   append_varint(bytes, value.size());
   bytes += value;

@@ -53,7 +53,7 @@ using Metadata = std::vector<std::pair<std::string, std::string>>;
 
 class Http2Client {
  public:
-  explicit Http2Client(Http2ClientOptions options);
+  explicit Http2Client(Http2ClientOptions options = {});
   ~Http2Client();
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
