@@ -24,6 +24,11 @@ add_project_arguments(cpp.get_supported_arguments(
   # g++ collects its garbage less often.
   cpp.get_id() == 'gcc' ? '--param=ggc-min-heapsize=400000' : []), language: 'cpp')
 
+if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
+  # Code that the training did not run is optimised as usual, and not for size.
+  add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', language: 'cpp')
+endif
+
 if part == 'checked'
   # AddressSanitizer sees what these three checks see. A trap at a misaligned pointer compiles faster than a report.
   add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize=null,vptr,object-size', '-fsanitize-trap=alignment',
@@ -73,4 +78,6 @@ if part == 'checked'
 endif
 if part == 'all'
   subdir('tests')
+elif part == 'product'
+  subdir('tests/bench')
 endif

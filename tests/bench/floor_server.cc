@@ -20,6 +20,7 @@
 #include "api/http/http2_header.h"
 #include "core/base/urls.h"
 #include "net/network_asio.h"
+#include "net/signals_asio.h"
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "tests/bench/wire.h"
@@ -355,6 +356,8 @@ int serve(std::map<std::string, std::string> flags) {
     port::Network& network = url.is_encrypted() ? static_cast<port::Network&>(*encrypted) : plain;
     listeners.emplace_back(network.listen(url.host, url.port, floor).value())->accept();
   }
+  // A profile is written only by a program that ends normally.
+  const net::SignalsAsio signals(loop, [&](int) { loop.stop(); });
   loop.run();
   return 0;
 }

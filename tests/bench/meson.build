@@ -5,6 +5,12 @@ kubernetes_client = executable('kubernetes_client', 'kubernetes_client.cc', incl
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
 floor_server = executable('floor_server', 'floor_server.cc', include_directories: root_inc,
   dependencies: [net_dep, tls_dep, nghttp2_dep, script_dep, allocator_dep], build_by_default: false)
+if part != 'all'
+  subdir_done()
+endif
+test('training', python, suite: 'integration', timeout: 120,
+  depends: [metastore, load_client, kubernetes_client, floor_server],
+  args: [files('training.py'), meson.project_build_root(), '--smoke'])
 bench_etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', required: false)
 if bench_etcd.found()
   test('bench smoke', python, suite: 'integration', timeout: 120, depends: floor_server,
