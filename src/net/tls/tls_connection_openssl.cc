@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "net/tls/tls_output_openssl.h"
 
 namespace metastore::net {
 namespace {
@@ -14,14 +15,12 @@ namespace {
 /// Room for what one turn reads from a socket, and the rest of a record from the turn before.
 constexpr std::size_t read_bytes_max = 96 * 1024;
 
-}  // namespace
-
-std::string take_output(ssl_st* ssl) {
-  BIO* output = SSL_get_wbio(ssl);
-  std::string bytes(BIO_ctrl_pending(output), '\0');
-  if (!bytes.empty()) BIO_read(output, bytes.data(), static_cast<int>(bytes.size()));
-  return bytes;
+/// SSL_get_error() needs an empty queue. Clearing it costs more than looking at it.
+void forget_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
 }
+
+}  // namespace
 
 TlsConnection::TlsConnection(port::Loop& loop, std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending,
                              std::function<void(TlsConnection&)> on_end)
@@ -43,7 +42,9 @@ void TlsConnection::set_user(port::ConnectionUser& user) {
 void TlsConnection::write(std::string bytes) {
   ASSERT(!is_writing_ && !is_shut_down_);
   is_writing_ = true;
-  ERR_clear_error();
+  forget_errors();
+  // Each record of 16 KiB adds at most 85 bytes.
+  output_of(ssl_.get()).reserve(bytes.size() + bytes.size() / 128 + 128);
   std::size_t written = 0;
   if (SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) != 1) return cut_off();
   send();
@@ -57,7 +58,7 @@ void TlsConnection::pause_reading(bool paused) {
 
 void TlsConnection::shut_down() {
   if (std::exchange(is_shut_down_, true)) return;
-  ERR_clear_error();
+  forget_errors();
   SSL_shutdown(ssl_.get());
   send();
 }
@@ -91,16 +92,17 @@ void TlsConnection::read() {
   // One for all connections: its content is only used during the call of on_bytes.
   static thread_local std::array<char, read_bytes_max> buffer;
   std::size_t size = 0;
-  ERR_clear_error();
+  forget_errors();
   int status = 1;
-  while (status == 1 && size < buffer.size()) {
+  const auto has_input = [ssl = ssl_.get()] { return SSL_has_pending(ssl) || BIO_ctrl_pending(SSL_get_rbio(ssl)) > 0; };
+  while (status == 1 && size < buffer.size() && has_input()) {
     std::size_t count = 0;
     status = SSL_read_ex(ssl_.get(), buffer.data() + size, buffer.size() - size, &count);
     size += count;
   }
-  if (status == 1) {
+  if (size == buffer.size()) {
     loop_.run_soon(*this);  // There may be more.
-  } else if (SSL_get_error(ssl_.get(), status) != SSL_ERROR_WANT_READ) {
+  } else if (status != 1 && SSL_get_error(ssl_.get(), status) != SSL_ERROR_WANT_READ) {
     cut_off();
   }
   // An answer to a change of keys, or an alert.
@@ -111,7 +113,7 @@ void TlsConnection::read() {
 
 void TlsConnection::send() {
   if (is_sending_) return;
-  std::string output = take_output(ssl_.get());
+  std::string output = std::exchange(output_of(ssl_.get()), {});
   if (!output.empty()) {
     is_sending_ = true;
     return raw_->write(std::move(output));

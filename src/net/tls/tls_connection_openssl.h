@@ -14,9 +14,6 @@
 
 namespace metastore::net {
 
-/// Removes the bytes that OpenSSL wants to send.
-std::string take_output(ssl_st* ssl);
-
 class TlsConnection final : public port::Connection, private port::ConnectionUser, private port::Task {
  public:
   /// Requires: reading from `raw` is paused. `is_sending`: the last bytes of the handshake are still being written.

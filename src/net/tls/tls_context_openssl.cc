@@ -10,6 +10,7 @@
 #include "net/tls/certificate_check_openssl.h"
 #include "net/tls/certificate_form_openssl.h"
 #include "net/tls/certificate_names_openssl.h"
+#include "net/tls/tls_output_openssl.h"
 
 namespace metastore::net {
 namespace {
@@ -131,7 +132,7 @@ SslPointer begin(SSL_CTX* context, const std::string& host) {
   SslPointer ssl(SSL_new(context));
   ASSERT(ssl != nullptr);
   SSL_set_app_data(ssl.get(), new Call{host});
-  SSL_set_bio(ssl.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+  SSL_set_bio(ssl.get(), BIO_new(BIO_s_mem()), new_output());
   return ssl;
 }
 

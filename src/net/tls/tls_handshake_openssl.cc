@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "net/tls/certificate_names_openssl.h"
-#include "net/tls/tls_connection_openssl.h"
+#include "net/tls/tls_output_openssl.h"
 
 namespace metastore::net {
 namespace {
@@ -156,7 +156,7 @@ void TlsHandshake::on_drained() {
 
 void TlsHandshake::send() {
   if (is_sending_ || ssl_ == nullptr) return;
-  std::string output = take_output(ssl_.get());
+  std::string output = std::exchange(output_of(ssl_.get()), {});
   if (output.empty()) return;
   is_sending_ = true;
   raw_->write(std::move(output));
