@@ -25,8 +25,10 @@ add_project_arguments(cpp.get_supported_arguments(
   cpp.get_id() == 'gcc' ? '--param=ggc-min-heapsize=400000' : []), language: 'cpp')
 
 if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
-  # Code that the training did not run is optimised as usual, and not for size.
-  add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', language: 'cpp')
+  # Code that the training did not run is optimised as usual, and not for size. So is a function whose counts do
+  # not fit, as has happened to one with the attribute `flatten`.
+  add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', '-Wno-error=coverage-mismatch',
+    language: 'cpp')
 endif
 
 if part == 'checked'

@@ -8,8 +8,11 @@ member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps
 
 if part != 'pure'
   git = find_program('git', required: false)
-  build_version = vcs_tag(input: 'build_version.cc.in', output: 'build_version.cc', replace_string: '@GIT_SHA@',
-    command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false'], fallback: 'unknown')
+  # A library of its own, so that a new commit compiles nothing else.
+  build_version_lib = static_library('build_version',
+    vcs_tag(input: 'build_version.cc.in', output: 'build_version.cc', replace_string: '@GIT_SHA@', fallback: 'unknown',
+      command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false']),
+    include_directories: root_inc)
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
     'bootstrap.cc', 'init_system_posix.cc', 'process_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc',
@@ -19,7 +22,8 @@ if part != 'pure'
     'flags/log_flags.cc', 'flags/machine_limits.cc',
     'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
-    'commands/backup_flags.cc', build_version,
+    'commands/backup_flags.cc',
+    link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
 endif
