@@ -347,9 +347,9 @@ std::pair<Cost, BurstCost> cost_of(Guarded& guarded, Ask ask) {
 TEST_CASE("a put costs few allocations and one log frame, and shares its sync and its socket write") {
   Guarded guarded;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, 256); });
-  CHECK(cost.allocations <= 11.5);
+  CHECK(cost.allocations <= 11);
   // With the checkpoint's block, and the buffer in which it was collected.
-  CHECK(cost.allocated_bytes <= 3'450);
+  CHECK(cost.allocated_bytes <= 2'600);
   // A frame of some 290 bytes, and its share of the zeros that are written ahead.
   CHECK(cost.log_bytes <= 600);
   CHECK(cost.socket_bytes <= 50);
@@ -363,9 +363,9 @@ TEST_CASE("a linearizable range costs few allocations and no log write, and shar
   for (int i = 0; i < 1'000; ++i) guarded.put(i, 256);
   guarded.answer();
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.range(i * 7 % 1'000); });
-  CHECK(cost.allocations <= 11.5);
+  CHECK(cost.allocations <= 10.6);
   // 176 of them are its event, which has room for the largest message between members.
-  CHECK(cost.allocated_bytes <= 3'100);
+  CHECK(cost.allocated_bytes <= 2'900);
   CHECK(cost.log_bytes == 0);
   CHECK(cost.socket_bytes <= 350);
   CHECK(burst.socket_writes == 1);
@@ -375,9 +375,9 @@ TEST_CASE("a put of a large value allocates four buffers: request, log entry, re
   Guarded guarded;
   constexpr std::size_t value_bytes = 16'384;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, value_bytes); });
-  CHECK(cost.allocated_bytes <= 4.3 * value_bytes);
-  CHECK(cost.log_bytes <= 2.05 * value_bytes);
-  CHECK(burst.log_syncs <= 2.1);
+  CHECK(cost.allocated_bytes <= 4.2 * value_bytes);
+  CHECK(cost.log_bytes <= 1.05 * value_bytes);
+  CHECK(burst.log_syncs <= 1.1);
 }
 
 TEST_CASE("a read of a large value allocates one buffer for the reply, and one that grows for the socket") {
@@ -386,7 +386,7 @@ TEST_CASE("a read of a large value allocates one buffer for the reply, and one t
   for (int i = 0; i < 100; ++i) guarded.put(i, value_bytes);
   guarded.answer();
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.range(i * 7 % 100); });
-  CHECK(cost.allocated_bytes <= 3.3 * value_bytes);
+  CHECK(cost.allocated_bytes <= 2.3 * value_bytes);
   // 64 replies are 1 MiB, and a write is 256 KiB.
   CHECK(burst.socket_writes <= 5);
 }
