@@ -13,8 +13,8 @@ import unittest
 # What each adds for itself.
 SIMULATED = re.compile(r"src/sim/libsim(_checkers|_explain|_oracles|_program)?\.a$|src/sim/world/libsim_world\.a$")
 OUTSIDE = re.compile(
-    r"src/(net/lib(net|tls)|libprogram|server/libserver|storage/libstorage_(posix|lmdb)|storage/libwal_dump|"
-    r"login/liblogin_openssl)\.a$")
+    r"src/(net/lib(net|tls)|libprogram|server/lib(server|build_version)|storage/libstorage_(posix|lmdb)|"
+    r"storage/libwal_dump|login/liblogin_openssl)\.a$")
 SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica")} | {
     "src/storage/libstorage.a", "src/api/libapi.a", "src/server/libmember.a"}
 
