@@ -273,9 +273,7 @@ void Replica::answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& e
   if (!applied.answer.has_value() || !calls_.waiting.contains(key)) {
     return calls_.answer(key, std::move(applied.reply).value(), effects);
   }
-  const Instant deadline = calls_.waiting.client_deadline(key);
-  calls_.large_answers.begin(state_.store(), {*calls_.waiting.take(key), deadline, true}, *std::move(applied.answer),
-                             effects);
+  calls_.large_answers.begin(state_.store(), *calls_.waiting.take_asker(key), *std::move(applied.answer), effects);
 }
 
 void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effects) {

@@ -165,8 +165,8 @@ class Replica {
   void serve_reads(Instant now, Effects& effects);
   /// Returns true if the read needs a missing value. It then waits for that, or is refused.
   bool awaits_values(Read& read, Effects& effects);
-  void serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
-  void list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects);
+  void serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects);
+  void list(const kv::Request& request, const Asker& asker, Effects& effects);
   bool is_large_get(const kv::Request& request) const;
   void refuse_late(Instant now, Effects& effects);
   ErrorCode explain_timeout(const Waiting::Expired& expired) const;

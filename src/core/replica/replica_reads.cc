@@ -48,15 +48,15 @@ void Replica::serve_reads(Instant now, Effects& effects) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (awaits_values(read, effects)) {
       // It is served again when they have come.
-    } else if (const auto id = calls_.waiting.take(read.key)) {
+    } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
       // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
       // take turns with lists, on the budget of those.
       if (reads_are_behind_ && is_large_get(read.request)) {
-        list(read.request, *id, read.deadline, effects);
+        list(read.request, *asker, effects);
         bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
         continue;
       }
-      serve(now, read.request, *id, read.deadline, effects);
+      serve(now, read.request, *asker, effects);
     }
     bytes_left -= std::min(bytes_left, cost.bytes());
   }
@@ -86,7 +86,8 @@ bool Replica::is_large_get(const kv::Request& request) const {
   return record && record.size() > state_.config.limits.range_chunk_bytes;
 }
 
-void Replica::serve(Instant now, const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
+void Replica::serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects) {
+  const RequestId id = asker.id;
   const auto reply = [&](Bytes response) { effects.replies.push_back({id, std::move(response)}); };
   switch (request.method()) {
     case kv::Method::member_list:
@@ -100,10 +101,10 @@ void Replica::serve(Instant now, const kv::Request& request, RequestId id, Insta
       return reply(health_response(parts_.defragmentation.health()));
     case kv::Method::txn:
     case kv::Method::range_stream:
-      return list(request, id, deadline, effects);
+      return list(request, asker, effects);
     case kv::Method::range:
       if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
-      return list(request, id, deadline, effects);
+      return list(request, asker, effects);
     case kv::Method::hash:
       return reply(hash_response(state_.header(), state_.store().current_revision(), hash()));
     case kv::Method::downgrade:
@@ -114,7 +115,7 @@ void Replica::serve(Instant now, const kv::Request& request, RequestId id, Insta
       }
       return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
     case kv::Method::move_leader:
-      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, deadline, effects);
+      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, asker.deadline, effects);
     default:
       break;
   }
@@ -123,13 +124,14 @@ void Replica::serve(Instant now, const kv::Request& request, RequestId id, Insta
   reply(std::move(response).value());
 }
 
-void Replica::list(const kv::Request& request, RequestId id, Instant deadline, Effects& effects) {
+void Replica::list(const kv::Request& request, const Asker& asker, Effects& effects) {
+  const RequestId id = asker.id;
   if (calls_.large_answers.size() - calls_.large_answers.of_proposals() >= state_.config.limits.reads_pending_max) {
     return calls_.refuse_at(&Limits::reads_pending_max, id, effects);
   }
   Result<kv::Answer> answer = state_.applier->list(request, state_.header());
   if (!answer) return effects.replies.push_back({id, answer.error()});
-  calls_.large_answers.begin(state_.store(), {id, deadline}, std::move(answer).value(), effects);
+  calls_.large_answers.begin(state_.store(), asker, std::move(answer).value(), effects);
 }
 
 }  // namespace metastore

@@ -82,7 +82,7 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
       if (client.method == kv::Method::lease_time_to_live && !state_.is_leader()) {
         return parts_.leader_calls.ask({key, client.method, client.message, client.caller});
       }
-      Read read{key, std::move(decoded).value(), client.deadline, client.caller};
+      Read read{key, std::move(decoded).value(), client.caller};
       return is_local ? calls_.reads.serve_later(std::move(read)) : calls_.reads.gather(std::move(read));
     }
     case kv::Consistency::proposed:

@@ -24,6 +24,9 @@ constexpr Duration rest_time = Duration::milliseconds(1);
 constexpr std::uint64_t small_answer_bytes = 4'096;
 /// Looking at this many keys costs about as much as the request itself.
 constexpr std::uint64_t small_answer_keys = 256;
+/// Without a client's deadline, an answer up to this size waits for the disk no longer than a get. A longer one may
+/// take any time.
+constexpr std::uint64_t timed_answer_bytes = 131'072;
 
 }  // namespace
 
@@ -49,7 +52,7 @@ void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answe
   const auto [found, is_new] = answers_.try_emplace(asker.id, Sending{asker, std::move(answer)});
   ASSERT(is_new);
   found->second.is_small = is_small;
-  if (is_small) return holds_.hold(found->second.holder(), shown);
+  if (is_small) return hold(found->second, shown);
   if (advance(found, store, keys_left_, effects)) make_ready(found);
 }
 
@@ -60,20 +63,32 @@ void LargeAnswers::on_fetched(const mvcc::Store& store, RequestId id, Effects& e
   if (found->second.has_begun || advance(found, store, keys_left_, effects)) make_ready(found);
 }
 
+bool LargeAnswers::is_timed(const Sending& sending) {
+  return sending.asker.deadline == Instant::never() && !sending.has_begun &&
+         sending.answer.message_bytes() <= timed_answer_bytes;
+}
+
 bool LargeAnswers::has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys,
                               std::uint64_t bytes) {
+  // A message that has begun cannot time out, so it gets all its values before.
+  if (is_timed(sending)) bytes = timed_answer_bytes;
   if (!store.values().has_missing() || !mvcc::is_any_missing(sending.answer.ahead(store, keys, bytes))) return true;
   const std::uint64_t credit = credit_bytes() - std::min(credit_bytes(), sending.undrained_bytes);
   const std::uint64_t window = std::min(credit, limits_.fetch_bytes) / chunk_bytes_ * chunk_bytes_;
   holds_.release(sending.holder());
-  holds_.hold(sending.holder(),
-              sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window)));
+  hold(sending, sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window)));
   return false;
+}
+
+void LargeAnswers::hold(const Sending& sending, std::span<const mvcc::Record> records) {
+  holds_.hold(sending.holder(), records);
+  if (is_timed(sending)) deadlines_.emplace(sending.asker.timeout_at, sending.asker.id);
 }
 
 void LargeAnswers::run(const mvcc::Store& store, Instant now, Instant proposed_at, Effects& effects) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
-    end(answers_.find(deadlines_.begin()->second), ErrorCode::deadline_exceeded, effects);
+    const auto found = answers_.find(deadlines_.begin()->second);
+    end(found, found->second.asker.deadline <= now ? ErrorCode::deadline_exceeded : ErrorCode::timeout, effects);
   }
   const bool yields = now < proposed_at + proposing;
   const std::uint64_t keys_max = yields ? limits_.range_keys_a_step / yields_a_step + 1 : limits_.range_keys_a_step;
@@ -148,6 +163,7 @@ void LargeAnswers::send(Found found, kv::Answer::Part part, Effects& effects) {
     effects.replies.push_back({id, std::move(part.bytes)});
     return forget(found);
   }
+  if (is_timed(sending)) deadlines_.erase({sending.asker.timeout_at, id});
   sending.has_begun = true;
   sending.undrained_bytes += part.bytes.size();
   undrained_bytes_ += part.bytes.size();
@@ -172,6 +188,7 @@ void LargeAnswers::forget(Found found) {
   holds_.release(found->second.holder());
   pins_.erase({found->second.answer.pinned(), found->first});
   deadlines_.erase({found->second.asker.deadline, found->first});
+  deadlines_.erase({found->second.asker.timeout_at, found->first});
   undrained_bytes_ -= found->second.undrained_bytes;
   of_proposals_ -= found->second.asker.was_proposed;
   count_held(found->second, 0);

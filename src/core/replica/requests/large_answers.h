@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <span>
 #include <utility>
 
 #include "core/base/fields.h"
@@ -19,16 +20,9 @@
 #include "core/kv/answer.h"
 #include "core/mvcc/store.h"
 #include "core/replica/effects.h"
+#include "core/replica/requests/waiting.h"
 
 namespace metastore {
-
-/// The request that gets an answer.
-struct Asker {
-  RequestId id;
-  Instant deadline;
-  bool was_proposed = false;
-  METASTORE_FIELDS(id, deadline, was_proposed);
-};
 
 class LargeAnswers {
  public:
@@ -86,6 +80,9 @@ class LargeAnswers {
   bool advance(Found found, const mvcc::Store& store, std::uint64_t keys, Effects& effects);
   /// Whether the values of the next part are in memory. If not, it holds all that its credit lets it send.
   bool has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes);
+  /// Whether it times out while it waits for values.   Requires: it is measured.
+  static bool is_timed(const Sending& sending);
+  void hold(const Sending& sending, std::span<const mvcc::Record> records);
   void send(Found found, kv::Answer::Part part, Effects& effects);
   void end(Found found, std::optional<ErrorCode> error, Effects& effects);
   void forget(Found found);
@@ -102,7 +99,7 @@ class LargeAnswers {
   absl::btree_map<RequestId, Sending> answers_;
   std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have ended meanwhile.
   absl::btree_set<std::pair<Revision, RequestId>> pins_;      ///< The revision that each answer pins.
-  absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Only of answers that have one.
+  absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Of clients, and timeouts; see is_timed().
   std::size_t of_proposals_ = 0;
   std::uint64_t held_bytes_ = 0;
   std::uint64_t undrained_bytes_ = 0;

@@ -38,8 +38,7 @@ void LeaderCalls::send(Instant now, Effects& effects) {
     if (!calls_.waiting.contains(call.key)) continue;
     if (state_.is_leader()) {
       // The message was decoded before, so decoding cannot fail.
-      calls_.reads.gather({call.key, kv::decode(call.method, call.message, state_.config.limits).value(),
-                           Instant::never(), call.caller});
+      calls_.reads.gather({call.key, kv::decode(call.method, call.message, state_.config.limits).value(), call.caller});
       continue;
     }
     auth::Caller caller = state_.identify(now, call.caller);

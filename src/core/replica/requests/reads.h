@@ -23,11 +23,10 @@ namespace metastore {
 struct Read {
   Waiting::Key key = 0;
   kv::Request request;
-  Instant deadline = Instant::never();  ///< The client's deadline.
   auth::Caller caller = {};
   bool is_barrier = false;    ///< Nothing is read: a held call waits for this (see Admissions).
   Bytes leaders_answer = {};  ///< To a time to live. Only the keys are read here (see LeaderCalls).
-  METASTORE_FIELDS(key, request, deadline, caller, is_barrier, leaders_answer);
+  METASTORE_FIELDS(key, request, caller, is_barrier, leaders_answer);
 };
 
 class Reads {

@@ -21,11 +21,18 @@ std::pair<Instant, Waiting::Key> Waiting::next() const {
 }
 
 std::optional<RequestId> Waiting::take(Key key) {
+  const std::optional<Asker> asker = take_asker(key);
+  return asker.has_value() ? std::optional(asker->id) : std::nullopt;
+}
+
+std::optional<Asker> Waiting::take_asker(Key key) {
   const auto found = requests_.find(key);
   if (found == requests_.end()) return std::nullopt;
-  const RequestId request = found->second.id;
+  const Request& request = found->second;
+  const Asker asker{request.id, request.client_deadline, request.what == For::proposal,
+                    request.since + request_timeout_};
   erase(found);
-  return request;
+  return asker;
 }
 
 std::optional<RequestId> Waiting::find(Key key) const {

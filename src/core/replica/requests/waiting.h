@@ -17,6 +17,15 @@
 
 namespace metastore {
 
+/// A request that has left Waiting for its answer.
+struct Asker {
+  RequestId id;
+  Instant deadline;  ///< The client's.
+  bool was_proposed = false;
+  Instant timeout_at = Instant::never();  ///< This member's own limit.
+  METASTORE_FIELDS(id, deadline, was_proposed, timeout_at);
+};
+
 class Waiting {
  public:
   /// Rises by one with each request.
@@ -38,10 +47,9 @@ class Waiting {
   Key add(RequestId request, For what, Instant now, Instant client_deadline);
   /// Takes out the request `key`. None if it was answered before.
   std::optional<RequestId> take(Key key);
+  std::optional<Asker> take_asker(Key key);
   /// The request `key`, which keeps waiting. None if it was answered before.
   std::optional<RequestId> find(Key key) const;
-  /// Requires: contains(key).
-  Instant client_deadline(Key key) const { return requests_.find(key)->second.client_deadline; }
   bool contains(Key key) const { return requests_.contains(key); }
   /// Takes out a request that is past its deadline. The error is deadline_exceeded if the client set that deadline, and
   /// timeout if it is this member's own limit.

@@ -118,6 +118,27 @@ TEST_CASE_FIXTURE(Spilled, "a list is sorted by values that are on disk") {
   CHECK(values().lent_bytes() == 0);
 }
 
+TEST_CASE_FIXTURE(Spilled, "a short list times out on a stalled disk as a get does, and a long one waits") {
+  for (int key = 0; key < 3; ++key)
+    ask(200 + key, kv::Method::put, testing::put("long" + key_of(key), std::string(100'000, 'v')));
+  save();
+  const auto list = [](const std::string& from, const std::string& to) {
+    etcdserverpb::RangeRequest range;
+    range.set_key(from);
+    range.set_range_end(to);
+    return encoded(range);
+  };
+  is_fetching = false;
+  ask(1, kv::Method::range, list("key", "kez"));
+  ask(2, kv::Method::range, list("long", "lonh"));
+  now = now + replica.config().request_timeout();
+  settle();
+  CHECK(error(1) == ErrorCode::timeout);
+  CHECK_FALSE(has_answered(2));
+  end_fetches();
+  CHECK(answer<etcdserverpb::RangeResponse>(2).value().kvs_size() == 3);
+}
+
 TEST_CASE("a sort that would hold too many values is refused") {
   Config config = tight();
   config.limits.held_values_bytes_max = 3'000;
