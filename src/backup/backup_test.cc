@@ -91,7 +91,9 @@ struct Rig final : port::Inbox {
       exporter.take(std::move(effects.backup_steps));
       for (const Chunk& chunk : effects.chunks) {
         BytesView blob;
-        REQUIRE(kv::read_fields(chunk.parts[0].view(), kv::field(3, blob)));
+        std::string message;
+        for (const Bytes& part : chunk.parts) message += part.view();
+        REQUIRE(kv::read_fields(message, kv::field(3, blob)));
         if (chunk.id != call) continue;
         file += blob;
         undrained += chunk.message_bytes;

@@ -1,5 +1,8 @@
 #include "recorder/block_reader.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "core/base/field_codec.h"
 #include "core/raft/state.h"
 #include "core/replica/snapshots/state_rows.h"
@@ -46,7 +49,12 @@ class BlockReader : public Decoder {
   const std::string& failure() const { return failure_; }
 
   void get(Instant* instant) { *instant = boolean() ? now_ + Duration::nanoseconds(i64()) : Instant::never(); }
-  void get(Bytes* value) { *value = boolean() ? payload() : Bytes::copy_of(bytes()); }
+  void get(Bytes* value) {
+    BytesForm form = BytesForm::whole;
+    read_value(*this, form);
+    if (form > BytesForm::size_only) fail();
+    *value = form == BytesForm::whole ? Bytes::copy_of(bytes()) : form == BytesForm::payload ? payload() : zeros(u64());
+  }
   void get(auth::Caller* caller) {
     const std::uint64_t bits = u64();
     if (bits > (caller_is_known | caller_has_other_address)) fail();
@@ -108,7 +116,7 @@ class BlockReader : public Decoder {
         targets[place].read(*this, targets[place].field);
       } else if (is_retired_limit(name) || name == "txn_keys_read_" || name == "keeps_erases_") {
         u64();
-      } else if (name == "held_back_until_") {
+      } else if (name == "held_back_until_" || name == "deadline") {
         Instant unused;
         get(&unused);
       } else {
@@ -137,6 +145,15 @@ class BlockReader : public Decoder {
     fail_with("the log lacks entry " + std::to_string(index_.value()) + " of term " + std::to_string(term.value()));
     return {};
   }
+  /// All values of a block share them.
+  Bytes zeros(std::uint64_t size) {
+    constexpr std::uint64_t size_max = 1 << 30;
+    if (size > size_max) fail();
+    if (!ok()) return {};
+    const std::size_t rounded = std::bit_ceil(size);
+    if (size > zeros_.size()) zeros_ = Bytes::build(rounded, [rounded](char* out) { std::fill_n(out, rounded, '\0'); });
+    return zeros_.slice(0, size);
+  }
   void fail_with(std::string why) {
     failure_ = std::move(why);
     fail();
@@ -150,6 +167,7 @@ class BlockReader : public Decoder {
   Instant now_;
   LogIndex index_;
   Bytes address_;
+  Bytes zeros_;
   std::vector<std::string_view> names_;
   std::string failure_ = "this build cannot decode it";
 };

@@ -7,8 +7,9 @@
 
 namespace metastore::recorder {
 
-void BlockWriter::put_without(const auto& value, const Bytes* apart) {
+void BlockWriter::put_without(const auto& value, const Bytes* apart, BytesForm form) {
   apart_ = apart;
+  apart_form_ = form;
   Fields::visit(value, [this](std::string_view names, const auto&... fields) {
     put_names(names);
     (write_value(*this, fields), ...);
@@ -22,8 +23,9 @@ void BlockWriter::put(const Instant* instant) {
 }
 
 void BlockWriter::put(const Bytes* value) {
-  u64(value == apart_);
-  if (value != apart_) bytes(value->view());
+  write_value(*this, value == apart_ ? apart_form_ : BytesForm::whole);
+  if (value != apart_) return bytes(value->view());
+  if (apart_form_ == BytesForm::size_only) u64(value->size());
 }
 
 void BlockWriter::put(const auth::Caller* caller) {
@@ -43,6 +45,10 @@ void BlockWriter::put(const Fetched* fetched) {
   u64(fetched->id);
   u64(fetched->messages.size());
   for (const Bytes& message : fetched->messages) u64(!message.empty());
+}
+
+void BlockWriter::put(const BackupRead* slice) {
+  put_without(*slice, keeps_pages_ ? nullptr : &slice->pages, BytesForm::size_only);
 }
 
 void BlockWriter::put(const raft::Entry* entry) {
@@ -100,12 +106,13 @@ Block BlockWriter::take_turns() {
   return {BlockKind::turns, take(), payloads_.take(raft_)};
 }
 
-Block BlockWriter::anchor(const Replica& replica) {
+Block BlockWriter::anchor(const Replica& replica, bool keeps_pages) {
   ASSERT(size() == 0);
   is_anchor_ = true;
+  keeps_pages_ = keeps_pages;
   write_value(*this, replica.config());
   write_value(*this, replica);
-  is_anchor_ = false;
+  is_anchor_ = keeps_pages_ = false;
   names_.clear();
   address_ = {};
   return {BlockKind::anchor, take(), payloads_.take(raft_)};
@@ -130,7 +137,7 @@ Head head_of(const Replica& replica) {
 std::uint32_t state_digest(const Replica& replica) {
   // The hash comes first. It fills caches that are saved with the state, and a replay's judge has filled them too.
   const auto hash = static_cast<std::uint32_t>(replica.hash());
-  const Block state = BlockWriter().anchor(replica);
+  const Block state = BlockWriter().anchor(replica, false);
   return crc32c_extend(crc32c_extend(hash, state.fields), state.payloads) | 1;
 }
 

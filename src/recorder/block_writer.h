@@ -22,8 +22,8 @@ class BlockWriter : public Buffer {
   void add_unfinished_turn(std::span<const Input> inputs, std::uint32_t state);
   std::size_t block_bytes() const { return size() + payloads_.size(); }
   Block take_turns();
-  /// Requires: no turn was added since take_turns().
-  Block anchor(const Replica& replica);
+  /// `keeps_pages`: those that a backup has not sent yet.   Requires: no turn was added since take_turns().
+  Block anchor(const Replica& replica, bool keeps_pages = true);
 
   /// For write_value().
   void put(const Instant* instant);
@@ -33,6 +33,8 @@ class BlockWriter : public Buffer {
   void put(const mvcc::Record* record);
   /// Only which messages were found, because a replay has them.
   void put(const Fetched* fetched);
+  /// A turn has only the size of its pages. They would push all else out of the ring, and no decision depends on them.
+  void put(const BackupRead* slice);
   void put(const raft::Entry* entry);
   void put(const ClientRequest* request);
   void put(const ProposalForward* forward);
@@ -42,8 +44,8 @@ class BlockWriter : public Buffer {
 
  private:
   void add_inputs(std::span<const Input> inputs);
-  /// Writes the fields of `value`. If `apart` is one of them, it was added to the payloads.
-  void put_without(const auto& value, const Bytes* apart);
+  /// Writes the fields of `value`. If `apart` is one of them, it gets this form.
+  void put_without(const auto& value, const Bytes* apart, BytesForm form = BytesForm::payload);
   void name(std::string_view names);
 
   const raft::Raft* raft_;
@@ -51,7 +53,9 @@ class BlockWriter : public Buffer {
   Instant now_;
   Bytes address_;  ///< Of the block's last caller.
   const Bytes* apart_ = nullptr;
+  BytesForm apart_form_ = BytesForm::payload;
   bool is_anchor_ = false;
+  bool keeps_pages_ = false;
   std::vector<std::string_view> names_;
 };
 

@@ -42,6 +42,11 @@ struct Digest {
     u64(last_hash);
   }
 
+  void put(const Chunk* chunk) {
+    u64(chunk->id.value());
+    u64(chunk->message_bytes);
+    if (!chunk->is_of_backup) write_value(*this, chunk->parts);
+  }
   /// Effects that 7a16fd9 lacks count only if there are some, so that its traces still have their digests.
   void put(const std::vector<mvcc::Fetch>* fetches) {
     for (const mvcc::Fetch& fetch : *fetches) write_value(*this, fetch);

@@ -1,6 +1,7 @@
 #include "recorder/format.h"
 
 #include <charconv>
+#include <utility>
 
 #include "core/base/crc32c.h"
 #include "core/base/field_codec.h"
@@ -13,6 +14,8 @@ constexpr std::string_view signature = "metastore-trace 3\n";
 constexpr std::string_view former_signature = "metastore-trace 2\n";
 constexpr std::size_t name_digits = 16;
 constexpr std::size_t frame_bytes = 13;
+/// A file is synced in pieces of this size. The kernel would write hundreds of them at once, while the log waits.
+constexpr std::uint64_t synced_bytes = 2 << 20;
 
 /// The kind, both sizes, and a checksum of these and the block.
 std::string frame_of(const Block& block) {
@@ -78,8 +81,8 @@ port::StorageStatus FileWriter::append(const Block& block) {
     const auto cut = file_->truncate(size_);
     return cut ? written : cut;
   }
-  size_ += frame.size() + block.size();
-  return Done{};
+  const std::uint64_t before = std::exchange(size_, size_ + frame.size() + block.size());
+  return before / synced_bytes == size_ / synced_bytes ? Done{} : file_->sync();
 }
 
 port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name) {

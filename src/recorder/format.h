@@ -63,6 +63,9 @@ struct Head {
                    compacted, store_hash, store_bytes);
 };
 
+/// How a block has a value of type Bytes.
+enum class BytesForm : std::uint8_t { whole, payload, size_only };
+
 Block head_block(const Head& head);
 
 class FileWriter {

@@ -152,6 +152,22 @@ TEST_CASE("an anchor of another build is loaded by the names of its fields") {
   CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");
 }
 
+TEST_CASE("a trace has only the size of a backup's pages, and their digest does not depend on their contents") {
+  const Bytes pages = Bytes::copy_of(std::string(1'000'000, 'p'));
+  const Input inputs[] = {{Instant(), BackupRead{RequestId(1), pages, 7, Bytes::copy_of("sum")}}};
+  const auto sending = [](const Bytes& blob) { return Effects{.chunks = {{RequestId(1), blob.size(), {blob}, true}}}; };
+  BlockWriter writer;
+  writer.add_turn(inputs, sending(pages));
+  const Block block = writer.take_turns();
+  CHECK(block.size() < 100);
+  std::deque<Turn> turns;
+  REQUIRE(read_turns(block, {}, nullptr, turns).ok());
+  const auto& read = get_as<BackupRead>(turns.at(0).inputs.at(0).event);
+  CHECK(read == BackupRead{RequestId(1), Bytes::copy_of(std::string(pages.size(), '\0')), 7, Bytes::copy_of("sum")});
+  CHECK(digest_of(sending(read.pages)) == turns[0].digest);
+  CHECK(digest_of(sending(pages.slice(0, 5))) != turns[0].digest);
+}
+
 TEST_CASE("the digest covers the size of a reply and the place of each bit, and not the log lines") {
   const auto replying = [](const std::string& bytes) {
     return Effects{.replies = {{RequestId(1), Bytes::copy_of(bytes)}}};

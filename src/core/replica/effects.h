@@ -36,8 +36,10 @@ struct Chunk {
   RequestId id;
   /// The size of the whole message, if this chunk begins one. 0: the chunk continues the current message.
   std::uint64_t message_bytes = 0;
-  std::vector<Bytes> parts;  ///< To be sent in this order. Streams share the bytes of events and records.
+  std::vector<Bytes> parts;   ///< To be sent in this order. Streams share the bytes of events and records.
+  bool is_of_backup = false;  ///< A trace has only the size of a backup's pages.
   bool operator==(const Chunk&) const = default;
+  // No decision depends on is_of_backup.
   METASTORE_FIELDS(id, message_bytes, parts);
 };
 

@@ -119,13 +119,14 @@ void Backups::advance(Instant now, RequestId id, Backup& backup, Effects& effect
   if (backup.copying.has_value()) return copy(id, backup, effects);
   Bytes& pages = backup.unsent.pages;
   const auto send = [&](const Bytes& blob) {
-    const Bytes message = kv::build_message([&](auto& out) {
+    Bytes before = kv::build_message([&](auto& out) {
       out.varint(2, backup.unsent.remaining_bytes + pages.size());
-      out.text(3, blob.view());
-      out.text(4, state_.cluster_version);
+      out.open(3, blob.size());
     });
-    backup.undrained_bytes += message.size();
-    effects.chunks.push_back({id, message.size(), {message}});
+    Bytes after = kv::build_message([&](auto& out) { out.text(4, state_.cluster_version); });
+    const std::uint64_t bytes = before.size() + blob.size() + after.size();
+    backup.undrained_bytes += bytes;
+    effects.chunks.push_back({id, bytes, {std::move(before), blob, std::move(after)}, true});
   };
   while (!pages.empty() && has_credit(backup)) {
     const Bytes blob = pages.slice(0, std::min(pages.size(), blob_bytes_max));
