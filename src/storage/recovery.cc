@@ -42,7 +42,9 @@ std::size_t first_needed(const std::vector<Segment>& segments, LogIndex checkpoi
 }
 
 StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segments, const raft::Mark& checkpoint,
-                                const Limits& limits) {
+                                Limits limits) {
+  // A member that is alone has no slow followers.
+  if (checkpoint.conf_state.voters.size() + checkpoint.conf_state.learners.size() == 1) limits.log_entries_kept = 0;
   const std::size_t first = first_needed(segments, checkpoint.index, limits);
   LogReplay replay(segments[first].first_index, checkpoint, first > 0, limits);
   WalReader reader(files, std::string(wal_directory),

@@ -30,16 +30,18 @@ class KeyHints {
   Candidates find(BytesView key, std::size_t size, const KeyAt& key_at) const {
     if (size == 0) return {};
     const std::uint32_t sought = hint_of(key);
-    // Without branches, so that the compiler compares several hints at once.
-    std::uint32_t smaller = 0;
-    std::uint32_t larger = 0;
-    for (const std::uint32_t hint : hints_) {
-      smaller += hint < sought ? 1 : 0;
-      larger += hint > sought ? 1 : 0;
-    }
+    // Without branches: the processor loads the four cache lines at once, and the compiler compares several hints.
+    std::size_t smaller = 0;
+    for (std::size_t last = group - 1; last + group < capacity; last += group)
+      smaller += hints_[last] < sought ? group : 0;
+    std::uint32_t within = 0;
+    for (std::size_t i = 0; i < group; ++i) within += hints_[smaller + i] < sought ? 1 : 0;
+    smaller += within;
     const int order = prefix_of(key).compare(prefix_of(key_at(std::min<std::size_t>(smaller, size - 1))));
     if (order != 0) return order < 0 ? Candidates{0, 0} : Candidates{size, size};
-    return {smaller, std::min(capacity - larger, size)};
+    std::size_t last = smaller;
+    while (last < size && hints_[last] == sought) ++last;
+    return {smaller, last};
   }
 
   template <typename KeyAt>
@@ -74,6 +76,8 @@ class KeyHints {
 
  private:
   static constexpr std::uint32_t unused = UINT32_MAX;
+  static constexpr std::size_t group = 8;
+  static_assert(capacity % group == 0);
 
   BytesView prefix_of(BytesView key) const { return key.substr(0, shared_); }
   /// A short key is filled up with zeros.

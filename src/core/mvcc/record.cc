@@ -50,9 +50,11 @@ enum Tag : char {
   lease_tag = 6 << 3,
 };
 
-std::uint64_t read_varint(const char*& in) {
-  std::uint64_t value = 0;
-  for (int shift = 0;; shift += 7) {
+[[gnu::always_inline]] inline std::uint64_t read_varint(const char*& in) {
+  std::uint64_t value = static_cast<unsigned char>(*in++);
+  if (value < 0x80) return value;
+  value &= 0x7f;
+  for (int shift = 7;; shift += 7) {
     const auto byte = static_cast<unsigned char>(*in++);
     value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
     if (byte < 0x80) return value;
@@ -93,7 +95,7 @@ char* write_message(char* out, const RecordFields& fields) {
 }
 
 /// Fields are in the order of their numbers, and so of their tags. If the field is found, `in` points behind its tag.
-bool find_field(const char*& in, const char* end, Tag wanted) {
+[[gnu::always_inline]] inline bool find_field(const char*& in, const char* end, Tag wanted) {
   while (in != end && *in < wanted) {
     const bool has_length = (*in++ & 7) == 2;
     const std::uint64_t value = read_varint(in);
@@ -112,7 +114,7 @@ struct Header {
   std::uint64_t size = 0;
   const char* message;
 
-  explicit Header(const char* in) {
+  [[gnu::always_inline]] explicit Header(const char* in) {
     const char flags = *in++;
     if (flags & chained_flag) {
       in += sizeof(char*) + Older::size;

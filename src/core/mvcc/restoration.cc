@@ -39,6 +39,7 @@ bool Restoration::add(const RecordFields& fields) {
     transaction_.emplace(store_);
   }
   last_ = revision;
+  has_leases_ = has_leases_ || fields.lease != LeaseId();
   const KeyIndex::Position position = store_.index_.lower_bound(fields.key);
   const Record newest = store_.index_.newest(position, fields.key);
   // Records in between may have been compacted.
@@ -53,6 +54,7 @@ bool Restoration::settle(RevisionPair revision, BytesView message) {
 
   const KeyIndex::Position position = store_.index_.lower_bound(fields.key);
   if (store_.index_.newest(position, fields.key)) return false;
+  has_leases_ = has_leases_ || fields.lease != LeaseId();
   const Record record = store_.allocate(fields, Record());
   store_.values_.keep_copy(revision, message);
   store_.index_.insert(position, record);
@@ -65,13 +67,15 @@ bool Restoration::settle(RevisionPair revision, BytesView message) {
 void Restoration::end_revision() {
   transaction_->commit();
   transaction_.reset();
+  // The records are saved already.
+  store_.unsaved_.clear();
 }
 
 bool Restoration::finish(Revision current, Revision compacted) {
   if (transaction_.has_value()) end_revision();
   if (current < store_.current_ || compacted > current) return false;
   store_.current_ = current;
-  // The restored records are already saved. Records that the compaction releases must still be erased from the engine.
+  // Records that the compaction releases must still be erased from the engine.
   store_.take_changes([](Record) {}, [](RevisionPair) {});
   if (compacted == never_compacted) return true;
   return store_.compact(compacted).ok() && store_.compact_some(static_cast<std::size_t>(-1));

@@ -181,6 +181,7 @@ class Store {
   }
   /// The approximate size of what take_changes() will return.
   std::uint64_t unsaved_bytes() const { return unsaved_bytes_; }
+  std::size_t unsaved_erases() const { return freed_.size(); }
   std::size_t unsaved_count() const { return unsaved_.size() + freed_.size(); }
   /// Whether take_changes() has returned every record.
   bool is_saved() const { return saved_ == current_; }
@@ -365,6 +366,8 @@ class Restoration {
   [[nodiscard]] bool settle(RevisionPair revision, BytesView message);
   /// Ends the restoration of a store with these revisions. Returns false if the records do not fit them.
   [[nodiscard]] bool finish(Revision current, Revision compacted);
+  /// Whether any record has a lease.
+  bool has_leases() const { return has_leases_; }
 
  private:
   /// Makes an outline of the fields if the value stays on disk.
@@ -374,6 +377,7 @@ class Restoration {
 
   Store& store_;
   RevisionPair last_;
+  bool has_leases_ = false;
   std::optional<Transaction> transaction_;  ///< The transaction of the revision that is being restored.
 };
 

@@ -6,6 +6,7 @@
 
 #include <lmdb.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -88,12 +89,29 @@ class Cursor {
     return ::mdb_cursor_open(transaction.get(), table, &cursor_);
   }
   /// Returns MDB_NOTFOUND at the end.
-  int next(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_NEXT); }
+  int next(MDB_val& key, MDB_val& item) {
+    const int code = ::mdb_cursor_get(cursor_, &key, &item, MDB_NEXT);
+    if (code == 0) fetch_next_page(key, item);
+    return code;
+  }
   /// Moves to the first key that is not less than `key`.
   int seek(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_SET_RANGE); }
   int last(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_LAST); }
 
  private:
+  /// A walk mostly waits for memory, because the rows of a page lie in descending order. The next leaf is usually the
+  /// next page, so the processor is asked for the same place there. An invalid address does no harm.
+  /// g++ would drop the call of a function that only prefetches.
+  [[gnu::always_inline]] static void fetch_next_page(const MDB_val& key, const MDB_val& item) {
+    constexpr std::uintptr_t page_bytes = 4'096;
+    constexpr std::size_t line_bytes = 64;
+    const std::uintptr_t place = reinterpret_cast<std::uintptr_t>(key.mv_data) + page_bytes;
+    __builtin_prefetch(reinterpret_cast<const void*>(place & ~(page_bytes - 1)));
+    for (std::size_t at = 0; at < std::min(item.mv_size, 8 * line_bytes) + line_bytes; at += line_bytes) {
+      __builtin_prefetch(reinterpret_cast<const void*>(place + at));
+    }
+  }
+
   MDB_cursor* cursor_ = nullptr;
 };
 

@@ -153,7 +153,10 @@ Result<bool, std::string> Image::finish_some(std::uint64_t keys) {
   if (records_ != nullptr && !records_->finish(current_, compacted_)) {
     return "the records do not end at the revision in the row " + std::string(row_keys::revisions);
   }
+  // A snapshot takes as many steps as in the released versions, whose traces show them.
+  const bool is_finished = source_ == Source::checkpoint && records_ != nullptr && !records_->has_leases();
   records_.reset();
+  if (is_finished) return true;
   lease::Lessor& lessor = applier->lessor();
   std::string dangling;
   mvcc::KeyRange rest = mvcc::KeyRange::all();
