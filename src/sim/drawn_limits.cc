@@ -32,6 +32,7 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(log_bytes_max, 1, 1'000'000, Where::each_member),
     METASTORE_DRAWN(wal_files_kept, 1, 5, Where::each_member),
     METASTORE_DRAWN(wal_segment_bytes, 4'096, 1'048'576, Where::each_member),
+    METASTORE_DRAWN(wal_zeroed_entries_min, 1, 2, Where::each_member),
     METASTORE_DRAWN(wal_batch_bytes_max, 1, 100'000),
     METASTORE_DRAWN(connection_send_bytes_max, 1'024, 1'048'576),
     METASTORE_DRAWN(clients_bytes_max, 65'536, 10'000'000, Where::each_member),

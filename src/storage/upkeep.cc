@@ -10,7 +10,7 @@ namespace metastore::storage {
 namespace {
 
 /// A member counts as busy for so long after a checkpoint.
-constexpr Duration busy_time = Duration::milliseconds(250);
+constexpr Duration busy_time = Duration::milliseconds(1'500);
 
 }  // namespace
 

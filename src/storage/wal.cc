@@ -27,7 +27,7 @@ constexpr std::array<char, 4096> zeros{};
 /// Zeros save the sync of a file's size, which takes about as long as writing this many bytes twice. So a log whose
 /// batches are larger gets none.
 constexpr std::uint64_t zeroed_batch_bytes_max = 32'768;
-/// The mean size of batches is taken over about so many.
+/// The means of batches are taken over about so many.
 constexpr std::uint64_t batches_averaged = 16;
 
 StorageStatus write_zeros(port::File& file, std::uint64_t begin, std::uint64_t end) {
@@ -56,6 +56,7 @@ Wal::Wal(port::Files& files, std::string directory, const Limits& limits, const 
       directory_(std::move(directory)),
       segment_size_(limits.wal_segment_bytes),
       segments_kept_(limits.wal_files_kept),
+      zeroed_entries_min_(limits.wal_zeroed_entries_min),
       metadata_(metadata),
       frames_(crc) {}
 
@@ -141,9 +142,13 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
   costs_.written_bytes += frames_.size();
   only_head_ = false;
   mean_batch_bytes_ += frames_.size() / batches_averaged - mean_batch_bytes_ / batches_averaged;
+  recent_entries_ -= recent_entries_ / batches_averaged;
   filled_ = std::max(filled_, end_);
   frames_.clear();
-  for (const raft::LogWrite& write : writes) release_to_ = std::max(release_to_, write.release_to);
+  for (const raft::LogWrite& write : writes) {
+    recent_entries_ += write.append.size();
+    release_to_ = std::max(release_to_, write.release_to);
+  }
   return Done{};
 }
 
@@ -203,7 +208,9 @@ StorageStatus Wal::fill() {
   port::File& file = in_this_segment ? *file_ : *next_;
   std::uint64_t& filled = in_this_segment ? filled_ : next_filled_;
   const std::uint64_t end = std::min(filled + size, segment_size_);
-  if (const StorageStatus status = write_zeros(file, filled, end); !status) return status;
+  // Written zeros make a sync faster, but double the bytes. That pays only if requests queue for the disk.
+  const bool is_busy = recent_entries_ / batches_averaged >= zeroed_entries_min_;
+  if (const auto status = is_busy ? write_zeros(file, filled, end) : file.allocate(filled, end); !status) return status;
   if (const StorageStatus status = sync(file); !status) return status;
   filled = end;
   return Done{};

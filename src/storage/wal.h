@@ -1,4 +1,4 @@
-// Writes the log: appends batches to the last segment, starts new segments, writes zeros ahead so that a small batch
+// Writes the log: appends batches to the last segment, starts new segments, keeps zeros ahead so that a small batch
 // overwrites blocks that the file already has, and removes segments that a mark covers (decisions: Own log). A batch is
 // one gathered write and one fdatasync, and ends with a hard state. All calls block, and only one thread at a time may
 // call. After a failed call no other call is allowed (law 4).
@@ -46,7 +46,7 @@ class Wal {
 
   /// Whether there are too few zeros ahead, or a segment can be removed.
   bool wants_upkeep() const { return may_release() || wants_fill(); }
-  /// Removes one segment, or writes some zeros in this segment or in the next one.
+  /// Removes one segment, or adds some zeros in this segment or in the next one.
   port::StorageStatus upkeep() { return may_release() ? release() : fill(); }
 
   const WalCosts& costs() const { return costs_; }
@@ -71,6 +71,7 @@ class Wal {
   const std::string directory_;
   const std::uint64_t segment_size_;
   const std::uint64_t segments_kept_;  ///< 0: all.
+  const std::uint64_t zeroed_entries_min_;
   const Metadata metadata_;
 
   std::vector<Segment> segments_;  ///< The last one is written to.
@@ -83,6 +84,7 @@ class Wal {
   std::unique_ptr<port::File> next_;  ///< The next segment, under a temporary name.
   std::uint64_t next_filled_ = 0;
   std::uint64_t mean_batch_bytes_ = 0;
+  std::uint64_t recent_entries_ = 0;  ///< In the batches over which that mean is taken.
 
   raft::HardState hard_state_;
   LogIndex last_index_;

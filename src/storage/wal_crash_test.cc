@@ -58,6 +58,7 @@ class Storage final : public port::Inbox {
     limits_.wal_segment_bytes = 1 + prng.below(6000);
     limits_.wal_batch_bytes_max = 1 + prng.below(3000);
     limits_.wal_files_kept = prng.below(4);
+    limits_.wal_zeroed_entries_min = seed % 4 == 0 ? 100 : 0;
     new_member_.data_id = seed;
     new_member_.metadata = {MemberId(1), ClusterId(2)};
     new_member_.first.append.push_back({Term(1), LogIndex(1), raft::EntryType::conf_change, Bytes::copy_of("add")});

@@ -51,6 +51,22 @@ TEST_CASE("zeros are written ahead of small batches, and not of large ones") {
   }
 }
 
+TEST_CASE("the zeros are only allocated, unless entries share their batches") {
+  for (const std::uint64_t entries : {1, 10}) {
+    MemoryFiles files;
+    const Recovery recovery = recover_in(files, Limits());
+    for (std::uint64_t batch = 0, index = 2; batch < 40; ++batch) {
+      raft::LogWrite write = write_of(batch + 1, {}, state_of(2, 11, 1));
+      while (write.append.size() < entries) write.append.push_back(entry(2, index++, "put"));
+      REQUIRE(recovery.wal->append({&write, 1}).ok());
+    }
+    const std::uint64_t room = files.room;
+    REQUIRE(recovery.wal->upkeep().ok());
+    CHECK(files.contents.at("member/wal/0000000000000000-0000000000000000.wal").size() > 1'000'000);
+    CHECK((files.room < room) == (entries == 10));
+  }
+}
+
 TEST_CASE("the log is cut into segments at batch boundaries and read through all of them") {
   Prng prng(3, "wal_test");
   for (const std::uint64_t segment_bytes : {1, 300, 4096, 20'000}) {

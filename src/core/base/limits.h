@@ -30,7 +30,7 @@ namespace metastore {
   X(state_hash_entries, 1'000, "entries", "between two comparisons of the members' states; 0: never")                  \
   X(mark_entries, 10'000, "entries", "between marks, which allow old segments to be removed; etcd's --snapshot-count") \
   X(mark_bytes, 67'108'864, "bytes", "of entries between marks, so that large entries do not fill the disk")           \
-  X(checkpoint_bytes, 1'048'576, "bytes", "changes that start a checkpoint before its interval is over")               \
+  X(checkpoint_bytes, 2'097'152, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
   X(value_cache_bytes, 68'719'476'736, "bytes",                                                                        \
@@ -66,6 +66,7 @@ namespace metastore {
     "messages that wait for this member's own disk; beyond it they are dropped")                                       \
   X(wal_segment_bytes, 67'108'864, "bytes", "one WAL file; a new one begins at a record boundary")                     \
   X(wal_files_kept, 5, "files", "WAL segments kept although a checkpoint covers them; 0: all; etcd's --max-wals")      \
+  X(wal_zeroed_entries_min, 4, "entries", "in a mean batch, for zeros to be written ahead of the log; 0: always")      \
   X(wal_batch_bytes_max, 8'388'608, "bytes", "log writes joined into one fdatasync")                                   \
   X(engine_file_bytes_max, 549'755'813'888, "bytes", "the engine's file; beyond it the member stops and logs why")     \
   X(connection_send_bytes_max, 1'048'576, "bytes", "buffered for one HTTP/1.1 connection; beyond it reading pauses")   \

@@ -60,7 +60,7 @@ struct Config {
   bool is_unhealthy_in_defragment = false;  ///< For grpc.health.v1, so that clients turn to other members.
   bool prefers_revocations = false;         ///< Revocations of leases are accepted up to twice the limits of overload.
   bool has_fast_keep_alives = false;        ///< A known lease is renewed before committed entries are applied.
-  Duration checkpoint_interval = Duration::milliseconds(100);
+  Duration checkpoint_interval = Duration::seconds(1);
   Duration watch_progress_interval = Duration::seconds(600);
   Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.
   std::int64_t quota_bytes = default_quota_bytes;  ///< Limits the size of the encoded state. Negative: no limit.

@@ -22,6 +22,7 @@ using testing::test_config;
 Config small_config() {
   Config config = test_config();
   config.limits.log_entries_kept = 5;
+  config.checkpoint_interval = Duration::milliseconds(100);
   config.limits.mark_entries = 3;
   config.limits.snapshot_part_bytes = 500;
   config.limits.snapshot_window_bytes = 1'500;

@@ -75,7 +75,7 @@ using FlagDuration = Duration;
     "Applied entries kept in memory for slow followers.")                                                             \
   X(FlagInteger, quota_backend_bytes, "quota-backend-bytes", "0",                                                     \
     "Maximum size of the state in bytes; beyond it, additions are refused. 0: 2 GiB, negative: no quota.")            \
-  X(FlagDuration, backend_batch_interval, "backend-batch-interval", "0", "Time between checkpoints; 0: 100ms.")       \
+  X(FlagDuration, backend_batch_interval, "backend-batch-interval", "0", "Time between checkpoints; 0: 1s.")          \
   X(FlagText, auto_compaction_mode, "auto-compaction-mode", "periodic",                                               \
     "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions.")                            \
   X(FlagText, auto_compaction_retention, "auto-compaction-retention", "0",                                            \

@@ -39,6 +39,8 @@ class File {
   /// Returns when data and size are durable (fdatasync). The file's name becomes durable only by Files::sync_directory.
   virtual StorageStatus sync() = 0;
   virtual StorageStatus truncate(std::uint64_t size) = 0;
+  /// Grows the file from `begin`, its size, to `end`. The new bytes are zeros. They get blocks, but are not written.
+  virtual StorageStatus allocate(std::uint64_t /*begin*/, std::uint64_t end) { return truncate(end); }
 
   /// How long the last sync() took; for metrics, never for decisions.
   Duration sync_took;

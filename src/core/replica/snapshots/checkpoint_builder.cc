@@ -23,7 +23,10 @@ void CheckpointBuilder::on_replaced(LogIndex applied_index) {
 
 bool CheckpointBuilder::is_due(Instant now, LogIndex applied, const mvcc::Store& store) const {
   if (is_under_way() || applied == emitted_) return false;
-  return now >= due_at(applied) || store.unsaved_bytes() >= limits_.checkpoint_bytes;
+  // An erase takes about as long to encode as so many bytes of a record.
+  constexpr std::uint64_t erase_bytes = 128;
+  return now >= due_at(applied) ||
+         store.unsaved_bytes() + store.unsaved_erases() * erase_bytes >= limits_.checkpoint_bytes;
 }
 
 Instant CheckpointBuilder::due_at(LogIndex applied) const {
