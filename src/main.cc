@@ -37,8 +37,8 @@
 #include "server/process_posix.h"
 #include "server/takeover_asio.h"
 #include "server/top/top_command_asio.h"
-#include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
+#include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {

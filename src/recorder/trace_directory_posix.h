@@ -10,7 +10,7 @@
 
 #include "core/host/port/engine.h"
 #include "recorder/block_reader.h"
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 
 namespace metastore::recorder {
 

@@ -12,10 +12,10 @@
 #include "net/loop_asio.h"
 #include "net/worker_asio.h"
 #include "storage/engine_memory.h"
-#include "storage/files_posix.h"
 #include "storage/log_store.h"
+#include "storage/posix/files_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 #include "storage/recovery.h"
-#include "storage/temp_directory_posix.h"
 
 namespace metastore::log_worker_test {
 namespace {

@@ -15,9 +15,9 @@
 #include "net/network_asio.h"
 #include "net/worker_asio.h"
 #include "sim/world/crypto_sim.h"
-#include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
-#include "storage/temp_directory_posix.h"
+#include "storage/posix/files_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::server::member_test {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/host/port/network.h"
 #include "net/loop_asio.h"
 #include "server/flags/configuration.h"
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 
 namespace metastore::server {
 

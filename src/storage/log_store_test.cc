@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "storage/engine_memory.h"
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 #include "storage/recovery.h"
-#include "storage/temp_directory_posix.h"
 
 namespace metastore::storage::log_store_test {
 namespace {

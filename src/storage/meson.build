@@ -4,7 +4,8 @@ storage_lib = static_library('storage',
   'upkeep.cc', 'wal.cc', 'wal_reader.cc', 'wal_record.cc', 'wal_segment.cc',
   include_directories: root_inc, dependencies: replica_dep)
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: root_inc, dependencies: replica_dep)
-storage_posix_lib = static_library('storage_posix', 'files_posix.cc', include_directories: root_inc)
+storage_posix_lib = static_library('storage_posix', 'posix/files_posix.cc', 'posix/shrinker_posix.cc',
+  include_directories: root_inc)
 storage_posix_dep = declare_dependency(link_with: storage_posix_lib, dependencies: storage_dep)
 lmdb_dep = dependency('lmdb').as_system()
 storage_lmdb_lib = static_library('storage_lmdb',
@@ -21,9 +22,9 @@ wal_dump_dep = declare_dependency(link_with: wal_dump_lib, dependencies: [storag
 readers_test_source = files('lmdb/readers_lmdb_test.cc')
 if part == 'all' or part == 'checked'
   test('storage', executable('storage_test',
-    'checkpointer_test.cc', 'files_posix_test.cc', 'log_replay_test.cc', 'log_store_test.cc', 'wal_crash_test.cc',
+    'checkpointer_test.cc', 'log_replay_test.cc', 'log_store_test.cc', 'wal_crash_test.cc',
     'wal_damage_test.cc', 'wal_dump_test.cc', 'wal_record_test.cc', 'wal_test.cc', 'lmdb/engine_lmdb_test.cc',
-    readers_test_source,
+    'posix/files_posix_test.cc', readers_test_source,
     dependencies: [storage_posix_dep, storage_lmdb_dep, wal_dump_dep, sim_world_dep, doctest_dep]), suite: 'unit',
     timeout: 300, priority: 1)
 endif

@@ -27,8 +27,8 @@
 #include "server/commands/stopped_member_posix.h"
 #include "server/flags/initial_cluster.h"
 #include "server/logging/log_lines.h"
-#include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
+#include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {

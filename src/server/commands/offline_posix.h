@@ -10,7 +10,7 @@
 #include "backup/etcd_entries.h"
 #include "core/host/port/executors.h"
 #include "server/flags/configuration.h"
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 
 namespace metastore::server {
 

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <string>
 
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 #include "storage/wal_dump.h"
 
 namespace metastore::server {

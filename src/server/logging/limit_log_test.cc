@@ -10,7 +10,7 @@
 #include "server/flags/configuration.h"
 #include "server/flags/machine_limits.h"
 #include "server/process_posix.h"
-#include "storage/temp_directory_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::server::limit_log_test {
 namespace {

@@ -12,7 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/logging/log_posix.h"
-#include "storage/temp_directory_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::server {
 namespace {

@@ -16,7 +16,7 @@
 #include "storage/lmdb/environment_lmdb.h"
 #include "storage/lmdb/leaves_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
-#include "storage/remedy_posix.h"
+#include "storage/posix/remedy_posix.h"
 
 namespace metastore::storage {
 
@@ -164,8 +164,8 @@ StorageStatus check_pages(const Environment& environment, const Transaction& tra
 
 }  // namespace
 
-StorageStatus check(const std::string& path) {
-  read_leaves_ahead(path);
+StorageStatus check(const std::string& path, std::size_t readers) {
+  read_leaves_ahead(path, readers);
   StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path, checked_map_bytes);
   if (!environment) return environment.error();
   ::mdb_env_set_assert(environment.value()->get(), die_by_assertion);

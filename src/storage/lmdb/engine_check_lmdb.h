@@ -11,8 +11,12 @@
 
 namespace metastore::storage {
 
+/// So many reads at once keep a solid-state disk busy. A member that serves takes fewer, or the log's syncs would wait.
+inline constexpr std::size_t readers_at_boot = 32;
+inline constexpr std::size_t readers_while_serving = 6;
+
 /// Reads the file in this process, which may crash.
-port::StorageStatus check(const std::string& path);
+port::StorageStatus check(const std::string& path, std::size_t readers = readers_at_boot);
 /// The same in a forked child.
 port::StorageStatus check_in_child(const std::string& path);
 

@@ -13,8 +13,8 @@
 #include "storage/lmdb/readers_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
 #include "storage/lmdb/writer_lmdb.h"
+#include "storage/posix/stopwatch_posix.h"
 #include "storage/schema.h"
-#include "storage/stopwatch_posix.h"
 
 namespace metastore::storage {
 
@@ -157,7 +157,7 @@ class EngineLmdb final : public port::Engine {
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
-  StorageStatus check() override { return metastore::storage::check(path_); }
+  StorageStatus check() override { return metastore::storage::check(path_, readers_while_serving); }
 
   StorageStatus install(std::unique_ptr<port::Engine> staged) override {
     staged.reset();

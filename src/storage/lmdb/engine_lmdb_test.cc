@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 #include "storage/schema.h"
-#include "storage/temp_directory_posix.h"
 
 namespace metastore::storage::engine_lmdb_test {
 namespace {

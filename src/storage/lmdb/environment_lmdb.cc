@@ -2,8 +2,8 @@
 
 #include <cstring>
 
+#include "storage/posix/remedy_posix.h"
 #include "storage/remedy.h"
-#include "storage/remedy_posix.h"
 
 namespace metastore::storage {
 

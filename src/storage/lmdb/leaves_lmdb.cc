@@ -13,8 +13,6 @@ namespace metastore::storage {
 
 namespace {
 
-/// So many reads keep a solid-state disk busy.
-constexpr std::size_t leaf_readers = 32;
 /// Each thread takes the next stretch of revisions. There are many, because compactions leave few old revisions.
 constexpr std::uint64_t stretches = 4'096;
 constexpr std::size_t value_pages_min = 16'384;
@@ -60,7 +58,7 @@ void walk(const Transaction& transaction, MDB_dbi table, BytesView first, BytesV
 
 }  // namespace
 
-void read_leaves_ahead(const std::string& path) {
+void read_leaves_ahead(const std::string& path, std::size_t readers) {
   const auto environment = Environment::open(path, 1 << 20, MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD);
   TableHandles handles;
   const auto revisions = environment ? scattered_revisions(*environment.value(), handles) : std::nullopt;
@@ -86,7 +84,7 @@ void read_leaves_ahead(const std::string& path) {
   };
   // Unlike std::thread, this does not end the process if the system refuses more threads.
   std::vector<pthread_t> threads;
-  for (pthread_t thread{}; threads.size() < leaf_readers && ::pthread_create(&thread, nullptr, run, &read) == 0;) {
+  for (pthread_t thread{}; threads.size() < readers && ::pthread_create(&thread, nullptr, run, &read) == 0;) {
     threads.push_back(thread);
   }
   for (const pthread_t thread : threads) ::pthread_join(thread, nullptr);

@@ -4,12 +4,13 @@
 #ifndef METASTORE_STORAGE_LMDB_LEAVES_LMDB_H_
 #define METASTORE_STORAGE_LMDB_LEAVES_LMDB_H_
 
+#include <cstddef>
 #include <string>
 
 namespace metastore::storage {
 
 /// Does nothing unless the file is large, and consists mostly of large values. LMDB may crash on a damaged file.
-void read_leaves_ahead(const std::string& path);
+void read_leaves_ahead(const std::string& path, std::size_t readers);
 
 }  // namespace metastore::storage
 

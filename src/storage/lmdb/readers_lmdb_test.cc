@@ -9,9 +9,9 @@
 #include "core/mvcc/hash.h"
 #include "core/replica/snapshots/state_rows.h"
 #include "storage/fetcher.h"
-#include "storage/files_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
-#include "storage/temp_directory_posix.h"
+#include "storage/posix/files_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::storage::readers_lmdb_test {
 namespace {

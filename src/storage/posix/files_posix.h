@@ -2,8 +2,8 @@
 // accessible only to their owner (0700, 0600) and closed on exec. An error is a sentence with the operation, the path
 // and the system's error text. Only interrupted calls are retried. Calls block. Different threads may use different
 // files at the same time, but not the same file.
-#ifndef METASTORE_STORAGE_FILES_POSIX_H_
-#define METASTORE_STORAGE_FILES_POSIX_H_
+#ifndef METASTORE_STORAGE_POSIX_FILES_POSIX_H_
+#define METASTORE_STORAGE_POSIX_FILES_POSIX_H_
 
 #include <memory>
 #include <string>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/host/port/files.h"
+#include "storage/posix/shrinker_posix.h"
 
 namespace metastore::storage {
 
@@ -59,9 +60,10 @@ class PosixFiles final : public port::Files {
   const int descriptor_;
   int lock_descriptor_ = -1;
   bool syncs_ = true;
+  Shrinker shrinker_;
   std::unique_ptr<PosixFiles> log_;  ///< Null if the log is in this directory.
 };
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_FILES_POSIX_H_
+#endif  // METASTORE_STORAGE_POSIX_FILES_POSIX_H_

@@ -1,4 +1,4 @@
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -16,8 +16,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "storage/remedy_posix.h"
-#include "storage/stopwatch_posix.h"
+#include "storage/posix/remedy_posix.h"
+#include "storage/posix/stopwatch_posix.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::storage {
@@ -105,6 +105,14 @@ class PosixFile final : public port::File {
       return failed("truncate", path_);
     }
     return Done{};
+  }
+
+  StorageStatus allocate(std::uint64_t begin, std::uint64_t end) override {
+    const auto call = [&] {
+      return ::fallocate(descriptor_, 0, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
+    };
+    if (uninterrupted(call) == 0) return Done{};
+    return errno == EOPNOTSUPP ? truncate(end) : failed("write at offset " + std::to_string(begin) + " of", path_);
   }
 
  private:
@@ -251,10 +259,13 @@ StorageStatus PosixFiles::create_directory(std::string_view path) {
 }
 
 StorageStatus PosixFiles::rename(std::string_view from, std::string_view to) {
+  const int replaced = Shrinker::open(descriptor_, relative(to).c_str());
+  StorageStatus status = Done{};
   if (::renameat(descriptor_, relative(from).c_str(), descriptor_, relative(to).c_str()) != 0) {
-    return failed("rename " + full_path(from) + " to", full_path(to));
+    status = failed("rename " + full_path(from) + " to", full_path(to));
   }
-  return Done{};
+  shrinker_.take(replaced);
+  return status;
 }
 
 bool PosixFiles::is_locked(const std::string& path) {
@@ -279,8 +290,11 @@ StorageResult<std::uint64_t> PosixFiles::free_bytes(std::string_view directory) 
 }
 
 StorageStatus PosixFiles::remove(std::string_view path) {
-  if (::unlinkat(descriptor_, relative(path).c_str(), 0) != 0) return failed("remove", full_path(path));
-  return Done{};
+  const int removed = Shrinker::open(descriptor_, relative(path).c_str());
+  StorageStatus status = Done{};
+  if (::unlinkat(descriptor_, relative(path).c_str(), 0) != 0) status = failed("remove", full_path(path));
+  shrinker_.take(removed);
+  return status;
 }
 
 StorageStatus PosixFiles::sync_directory(std::string_view directory) {

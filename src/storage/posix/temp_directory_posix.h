@@ -1,6 +1,6 @@
 // A directory for one test. It is removed with its contents when the test ends.
-#ifndef METASTORE_STORAGE_TEMP_DIRECTORY_POSIX_H_
-#define METASTORE_STORAGE_TEMP_DIRECTORY_POSIX_H_
+#ifndef METASTORE_STORAGE_POSIX_TEMP_DIRECTORY_POSIX_H_
+#define METASTORE_STORAGE_POSIX_TEMP_DIRECTORY_POSIX_H_
 
 #include <stdlib.h>
 
@@ -30,4 +30,4 @@ class TempDirectory {
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_TEMP_DIRECTORY_POSIX_H_
+#endif  // METASTORE_STORAGE_POSIX_TEMP_DIRECTORY_POSIX_H_

@@ -1,7 +1,7 @@
 // Measures how long a block of code takes, for metrics only. Code that uses the disk reports its duration this way, so
 // that pure code never reads a clock.
-#ifndef METASTORE_STORAGE_STOPWATCH_POSIX_H_
-#define METASTORE_STORAGE_STOPWATCH_POSIX_H_
+#ifndef METASTORE_STORAGE_POSIX_STOPWATCH_POSIX_H_
+#define METASTORE_STORAGE_POSIX_STOPWATCH_POSIX_H_
 
 #include <chrono>
 
@@ -27,4 +27,4 @@ class Stopwatch {
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_STOPWATCH_POSIX_H_
+#endif  // METASTORE_STORAGE_POSIX_STOPWATCH_POSIX_H_

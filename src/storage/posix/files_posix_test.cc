@@ -1,12 +1,14 @@
-#include "storage/files_posix.h"
+#include "storage/posix/files_posix.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <string>
 #include <vector>
 
-#include "storage/temp_directory_posix.h"
+#include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::storage::files_posix_test {
 namespace {
@@ -15,6 +17,23 @@ mode_t permissions_of(const std::string& path) {
   struct stat status{};
   REQUIRE(::stat(path.c_str(), &status) == 0);
   return status.st_mode & 0777;
+}
+
+TEST_CASE("a large file is cut only when it has no name and no other reader") {
+  TempDirectory directory;
+  const std::string path = directory.path() + "/large";
+  const int reader = ::open(path.c_str(), O_RDWR | O_CREAT, 0600);
+  CHECK(Shrinker::open(AT_FDCWD, path.c_str()) == -1);
+  REQUIRE(::ftruncate(reader, 8 << 20) == 0);
+  const int file = Shrinker::open(AT_FDCWD, path.c_str());
+  CHECK(Shrinker::cut(file) == Shrinker::Cut::impossible);
+  REQUIRE(::unlink(path.c_str()) == 0);
+  CHECK(Shrinker::cut(file) == Shrinker::Cut::refused);
+  CHECK(::lseek(file, 0, SEEK_END) == 8 << 20);
+  ::close(reader);
+  CHECK(Shrinker::cut(file) == Shrinker::Cut::made);
+  CHECK(::lseek(file, 0, SEEK_END) == 7 << 20);
+  ::close(file);
 }
 
 TEST_CASE("a data directory is created with its parents, accessible only to its owner and locked by one process") {

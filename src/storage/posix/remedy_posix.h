@@ -1,7 +1,7 @@
 // The end of an error about a failed system call: what an operator can do. It never suggests to repeat the call,
 // because failed storage operations are not retried; recovery finds out what is durable (law 4).
-#ifndef METASTORE_STORAGE_REMEDY_POSIX_H_
-#define METASTORE_STORAGE_REMEDY_POSIX_H_
+#ifndef METASTORE_STORAGE_POSIX_REMEDY_POSIX_H_
+#define METASTORE_STORAGE_POSIX_REMEDY_POSIX_H_
 
 #include <cerrno>
 
@@ -37,4 +37,4 @@ inline const char* remedy_for(int error) {
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_REMEDY_POSIX_H_
+#endif  // METASTORE_STORAGE_POSIX_REMEDY_POSIX_H_

@@ -1,0 +1,88 @@
+#include "storage/posix/shrinker_posix.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+
+namespace metastore::storage {
+
+namespace {
+
+/// About 200 MB a second.
+constexpr off_t cut_bytes = 1 << 20;
+constexpr std::chrono::milliseconds cut_pause{4};
+/// The engine's readers leave a replaced file within so many pauses.
+constexpr int refusals_max = 250;
+/// With more files waiting or less room left, the room matters more than the log's syncs.
+constexpr std::size_t waiting_files_max = 16;
+constexpr std::uint64_t free_bytes_min = 2ULL << 30;
+
+bool is_disk_tight(int file) {
+  struct statvfs space{};
+  return ::fstatvfs(file, &space) != 0 || std::uint64_t{space.f_bavail} * space.f_frsize < free_bytes_min;
+}
+
+}  // namespace
+
+Shrinker::~Shrinker() {
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_one();
+  if (thread_.joinable()) thread_.join();
+  for (const int file : files_) ::close(file);
+}
+
+int Shrinker::open(int directory, const char* path) {
+  struct stat status{};
+  if (::fstatat(directory, path, &status, AT_SYMLINK_NOFOLLOW) != 0 || status.st_size <= cut_bytes) return -1;
+  return ::openat(directory, path, O_WRONLY | O_CLOEXEC);
+}
+
+void Shrinker::take(int file) {
+  if (file < 0) return;
+  if (is_disk_tight(file)) return static_cast<void>(::close(file));
+  const std::scoped_lock lock(mutex_);
+  files_.push_back(file);
+  if (!thread_.joinable()) thread_ = std::thread([this] { work(); });
+  changed_.notify_one();
+}
+
+Shrinker::Cut Shrinker::cut(int file) {
+  struct stat status{};
+  if (::fstat(file, &status) != 0 || status.st_nlink > 0 || status.st_size <= cut_bytes) return Cut::impossible;
+  // Linux grants a write lease only if the file is open nowhere else. If it is opened meanwhile, by way of /proc, this
+  // process gets a signal. SIGURG is ignored by default.
+  if (::fcntl(file, F_SETSIG, SIGURG) != 0 || ::fcntl(file, F_SETLEASE, F_WRLCK) != 0) return Cut::refused;
+  const bool is_cut = ::ftruncate(file, status.st_size - cut_bytes) == 0;
+  return ::fcntl(file, F_SETLEASE, F_UNLCK) == 0 && is_cut ? Cut::made : Cut::impossible;
+}
+
+void Shrinker::work() {
+  std::unique_lock lock(mutex_);
+  for (int refusals = 0;;) {
+    changed_.wait(lock, [this] { return is_stopping_ || !files_.empty(); });
+    if (is_stopping_) return;
+    const int file = files_.front();
+    const bool is_behind = files_.size() > waiting_files_max;
+    lock.unlock();
+    const Cut result = is_behind || is_disk_tight(file) ? Cut::impossible : cut(file);
+    refusals += result == Cut::refused;
+    const bool is_over = result == Cut::impossible || refusals == refusals_max;
+    if (is_over) ::close(file);
+    lock.lock();
+    if (is_over) {
+      files_.pop_front();
+      refusals = 0;
+    } else {
+      changed_.wait_for(lock, cut_pause, [this] { return is_stopping_; });
+    }
+  }
+}
+
+}  // namespace metastore::storage
