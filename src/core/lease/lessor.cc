@@ -29,7 +29,7 @@ Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_seconds, Instant
   if (ttl_seconds > ttl_seconds_max) return ErrorCode::lease_ttl_too_large;
   const auto [place, is_new] = leases_.try_emplace(id);
   if (!is_new) return ErrorCode::lease_exists;
-  Lease& lease = place->second;
+  Lease& lease = *(place->second = std::make_unique<Lease>());
   lease.ttl_seconds = ttl_seconds;
   hash_ += hash_of(id, ttl_seconds, 0);
   ++counts_.granted;
@@ -42,9 +42,9 @@ Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_seconds, Instant
 Result<std::vector<std::string>> Lessor::revoke(LeaseId id) {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return ErrorCode::lease_not_found;
-  std::vector<std::string> keys(found->second.keys.begin(), found->second.keys.end());
-  unschedule(id, found->second);
-  hash_ -= hash_of(id, found->second.ttl_seconds, found->second.remaining_seconds);
+  std::vector<std::string> keys(found->second->keys.begin(), found->second->keys.end());
+  unschedule(id, *found->second);
+  hash_ -= hash_of(id, found->second->ttl_seconds, found->second->remaining_seconds);
   leases_.erase(found);
   ++counts_.revoked;
   changed_.insert(id);
@@ -54,7 +54,7 @@ Result<std::vector<std::string>> Lessor::revoke(LeaseId id) {
 void Lessor::note(const Remaining& remaining, Instant now) {
   const auto found = leases_.find(remaining.id);
   if (found == leases_.end()) return;
-  Lease& lease = found->second;
+  Lease& lease = *found->second;
   unschedule(remaining.id, lease);
   hash_ -= hash_of(remaining.id, lease.ttl_seconds, lease.remaining_seconds);
   lease.remaining_seconds = remaining.seconds;
@@ -69,8 +69,7 @@ void Lessor::note(const Remaining& remaining, Instant now) {
 bool Lessor::restore(LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
   const auto [place, is_new] = leases_.try_emplace(id);
   if (!is_new) return false;
-  place->second.ttl_seconds = ttl_seconds;
-  place->second.remaining_seconds = remaining_seconds;
+  place->second = std::make_unique<Lease>(Lease{ttl_seconds, remaining_seconds, {}});
   hash_ += hash_of(id, ttl_seconds, remaining_seconds);
   return true;
 }
@@ -78,35 +77,35 @@ bool Lessor::restore(LeaseId id, std::int64_t ttl_seconds, std::int64_t remainin
 void Lessor::attach(LeaseId id, BytesView key) {
   const auto found = leases_.find(id);
   ASSERT(found != leases_.end());
-  ASSERT(found->second.keys.emplace(key).second);
+  ASSERT(found->second->keys.emplace(key).second);
 }
 
 void Lessor::detach(LeaseId id, BytesView key) {
   const auto found = leases_.find(id);
   ASSERT(found != leases_.end());
-  const auto place = found->second.keys.find(key);
-  ASSERT(place != found->second.keys.end());
-  found->second.keys.erase(place);
+  const auto place = found->second->keys.find(key);
+  ASSERT(place != found->second->keys.end());
+  found->second->keys.erase(place);
 }
 
 Result<std::vector<std::string>> Lessor::keys(LeaseId id) const {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return ErrorCode::lease_not_found;
-  return std::vector<std::string>(found->second.keys.begin(), found->second.keys.end());
+  return std::vector<std::string>(found->second->keys.begin(), found->second->keys.end());
 }
 
 std::optional<BytesView> Lessor::first_key(LeaseId id, BytesView from) const {
   const auto lease = leases_.find(id);
   if (lease == leases_.end()) return std::nullopt;
-  const auto key = lease->second.keys.lower_bound(from);
-  if (key == lease->second.keys.end()) return std::nullopt;
+  const auto key = lease->second->keys.lower_bound(from);
+  if (key == lease->second->keys.end()) return std::nullopt;
   return *key;
 }
 
 void Lessor::promote(Instant now, Duration grace) {
   demote();
   is_primary_ = true;
-  for (auto& [id, lease] : leases_) schedule(id, lease, now + lease.left() + grace);
+  for (auto& [id, lease] : leases_) schedule(id, *lease, now + lease->left() + grace);
 }
 
 void Lessor::demote() {
@@ -115,18 +114,18 @@ void Lessor::demote() {
   notes_.clear();
   resets_.clear();
   for (auto& [id, lease] : leases_) {
-    lease.deadline = Instant::never();
-    lease.is_handed_out = false;
-    lease.is_noting = false;
+    lease->deadline = Instant::never();
+    lease->is_handed_out = false;
+    lease->is_noting = false;
   }
 }
 
 std::optional<std::int64_t> Lessor::renew(LeaseId id, Instant now) {
   ASSERT(is_primary_);
   const auto found = leases_.find(id);
-  if (found == leases_.end() || found->second.is_handed_out) return std::nullopt;
-  ASSERT(!is_cut_short(id));
-  Lease& lease = found->second;
+  if (found == leases_.end() || found->second->is_handed_out) return std::nullopt;
+  Lease& lease = *found->second;
+  ASSERT(!lease.is_cut_short());
   ++counts_.renewed;
   unschedule(id, lease);
   schedule(id, lease, now + Duration::seconds(lease.ttl_seconds));
@@ -135,11 +134,11 @@ std::optional<std::int64_t> Lessor::renew(LeaseId id, Instant now) {
 
 bool Lessor::is_cut_short(LeaseId id) const {
   const auto found = leases_.find(id);
-  return found != leases_.end() && (found->second.is_noting || found->second.remaining_seconds != 0);
+  return found != leases_.end() && found->second->is_cut_short();
 }
 
 void Lessor::reset(LeaseId id) {
-  Lease& lease = leases_.find(id)->second;
+  Lease& lease = *leases_.find(id)->second;
   if (lease.is_noting) return;
   notes_.erase({note_at(lease), id});
   lease.is_noting = true;
@@ -155,7 +154,7 @@ std::vector<Remaining> Lessor::take_notes(Instant now, std::size_t limit, const 
       continue;
     }
     due = notes_.erase(due);
-    Lease& lease = leases_.find(id)->second;
+    Lease& lease = *leases_.find(id)->second;
     lease.is_noting = true;
     // Rounded up, so that no client loses time that it was promised. Leases that have just expired are about to be
     // revoked.
@@ -173,7 +172,7 @@ std::vector<LeaseId> Lessor::take_expired(Instant now, std::size_t limit) {
   std::vector<LeaseId> expired;
   while (expired.size() < limit && !deadlines_.empty() && deadlines_.begin()->first <= now) {
     const LeaseId id = deadlines_.begin()->second;
-    Lease& lease = leases_.find(id)->second;
+    Lease& lease = *leases_.find(id)->second;
     notes_.erase({note_at(lease), id});
     lease.is_handed_out = true;
     deadlines_.erase(deadlines_.begin());
@@ -185,22 +184,22 @@ std::vector<LeaseId> Lessor::take_expired(Instant now, std::size_t limit) {
 
 bool Lessor::is_expiring(LeaseId id) const {
   const auto found = leases_.find(id);
-  return found != leases_.end() && found->second.is_handed_out;
+  return found != leases_.end() && found->second->is_handed_out;
 }
 
 std::optional<TimeToLive> Lessor::time_to_live(LeaseId id, Instant now) const {
   ASSERT(is_primary_);
   const auto found = leases_.find(id);
   if (found == leases_.end()) return std::nullopt;
-  const std::int64_t left = (found->second.deadline - now).nanoseconds();
+  const std::int64_t left = (found->second->deadline - now).nanoseconds();
   const std::int64_t floored = left >= 0 ? left / second : -((-left + second - 1) / second);
-  return TimeToLive{found->second.ttl_seconds, floored};
+  return TimeToLive{found->second->ttl_seconds, floored};
 }
 
 std::vector<LeaseId> Lessor::list() const {
   std::vector<std::pair<Instant, LeaseId>> by_deadline;
   by_deadline.reserve(leases_.size());
-  for (const auto& [id, lease] : leases_) by_deadline.emplace_back(lease.deadline, id);
+  for (const auto& [id, lease] : leases_) by_deadline.emplace_back(lease->deadline, id);
   std::sort(by_deadline.begin(), by_deadline.end());
   std::vector<LeaseId> ids;
   ids.reserve(by_deadline.size());
@@ -230,7 +229,8 @@ void Lessor::check_invariants() const {
   std::size_t scheduled = 0;
   std::size_t noted = 0;
   std::uint64_t hash = 0;
-  for (const auto& [id, lease] : leases_) {
+  for (const auto& [id, owned] : leases_) {
+    const Lease& lease = *owned;
     hash += hash_of(id, lease.ttl_seconds, lease.remaining_seconds);
     ASSERT(is_primary_ == (lease.deadline != Instant::never()));
     const bool is_scheduled = deadlines_.contains({lease.deadline, id});

@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -91,7 +92,7 @@ class Lessor {
     for (const LeaseId id : changed_) {
       const auto found = leases_.find(id);
       if (found != leases_.end()) {
-        put(id, found->second.ttl_seconds, found->second.remaining_seconds);
+        put(id, found->second->ttl_seconds, found->second->remaining_seconds);
       } else {
         erase(id);
       }
@@ -101,14 +102,14 @@ class Lessor {
   /// Calls `put` for every lease; for an image.
   template <typename Put>
   void all(Put&& put) const {
-    for (const auto& [id, lease] : leases_) put(id, lease.ttl_seconds, lease.remaining_seconds);
+    for (const auto& [id, lease] : leases_) put(id, lease->ttl_seconds, lease->remaining_seconds);
   }
 
   /// Calls `visit(LeaseId, ttl, keys)` for the leases from `first` on, until it returns false; for status pages.
   template <typename Visit>
   void visit_from(LeaseId first, Visit&& visit) const {
     auto at = leases_.lower_bound(first);
-    while (at != leases_.end() && visit(at->first, at->second.ttl_seconds, at->second.keys)) ++at;
+    while (at != leases_.end() && visit(at->first, at->second->ttl_seconds, at->second->keys)) ++at;
   }
 
   bool exists(LeaseId id) const { return leases_.contains(id); }
@@ -173,6 +174,7 @@ class Lessor {
     bool is_handed_out = false;  ///< Returned by take_expired().
     bool is_noting = false;      ///< A note is under way.
     Duration left() const { return Duration::seconds(remaining_seconds > 0 ? remaining_seconds : ttl_seconds); }
+    bool is_cut_short() const { return is_noting || remaining_seconds != 0; }
     // The keys follow from the store.
     METASTORE_FIELDS(ttl_seconds, remaining_seconds, deadline, is_handed_out, is_noting);
   };
@@ -187,7 +189,8 @@ class Lessor {
   bool is_primary_ = false;
   std::uint64_t hash_ = 0;  ///< A sum, so that the order does not matter.
   Counts counts_;
-  absl::btree_map<LeaseId, Lease> leases_;
+  /// With whole leases, a node of the tree would hold only three, and a search would take twice as many steps.
+  absl::btree_map<LeaseId, std::unique_ptr<Lease>> leases_;
   absl::btree_set<LeaseId> changed_;
   /// All leases that have a deadline and were not returned by take_expired().
   absl::btree_set<std::pair<Instant, LeaseId>> deadlines_;
