@@ -58,6 +58,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   loop_ = std::make_unique<LoopSim>(around_.world, Prng(around_.plan.seed, "loop " + boot_name),
                                     around_.plan.clock_pace_ppm);
   loop_->jump(jumped_);
+  loop_->lag_by(around_.plan.tuning.task_lag);
   Origin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
   if (origin != nullptr) loop_->start_at(origin->now);
   const MemberSettings settings = settings_of(around_.plan, configuration);

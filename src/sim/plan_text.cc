@@ -69,6 +69,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("advances_first_election", plan.tuning.advances_first_election);
   field("compaction_pause", plan.tuning.compaction_pause);
   field("checkpoint_records", plan.tuning.checkpoint_records);
+  field("task_lag", plan.tuning.task_lag);
   field("checks_at_start", plan.tuning.checks_at_start);
   field("check_interval", plan.tuning.check_interval);
   field("compaction_check_interval", plan.tuning.compaction_check_interval);

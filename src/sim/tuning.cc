@@ -19,6 +19,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.prefers_revocations = prng.chance(1, 4);
   tuning.has_fast_keep_alives = prng.chance(1, 4);
   if (prng.chance(1, 4)) tuning.older_boots = 1 + prng.below(2);
+  if (prng.chance(1, 4)) tuning.task_lag = prng.between(Duration(), Duration::microseconds(300));
   return tuning;
 }
 

@@ -13,6 +13,7 @@ struct Tuning {
   bool advances_first_election = false;
   Duration compaction_pause;
   std::uint64_t checkpoint_records = 0;
+  Duration task_lag;  ///< See LoopSim::lag_by().
   bool checks_at_start = false;
   Duration check_interval;
   Duration compaction_check_interval;

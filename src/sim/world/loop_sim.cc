@@ -62,15 +62,20 @@ WallTime LoopSim::wall_now() const {
   return {beginning_of_2026 + (world_.now() + jumped_).nanoseconds()};
 }
 
+Instant LoopSim::soon() {
+  const bool lags = lag_max_ > Duration() && prng_.chance(1, 2);
+  return world_.now() + (lags ? prng_.between(Duration(), lag_max_) : Duration());
+}
+
 void LoopSim::run_soon(port::Task& task) {
   Appointment& turn = of(task).turn;
-  if (!world_.is_pending(turn.ticket)) turn.ticket = world_.at(world_.now(), turn);
+  if (!world_.is_pending(turn.ticket)) turn.ticket = world_.at(soon(), turn);
 }
 
 void LoopSim::run_at(port::Task& task, Instant at) {
   Appointment& deadline = of(task).deadline;
   forget(deadline);
-  if (at != Instant::never()) deadline.ticket = world_.at(in_world(at), deadline);
+  if (at != Instant::never()) deadline.ticket = world_.at(at <= now() ? soon() : in_world(at), deadline);
 }
 
 void LoopSim::forget(Appointment& appointment) {

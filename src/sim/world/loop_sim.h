@@ -31,6 +31,9 @@ class LoopSim final : public port::Loop {
   void run_at(port::Task& task, Instant at) override;
   void cancel(port::Task& task) override;
 
+  /// Without a lag, a task that is due at once runs before any later input, as in a batch of the real loop. With one,
+  /// half of those tasks wait for up to this time, and inputs come between them, as between two batches.
+  void lag_by(Duration most) { lag_max_ = most; }
   void pause() { is_paused_ = true; }
   void resume();
   /// Requires: no task was scheduled.
@@ -56,6 +59,7 @@ class LoopSim final : public port::Loop {
   Appointments& of(port::Task& task) { return tasks_.try_emplace(&task, *this, task).first->second; }
   void forget(Appointment& appointment);
 
+  Instant soon();
   Duration paced(Duration elapsed) const;
   Instant in_world(Instant at) const;
 
@@ -67,6 +71,7 @@ class LoopSim final : public port::Loop {
   /// Only looked up by address. The order of addresses never influences a run.
   std::map<port::Task*, Appointments> tasks_;
   Duration jumped_;
+  Duration lag_max_;
   bool is_paused_ = false;
   std::vector<Appointment*> held_;  ///< What became due during a pause, in that order.
 };

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
 #include <string>
 
 #include "sim/world/note_test.h"
@@ -27,6 +28,26 @@ TEST_CASE("a loop runs a task once however often it was scheduled, keeps its lat
   }
   CHECK(log == "ab");
   CHECK(loop.now() - before == Duration::milliseconds(9));
+}
+
+TEST_CASE("an input comes before a task that is due at once only if the loop lags") {
+  for (const Duration lag : {Duration(), Duration::microseconds(100)}) {
+    std::set<std::string> orders;
+    for (std::uint64_t seed = 0; seed < 50; ++seed) {
+      World world;
+      LoopSim loop(world, Prng(seed, "loop"));
+      loop.lag_by(lag);
+      std::string log;
+      Note task(log, 't'), input(log, 'i');
+      world.after(Duration::microseconds(10), input);
+      loop.run_soon(task);
+      while (world.step()) {
+      }
+      orders.insert(log);
+    }
+    CHECK(orders.contains("ti"));
+    CHECK(orders.contains("it") == (lag > Duration()));
+  }
 }
 
 TEST_CASE("a task is never early on a fast or slow clock, and late by at most one tick") {
