@@ -23,8 +23,8 @@ ROWS = (
     ("CPU of all members", "cores", 1),
     ("anonymous memory of a member", "MiB", None),
     ("bytes written for a byte of values", "", 1),
-    ("disk of a member", "MiB", 1),
-    ("disk of a member, of that for the recorder", "MiB", None),
+    ("disk of a member without the recorder", "MiB", 1),
+    ("disk of a member for the recorder", "MiB", None),
     ("list of all pods", "ms", 1),
 )
 
@@ -110,14 +110,14 @@ class KubernetesRows:
                    for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"))
                    for percentile, milliseconds in seen[kind].items()}
         written = (sum(map(bytes_to_disk, pids)) - before[1]) / len(members)
+        disks = [megabytes_on_disk(member.data_directory, has_recorder=False) for member in members]
         return figures | {
             "CPU of all members": (sum(map(cpu_seconds, pids)) - before[0]) / self.fixed_seconds,
             "anonymous memory of a member": max(member.resident("RssAnon") for member in members) / 2**20,
             "bytes written for a byte of values": written / seen["value_bytes"],
-            "disk of a member": max(megabytes_on_disk(member.data_directory) for member in members),
-            "disk of a member, of that for the recorder": max(
-                megabytes_on_disk(member.data_directory) - megabytes_on_disk(member.data_directory, "trace")
-                for member in members)}
+            "disk of a member without the recorder": max(disks),
+            "disk of a member for the recorder": max(
+                megabytes_on_disk(member.data_directory) - disk for member, disk in zip(members, disks, strict=True))}
 
     def highest_rate(self, side: str, endpoints: str) -> int:
         """Doubles the rate until a trial fails, then halves the gap."""

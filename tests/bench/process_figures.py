@@ -34,12 +34,13 @@ def resident_megabytes(pid: int) -> float:
     return sum(int(re.findall(rf"^{name}:\s+(\d+) kB", status, re.M)[0]) for name in ("RssAnon", "RssFile")) / 1024
 
 
-def megabytes_on_disk(directory: str, without: str = "") -> float:
-    """A file with several names counts once. Folders with the name `without` are left out."""
+def megabytes_on_disk(directory: str, has_recorder: bool = True) -> float:
+    """A file with several names counts once. The recorder has a folder, and names for old segments of the log."""
     blocks = {}
-    for folder, folders, names in os.walk(directory):
-        folders[:] = [name for name in folders if name != without]
+    for folder, _, names in os.walk(directory):
         for name in names:
+            if not has_recorder and (os.path.basename(folder) == "trace" or name.endswith(".trace")):
+                continue
             try:
                 status = os.stat(os.path.join(folder, name))
             except FileNotFoundError:  # A running server has removed it.

@@ -30,8 +30,8 @@ ROWS = (
     ("CPU", "cores", 1),
     ("bytes written for a byte of values", "", 1),
     ("list of all pods", "s", 1),
-    ("disk", "MiB", 1),
-    ("disk, of that for the recorder", "MiB", None),
+    ("disk without the recorder", "MiB", 1),
+    ("disk for the recorder", "MiB", None),
     ("restart to first answer", "s", 1),
     *((event, "s", 1) for event in EVENTS),
     *((f"writes: p99.9 beside {event}", "ms", 1) for event in EVENTS),
@@ -137,8 +137,8 @@ class StoreRows:
             self.figures |= {f"{name}: {percentile}": value for percentile, value in seen[kind].items()}
         self.figures["CPU"] = (cpu_seconds(pid) - before[0]) / self.seconds
         self.figures["bytes written for a byte of values"] = (bytes_to_disk(pid) - before[1]) / seen["value_bytes"]
-        self.figures["disk"] = disk = megabytes_on_disk(member.data_directory)
-        self.figures["disk, of that for the recorder"] = disk - megabytes_on_disk(member.data_directory, "trace")
+        self.figures["disk without the recorder"] = disk = megabytes_on_disk(member.data_directory, has_recorder=False)
+        self.figures["disk for the recorder"] = megabytes_on_disk(member.data_directory) - disk
 
     def list(self, member: Server) -> None:
         self.figures["list of all pods"] = self.seen_by(self.load(member, "list"))["lists"]["p50"] / 1e3
