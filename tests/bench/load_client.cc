@@ -205,7 +205,7 @@ std::set<std::string> keys_there(Links& links, std::uint64_t first, std::uint64_
 
 /// Sends a few puts at a time, each with a new key, for the given milliseconds and until a later one succeeds. Each has
 /// a short timeout. A failed put is not an error here; it lengthens the pause.
-Report run_pauses(Links& links, const Options& options) {
+Report run_pauses(Links links, const Options& options) {
   constexpr Duration patience = Duration::milliseconds(50);
   constexpr Clock::duration patience_at_the_end = std::chrono::seconds(60);
   Link& link = *links[0];
@@ -259,7 +259,7 @@ Report run_bursts(LeanLinks& links, const Options& options, const std::string& k
   return report;
 }
 
-Report run_keep_alive(Links& links, const Options& options) {
+Report run_keep_alive(Links links, const Options& options) {
   Link& link = *links[0];
   std::vector<std::uint64_t> leases;
   for (std::uint64_t i = 0; i < options["in_flight"]; ++i) {
@@ -290,7 +290,7 @@ Report run_keep_alive(Links& links, const Options& options) {
 /// and in order. Latency is measured from the sending of the put.
 class FanOut {
  public:
-  FanOut(Links& links, const Options& options) : links_(links), options_(options) {}
+  FanOut(Links links, const Options& options) : links_(std::move(links)), options_(options) {}
 
   Report run() {
     writer_ = links_.back().get();
@@ -359,7 +359,7 @@ class FanOut {
     });
   }
 
-  Links& links_;
+  Links links_;
   const Options& options_;
   Link* writer_ = nullptr;
   std::vector<api::StreamId> streams_;
@@ -379,12 +379,11 @@ AnyLinks connect(const Options& options, std::uint64_t count) {
 
 Report run(const Options& options) {
   const std::string& workload = options.workload;
-  if (workload == "watch" || workload == "keep_alive" || workload == "pauses") {
-    auto links = connect<Links>(options, options["connections"] + (workload == "watch" ? 1 : 0));
-    if (workload == "watch") return FanOut(links, options).run();
-    return workload == "pauses" ? run_pauses(links, options) : run_keep_alive(links, options);
-  }
-  auto links = connect<LeanLinks>(options, options["connections"]);
+  const std::uint64_t connections = options["connections"];
+  if (workload == "watch") return FanOut(connect<Links>(options, connections + 1), options).run();
+  if (workload == "keep_alive") return run_keep_alive(connect<Links>(options, connections), options);
+  if (workload == "pauses") return run_pauses(connect<Links>(options, connections), options);
+  auto links = connect<LeanLinks>(options, connections);
   if (workload == "put_bursts") return run_bursts(links, options, "put");
   if (workload == "range_bursts") return run_bursts(links, options, "range");
   return run_calls(links, options);
