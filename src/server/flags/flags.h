@@ -89,7 +89,7 @@ using FlagDuration = Duration;
   X(FlagNumber, backend_batch_limit, "backend-batch-limit", "0",                                                      \
     "Changed records that start a checkpoint early; 0: only their size does.")                                        \
   X(FlagDuration, compaction_sleep_interval, "compaction-sleep-interval", "0",                                        \
-    "Pause between two steps of a compaction.")                                                                       \
+    "Pause between two steps of a compaction; 0: 4ms, or less for smaller steps.")                                    \
   X(FlagNumber, bootstrap_defrag_threshold_megabytes, "bootstrap-defrag-threshold-megabytes", "0",                    \
     "Defragment at the start if that frees this much; 0: never.")                                                     \
   X(FlagText, feature_gates, "feature-gates", "",                                                                     \

@@ -177,6 +177,7 @@ TEST_CASE("the configuration is complete without any flag") {
   CHECK(configuration.member.config.limits == Limits());
   CHECK(configuration.member.config.watch_progress_interval == Config().watch_progress_interval);
   CHECK(configuration.member.config.checkpoint_interval == Config().checkpoint_interval);
+  CHECK(configuration.member.config.compaction_pause == Duration::milliseconds(4));
   CHECK(configuration.member.metrics_detail == MetricsDetail::basic);
   CHECK(configuration.member.config.quota_bytes == 2'147'483'648);
 }

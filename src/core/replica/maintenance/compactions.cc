@@ -8,8 +8,8 @@
 
 namespace metastore {
 
-/// Keeps a step near 1 ms.
-constexpr std::size_t recount_records_a_step = 2'000;
+/// Each turn takes a step, and a write needs several turns. So a step is short, about 0.1 ms.
+constexpr std::size_t recount_records_a_step = 200;
 
 Revision Compactions::freeable() const {
   return std::min(
