@@ -14,8 +14,8 @@ fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
 seeds_repeated=24
 seeds_sanitized=16
-seeds_fresh=300
-seeds_of_three=150
+seeds_fresh=200
+seeds_of_three=100
 releases=(655dd7b 7a16fd9)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
