@@ -324,12 +324,16 @@ class Damage(BrokenMachine):
         os.rename(self.member.path("kept"), path)
 
     def test_a_segment_that_is_missing(self):
-        self.member.arguments = ["--limits=wal_segment_bytes=16384", "--max-wals=0"]
+        self.member.arguments = ["--limits=wal_segment_bytes=16384,checkpoint_bytes=1000", "--max-wals=0"]
         self.written(1000)
         segments = sorted(glob.glob(self.member.path("member/wal/*.wal")))
         self.assertGreater(len(segments), 3)
         self.missing(segments[2], "the log has a gap", os.path.basename(segments[1]), os.path.basename(segments[3]))
+        # A member that is alone needs its first segment only if the checkpoint lacks those entries.
+        os.rename(self.member.path(ENGINE_FILE), self.member.path("checkpoint"))
         self.missing(segments[0], "member/wal/", "its first segments are gone")
+        os.rename(self.member.path("checkpoint"), self.member.path(ENGINE_FILE))
+        os.remove(segments[0])
         self.holds(1000)
 
     def test_a_log_that_is_missing(self):

@@ -261,6 +261,8 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   limits.wal_files_kept = flags.max_wals;
   if (flags.quota_backend_bytes > 0) limits.pinned_bytes_max = static_cast<std::uint64_t>(flags.quota_backend_bytes);
   if (flags.value_cache_bytes != 0) limits.value_cache_bytes = flags.value_cache_bytes;
+  // The recorder can begin a file only at a checkpoint, and a full ring has about eight files.
+  if (flags.trace_size > 0) limits.checkpoint_bytes = std::min(limits.checkpoint_bytes, flags.trace_size / 8);
   if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
