@@ -34,7 +34,7 @@ Shrinker::~Shrinker() {
     is_stopping_ = true;
   }
   changed_.notify_one();
-  if (thread_.joinable()) thread_.join();
+  if (thread_.has_value()) ::pthread_join(*thread_, nullptr);
   for (const int file : files_) ::close(file);
 }
 
@@ -46,11 +46,21 @@ int Shrinker::open(int directory, const char* path) {
 
 void Shrinker::take(int file) {
   if (file < 0) return;
-  if (is_disk_tight(file)) return static_cast<void>(::close(file));
+  if (is_disk_tight(file) || !has_thread()) return static_cast<void>(::close(file));
   const std::scoped_lock lock(mutex_);
   files_.push_back(file);
-  if (!thread_.joinable()) thread_ = std::thread([this] { work(); });
   changed_.notify_one();
+}
+
+bool Shrinker::has_thread() {
+  const auto run = [](void* self) -> void* {
+    static_cast<Shrinker*>(self)->work();
+    return nullptr;
+  };
+  const std::scoped_lock lock(mutex_);
+  // Unlike std::thread, this does not end the process if the system refuses more threads.
+  if (pthread_t thread{}; !thread_ && ::pthread_create(&thread, nullptr, run, this) == 0) thread_ = thread;
+  return thread_.has_value();
 }
 
 Shrinker::Cut Shrinker::cut(int file) {

@@ -5,11 +5,13 @@
 #ifndef METASTORE_STORAGE_POSIX_SHRINKER_POSIX_H_
 #define METASTORE_STORAGE_POSIX_SHRINKER_POSIX_H_
 
+#include <pthread.h>
+
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <mutex>
-#include <thread>
+#include <optional>
 
 namespace metastore::storage {
 
@@ -36,13 +38,14 @@ class Shrinker {
   static Cut cut(int file);
 
  private:
+  bool has_thread();
   void work();
 
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<int> files_;
   bool is_stopping_ = false;
-  std::thread thread_;  ///< Begins with the first file.
+  std::optional<pthread_t> thread_;  ///< Begins with the first file.
 };
 
 }  // namespace metastore::storage
