@@ -1,7 +1,6 @@
 // How the server's program gets memory. Its allocator is jemalloc (decisions: Allocator). Nothing else may depend on
 // this file, which tests and the simulator do not link.
 #include <jemalloc/jemalloc.h>
-#include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -10,8 +9,11 @@
 #include <cstdlib>
 #include <mutex>
 #include <new>
+#include <optional>
 #include <string_view>
 #include <utility>
+
+#include "storage/posix/thread_posix.h"
 
 /// A thread of the allocator returns freed pages to the system within five seconds. Until then, they can be used again
 /// without a page fault. The variable MALLOC_CONF overrides this.
@@ -51,8 +53,7 @@ class SpareRegion {
     // A store with only one region gets no spare one. Without a thread, none is ever ready.
     if (++taken_ == 2) {
       size_ = size;
-      pthread_t thread{};
-      if (::pthread_create(&thread, nullptr, prepare, this) == 0) ::pthread_detach(thread);
+      thread_.emplace([this] { prepare(); });
     }
     if (size != size_) return nullptr;
     is_taken_.notify_one();
@@ -60,16 +61,14 @@ class SpareRegion {
   }
 
  private:
-  static void* prepare(void* self) {
-    auto& spare = *static_cast<SpareRegion*>(self);
-    while (void* const memory = allocate_huge(spare.size_)) {
+  void prepare() {
+    while (void* const memory = allocate_huge(size_)) {
       // Linux before 5.14 refuses this. The pages are then cleared at their first use.
-      static_cast<void>(::madvise(memory, spare.size_, MADV_POPULATE_WRITE));
-      std::unique_lock lock(spare.mutex_);
-      spare.ready_ = memory;
-      spare.is_taken_.wait(lock, [&spare] { return spare.ready_ == nullptr; });
+      static_cast<void>(::madvise(memory, size_, MADV_POPULATE_WRITE));
+      std::unique_lock lock(mutex_);
+      ready_ = memory;
+      is_taken_.wait(lock, [this] { return ready_ == nullptr; });
     }
-    return nullptr;
   }
 
   std::mutex mutex_;
@@ -77,6 +76,7 @@ class SpareRegion {
   std::size_t taken_ = 0;
   std::size_t size_ = 0;
   void* ready_ = nullptr;
+  std::optional<metastore::storage::OptionalThread> thread_;
 };
 
 }  // namespace

@@ -47,6 +47,11 @@ struct Summary {
     ++items;
     sum += crc;
   }
+  void add(const Summary& part) {
+    items += part.items;
+    sum += part.sum;
+    has_outlines = has_outlines || part.has_outlines;
+  }
   void remove(const Summary& part) {
     items -= part.items;
     sum -= part.sum;

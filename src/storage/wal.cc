@@ -27,7 +27,7 @@ constexpr std::array<char, 4096> zeros{};
 /// Zeros save the sync of a file's size, which takes about as long as writing this many bytes twice. So a log whose
 /// batches are larger gets none.
 constexpr std::uint64_t zeroed_batch_bytes_max = 32'768;
-/// The means of batches are taken over about so many.
+/// The mean size of a batch, and its mean number of entries, cover about so many batches.
 constexpr std::uint64_t batches_averaged = 16;
 
 StorageStatus write_zeros(port::File& file, std::uint64_t begin, std::uint64_t end) {

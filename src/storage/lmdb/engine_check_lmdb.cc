@@ -5,18 +5,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
 #include <cstring>
+#include <deque>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "storage/lmdb/environment_lmdb.h"
-#include "storage/lmdb/leaves_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
+#include "storage/lmdb/stretches_lmdb.h"
 #include "storage/posix/remedy_posix.h"
+#include "storage/posix/thread_posix.h"
 
 namespace metastore::storage {
 
@@ -31,11 +34,6 @@ constexpr std::uint64_t checked_map_bytes = 1 << 20;
 constexpr std::size_t sentence_bytes_max = 2048;
 /// The child's output if the file can be trusted. Otherwise it writes the reason.
 constexpr std::string_view trusted = "trusted";
-
-struct NoVisitor final : port::RowVisitor {
-  StorageStatus row(BytesView, BytesView) override { return Done{}; }
-  bool wants_outlines() const override { return true; }
-};
 
 [[noreturn]] void die_by_assertion(MDB_env*, const char* text) {
   // Only the parent shows the child's output, as part of its error.
@@ -86,53 +84,89 @@ namespace {
 constexpr MDB_dbi free_table = 0;
 /// The first two pages are LMDB's roots.
 constexpr std::uint64_t pages_before = 2;
+/// Leaves that are not scattered need threads only for the processor's work.
+constexpr std::size_t readers_a_processor = 8;
+constexpr std::size_t stretches_a_thread_min = 16;
 
-/// Checks that no page with rows is listed as free, and no page twice. LMDB would overwrite such a page.
-class PageCheck {
+/// Reads a file in one transaction. Each thread has its own.
+class Inspector final : private port::RowVisitor {
  public:
-  PageCheck(const Environment& environment, const Transaction& transaction)
-      : environment_(environment), transaction_(transaction) {
-    MDB_envinfo info{};
-    ::mdb_env_info(environment.get(), &info);
-    free_.resize(info.me_last_pgno + 1);
+  explicit Inspector(const Opened& file) : file_(file) {}
+
+  StorageStatus begin() {
+    if (const int code = transaction_.begin(environment(), MDB_RDONLY); code != 0)
+      return failed("read", environment().path(), code);
+    const StorageResult<Summary> format = rows().format();
+    if (!format) return format.error();
+    written = format.value();
+    return Done{};
   }
 
-  StorageStatus take_free_pages() {
-    return walk(free_table, [this](const MDB_val&, const MDB_val& item) {
+  /// No page may be listed twice.
+  StorageResult<std::vector<bool>> free_pages() const {
+    MDB_envinfo info{};
+    ::mdb_env_info(environment().get(), &info);
+    std::vector<bool> free(info.me_last_pgno + 1);
+    const StorageStatus status = walk(free_table, {}, {}, [&free](const MDB_val&, const MDB_val& item) {
       // The number of pages, then the page numbers in descending order.
       const std::uint64_t words = item.mv_size / sizeof(std::uint64_t);
-      std::uint64_t last = free_.size();
+      std::uint64_t last = free.size();
       if (words == 0 || word(item, 0) >= words) return false;
       for (std::uint64_t i = 1; i <= word(item, 0); ++i) {
         const std::uint64_t page = word(item, i);
-        if (page < pages_before || page >= last || free_[page]) return false;
-        free_[page] = true;
+        if (page < pages_before || page >= last || free[page]) return false;
+        free[page] = true;
         last = page;
       }
       return true;
     });
+    if (!status) return status.error();
+    return free;
   }
 
-  StorageStatus check_table(MDB_dbi table) {
+  /// Adds the rows from `first` on and before `end` to `found`. Empty keys exclude nothing.
+  StorageStatus check_rows(Table table, const std::vector<bool>& free, BytesView first = {}, BytesView end = {}) {
+    first_ = first;
+    if (const StorageStatus status = rows().read(table, found, written, *this, end); !status) return status;
+    return check_pages(file_.handles.of(table), free, first, end);
+  }
+
+  /// No page with rows may be listed as free. LMDB would overwrite it.
+  StorageStatus check_pages(MDB_dbi table, const std::vector<bool>& free, BytesView first = {},
+                            BytesView end = {}) const {
     if (table == TableHandles::absent) return Done{};
-    return walk(table, [this](const MDB_val& key, const MDB_val& item) {
-      return is_used(key, key.mv_data) && is_used(key, item.mv_data);
+    return walk(table, first, end, [&](const MDB_val& key, const MDB_val& item) {
+      const auto is_used = [&](const void* place) {
+        const std::uint64_t page = environment().page_of(key, place);
+        return page >= pages_before && page < free.size() && !free[page];
+      };
+      return is_used(key.mv_data) && is_used(item.mv_data);
     });
   }
 
+  Summary written;
+  Summary found;
+
  private:
+  StorageStatus row(BytesView, BytesView) override { return Done{}; }
+  BytesView first_key() const override { return first_; }
+  bool wants_outlines() const override { return true; }
+
+  const Environment& environment() const { return *file_.environment; }
+  Rows rows() const { return Rows(environment(), transaction_, file_.handles); }
+
   template <typename Visit>
-  StorageStatus walk(MDB_dbi table, Visit visit) {
+  StorageStatus walk(MDB_dbi table, BytesView first, BytesView end, Visit visit) const {
     Cursor cursor;
-    if (const int code = cursor.open(transaction_, table); code != 0) return failed("read", environment_.path(), code);
-    MDB_val key{};
+    MDB_val key = to_value(first);
     MDB_val item{};
-    int code = 0;
-    while ((code = cursor.next(key, item)) == 0) {
+    int code = cursor.open(transaction_, table);
+    if (code == 0) code = first.empty() ? cursor.next(key, item) : cursor.seek(key, item);
+    for (; code == 0 && (end.empty() || to_view(key) < end); code = cursor.next(key, item)) {
       if (!visit(key, item))
-        return damaged(environment_.path(), "its list of free pages contradicts itself or its rows");
+        return damaged(environment().path(), "its list of free pages contradicts itself or its rows");
     }
-    if (code != MDB_NOTFOUND) return failed("read", environment_.path(), code);
+    if (code != 0 && code != MDB_NOTFOUND) return failed("read", environment().path(), code);
     return Done{};
   }
 
@@ -142,49 +176,73 @@ class PageCheck {
     return value;
   }
 
-  bool is_used(const MDB_val& key, const void* place) const {
-    const std::uint64_t page = environment_.offset_of(key, place) / environment_.page_bytes();
-    return page >= pages_before && page < free_.size() && !free_[page];
-  }
-
-  const Environment& environment_;
-  const Transaction& transaction_;
-  std::vector<bool> free_;
+  const Opened& file_;
+  Transaction transaction_;
+  BytesView first_;
 };
 
-StorageStatus check_pages(const Environment& environment, const Transaction& transaction, const TableHandles& handles) {
-  PageCheck pages(environment, transaction);
-  if (const StorageStatus status = pages.take_free_pages(); !status) return status;
-  for (const MDB_dbi table : handles.rows) {
-    if (const StorageStatus status = pages.check_table(table); !status) return status;
+/// Checks the records and the pages of all parts. Each thread takes the next stretch. Returns what it has found.
+StorageResult<Summary> check_records(const Opened& file, const std::vector<std::string>& bounds,
+                                     const std::vector<bool>& free, std::size_t threads_max) {
+  std::vector<StorageResult<Summary>> results(bounds.size() - 1, Summary());
+  const auto in_parts = [](BytesView bound) { return bound.empty() ? "" : part_key(Table::records, bound, 0); };
+  const auto check_stretch = [&](BytesView first, BytesView end) -> StorageResult<Summary> {
+    Inspector inspector(file);
+    StorageStatus status = inspector.begin();
+    if (status) status = inspector.check_rows(Table::records, free, first, end);
+    if (status) status = inspector.check_pages(file.handles.parts, free, in_parts(first), in_parts(end));
+    if (!status) return status.error();
+    return inspector.found;
+  };
+  std::atomic<std::size_t> next = 0;
+  const auto work = [&] {
+    for (std::size_t i = next++; i < results.size(); i = next++) results[i] = check_stretch(bounds[i], bounds[i + 1]);
+  };
+  std::deque<OptionalThread> threads;
+  while (threads.size() + 1 < std::min(threads_max, results.size() / stretches_a_thread_min))
+    threads.emplace_back(work);
+  work();
+  threads.clear();
+
+  Summary found;
+  for (const StorageResult<Summary>& result : results) {
+    if (!result) return result;
+    found.add(result.value());
   }
-  if (const StorageStatus status = pages.check_table(handles.parts); !status) return status;
-  return pages.check_table(handles.format);
+  return found;
+}
+
+StorageResult<Opened> open_for_check(const std::string& path, unsigned flags) {
+  StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path, checked_map_bytes, flags);
+  if (!environment) return environment.error();
+  Opened file{std::move(environment).value()};
+  ::mdb_env_set_assert(file.environment->get(), die_by_assertion);
+  if (const int code = find_tables(file); code != 0) return failed("read", path, code);
+  return file;
 }
 
 }  // namespace
 
 StorageStatus check(const std::string& path, std::size_t readers) {
-  read_leaves_ahead(path, readers);
-  StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path, checked_map_bytes);
-  if (!environment) return environment.error();
-  ::mdb_env_set_assert(environment.value()->get(), die_by_assertion);
-  Transaction transaction;
-  int code = transaction.begin(*environment.value(), MDB_RDONLY);
-  TableHandles handles;
-  if (code == 0) code = open_tables(transaction, 0, handles);
-  if (code != 0) return failed("read", path, code);
-  Rows rows(*environment.value(), transaction, handles);
-  const StorageResult<Summary> format = rows.format();
-  if (!format) return format.error();
-  Summary found{.has_outlines = format.value().has_outlines};
-  NoVisitor visitor;
+  const Stretches stretches = stretches_of(path);
+  const StorageResult<Opened> file = open_for_check(path, MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0));
+  if (!file) return file.error();
+  Inspector inspector(file.value());
+  if (const StorageStatus status = inspector.begin(); !status) return status;
+  const StorageResult<std::vector<bool>> free = inspector.free_pages();
+  if (!free) return free.error();
+  const StorageResult<Summary> records = check_records(
+      file.value(), stretches.bounds, free.value(), stretches.are_scattered ? readers : readers / readers_a_processor);
+  if (!records) return records.error();
+  inspector.found = records.value();
+  inspector.found.has_outlines = inspector.found.has_outlines || inspector.written.has_outlines;
   for (const Table table : tables) {
-    if (const StorageStatus status = rows.read(table, found, format.value(), visitor); !status) return status;
+    if (table == Table::records) continue;
+    if (const StorageStatus status = inspector.check_rows(table, free.value()); !status) return status;
   }
-  if (found == format.value()) return check_pages(*environment.value(), transaction, handles);
-  return damaged(path, "its rows are not those that were written (" + std::to_string(found.items) + " items of " +
-                           std::to_string(format.value().items) + ")");
+  if (inspector.found == inspector.written) return inspector.check_pages(file.value().handles.format, free.value());
+  return damaged(path, "its rows are not those that were written (" + std::to_string(inspector.found.items) +
+                           " items of " + std::to_string(inspector.written.items) + ")");
 }
 
 StorageStatus check_in_child(const std::string& path) {

@@ -306,6 +306,36 @@ TEST_CASE(
   CHECK(refused < 390);
 }
 
+TEST_CASE("threads that check a file in stretches miss no page") {
+  Rig rig;
+  Contents written;
+  {
+    const auto engine = rig.opened();
+    RowWriter rows;
+    // Few old revisions, and many changes in one of them.
+    for (std::uint64_t i = 0; i < 5'000; ++i) {
+      const mvcc::RevisionPair revision{Revision(static_cast<std::int64_t>(i < 500 ? 2 : i * i)),
+                                        static_cast<std::int64_t>(i)};
+      rows.put(Table::records, NumberKey(revision).view(), std::string(i % 1'000 == 0 ? 9'000 : 20, 'v'));
+    }
+    write(*engine, std::move(rows));
+    written = contents_of(*engine);
+  }
+  CHECK(contents_of(*rig.opened()) == written);
+  const std::string good = rig.bytes();
+  constexpr std::size_t page_bytes = 4'096;
+  std::size_t unharmed = 0;
+  // A write that has gone to the wrong page leaves valid checksums there.
+  for (std::size_t at = 3 * page_bytes; at < good.size(); at += page_bytes) {
+    rig.replace(std::string(good).replace(at + 8, page_bytes - 8, good, at + 8 - page_bytes, page_bytes - 8));
+    const auto engine = rig.open();
+    unharmed += engine.ok();
+    if (engine) REQUIRE(contents_of(*engine.value()) == written);
+  }
+  // Those that the first transaction wrote are free.
+  CHECK(unharmed < 5);
+}
+
 TEST_CASE("defragmenting frees unused space and changes nothing else") {
   Rig rig;
   auto engine = rig.opened();

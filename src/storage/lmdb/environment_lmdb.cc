@@ -67,4 +67,12 @@ int open_tables(const Transaction& transaction, unsigned flags, TableHandles& ha
   return open(format_name, handles.format);
 }
 
+int find_tables(Opened& file) {
+  Transaction transaction;
+  int code = transaction.begin(*file.environment, MDB_RDONLY);
+  if (code == 0) code = open_tables(transaction, 0, file.handles);
+  // Handles outlive only a transaction that is committed.
+  return code == 0 ? transaction.commit() : code;
+}
+
 }  // namespace metastore::storage

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -47,6 +48,9 @@ class Environment {
   std::uint64_t page_bytes() const { return page_bytes_; }
   /// Where an item lies in the file. It reads only the page of `key`, which a cursor has returned with it.
   std::uint64_t offset_of(const MDB_val& key, const void* item) const;
+  std::uint64_t page_of(const MDB_val& key, const void* item) const {
+    return offset_of(key, item) >> std::countr_zero(page_bytes_);
+  }
   /// Requires: no transaction is open.
   int grow_map(std::uint64_t map_bytes) { return ::mdb_env_set_mapsize(environment_, map_bytes); }
 
@@ -123,6 +127,8 @@ struct Opened {
 
 /// `flags`: MDB_CREATE creates missing tables.
 int open_tables(const Transaction& transaction, unsigned flags, TableHandles& handles);
+/// Sets the handles of the tables that exist, for all later transactions.
+int find_tables(Opened& file);
 
 /// An error such as "cannot write member/db/data.mdb: No space left on device; ..."
 port::StorageError failed(std::string_view operation, const std::string& path, int code);

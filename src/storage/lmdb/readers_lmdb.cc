@@ -96,11 +96,10 @@ StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead&
   }
   char* out = read.message;
   return rows.pieces(key.view(), size, [&](const MDB_val& name, const MDB_val& piece) {
-    const std::uint64_t offset = environment.offset_of(name, piece.mv_data);
-    if (offset / environment.page_bytes() == environment.offset_of(name, name.mv_data) / environment.page_bytes()) {
+    if (environment.page_of(name, piece.mv_data) == environment.page_of(name, name.mv_data)) {
       to_view(piece).copy(out, piece.mv_size);
     } else {
-      pieces.add(offset, {out, piece.mv_size});
+      pieces.add(environment.offset_of(name, piece.mv_data), {out, piece.mv_size});
     }
     out += piece.mv_size;
   });
@@ -112,12 +111,7 @@ StorageStatus Readers::open(const std::string& path, std::uint64_t map_bytes) {
   auto environment = Environment::open(path, map_bytes, MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD);
   if (!environment) return environment.error();
   const auto opened = std::make_shared<Opened>(Opened{std::move(environment).value()});
-  Transaction transaction;
-  int code = transaction.begin(*opened->environment, MDB_RDONLY);
-  if (code == 0) code = open_tables(transaction, 0, opened->handles);
-  // Handles outlive only a transaction that is committed.
-  if (code == 0) code = transaction.commit();
-  if (code != 0) return failed("open", path, code);
+  if (const int code = find_tables(*opened); code != 0) return failed("open", path, code);
   map_bytes_ = map_bytes;
   return move_to(opened);
 }

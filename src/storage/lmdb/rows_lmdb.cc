@@ -21,13 +21,13 @@ StorageResult<Summary> Rows::format() const {
   return summary.value();
 }
 
-StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor) {
+StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor, BytesView end) {
   if (handles_.of(table) == TableHandles::absent) return Done{};
   Cursor cursor;
   if (const int code = cursor.open(transaction_, handles_.of(table)); code != 0) return failed("read", path_, code);
   MDB_val key = to_value(visitor.first_key());
   MDB_val item{};
-  std::string last;
+  BytesView last;
   while (true) {
     const int code = last.empty() && key.mv_size > 0 ? cursor.seek(key, item) : cursor.next(key, item);
     if (code == MDB_NOTFOUND) return Done{};
@@ -37,6 +37,7 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     last = row;
     const Result<Head, std::string_view> head = read_head(table, row, to_view(item));
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
+    if (!end.empty() && row >= end) return Done{};
     found.add(head.value().crc);
     found.has_outlines = found.has_outlines || head.value().outline.has_value();
     const bool passes_outline = head.value().outline && visitor.wants_outlines();

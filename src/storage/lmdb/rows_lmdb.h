@@ -22,8 +22,9 @@ class Rows {
   /// The number of items and the checksum in the file's format row.
   port::StorageResult<Summary> format() const;
   /// Passes the rows of `table` to `visitor` and adds their items to `found`. `found` must not exceed `bound`, because
-  /// a damaged tree with a cycle has no end.
-  port::StorageStatus read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor);
+  /// a damaged tree with a cycle has no end. A key `end` ends the reading before its row.
+  port::StorageStatus read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor,
+                           BytesView end = {});
 
   /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
   port::StorageResult<BytesView> value(Table table, BytesView key, const Head& head, Summary& found);

@@ -34,7 +34,7 @@ Shrinker::~Shrinker() {
     is_stopping_ = true;
   }
   changed_.notify_one();
-  if (thread_.has_value()) ::pthread_join(*thread_, nullptr);
+  thread_.reset();
   for (const int file : files_) ::close(file);
 }
 
@@ -53,14 +53,9 @@ void Shrinker::take(int file) {
 }
 
 bool Shrinker::has_thread() {
-  const auto run = [](void* self) -> void* {
-    static_cast<Shrinker*>(self)->work();
-    return nullptr;
-  };
   const std::scoped_lock lock(mutex_);
-  // Unlike std::thread, this does not end the process if the system refuses more threads.
-  if (pthread_t thread{}; !thread_ && ::pthread_create(&thread, nullptr, run, this) == 0) thread_ = thread;
-  return thread_.has_value();
+  if (!thread_ || !thread_->has_begun()) thread_.emplace([this] { work(); });
+  return thread_->has_begun();
 }
 
 Shrinker::Cut Shrinker::cut(int file) {

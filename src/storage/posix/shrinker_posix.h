@@ -5,13 +5,13 @@
 #ifndef METASTORE_STORAGE_POSIX_SHRINKER_POSIX_H_
 #define METASTORE_STORAGE_POSIX_SHRINKER_POSIX_H_
 
-#include <pthread.h>
-
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <mutex>
 #include <optional>
+
+#include "storage/posix/thread_posix.h"
 
 namespace metastore::storage {
 
@@ -45,7 +45,7 @@ class Shrinker {
   std::condition_variable changed_;
   std::deque<int> files_;
   bool is_stopping_ = false;
-  std::optional<pthread_t> thread_;  ///< Begins with the first file.
+  std::optional<OptionalThread> thread_;  ///< Begins with the first file.
 };
 
 }  // namespace metastore::storage

@@ -1,5 +1,5 @@
 // Files under one data directory, with the operations that a crash-safe log needs. Calls block; they are made at boot
-// or on a Worker. Two implementations: POSIX (storage/files_posix), and a disk that loses unsynced writes in a crash
+// or on a Worker. Two implementations: POSIX (storage/posix/), and a disk that loses unsynced writes in a crash
 // (sim/files_sim). A failed call is never retried: the caller reports it and the member stops (law 4).
 #ifndef METASTORE_CORE_HOST_PORT_FILES_H_
 #define METASTORE_CORE_HOST_PORT_FILES_H_
