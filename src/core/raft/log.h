@@ -28,6 +28,8 @@ class Log {
   LogIndex compacted() const { return compacted_index_; }
   /// The size of the entries that have left memory since the start.
   std::uint64_t compacted_bytes() const { return compacted_bytes_; }
+  /// The size of the applied entries in memory.
+  std::uint64_t applied_bytes() const { return applied_bytes_; }
   LogIndex applied() const { return applied_; }
   LogIndex persisted() const { return persisted_; }
   LogIndex last_index() const { return compacted_index_.plus(entries_.size()); }
@@ -84,8 +86,8 @@ class Log {
   LogIndex applied_;
   LogIndex written_;
   LogIndex persisted_;
-  std::deque<Batch> batches_;        ///< The batches under way; ids and last indexes rise.
-  std::uint64_t applied_bytes_ = 0;  ///< The size of the applied entries in memory.
+  std::deque<Batch> batches_;  ///< The batches under way; ids and last indexes rise.
+  std::uint64_t applied_bytes_ = 0;
   std::uint64_t compacted_bytes_ = 0;
   METASTORE_FIELDS(compacted_index_, compacted_term_, entries_, applied_, written_, persisted_, batches_,
                    applied_bytes_, compacted_bytes_);

@@ -288,6 +288,7 @@ Role Raft::role() const { return state_->role; }
 Term Raft::term() const { return state_->term; }
 MemberId Raft::leader() const { return state_->leader; }
 LogIndex Raft::compacted_index() const { return state_->log.compacted(); }
+std::uint64_t Raft::applied_bytes() const { return state_->log.applied_bytes(); }
 LogIndex Raft::commit_index() const { return state_->commit; }
 LogIndex Raft::last_index() const { return state_->log.last_index(); }
 LogIndex Raft::persisted_index() const { return state_->log.persisted(); }

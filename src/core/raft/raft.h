@@ -148,6 +148,8 @@ class Raft {
   Term term() const;
   MemberId leader() const;           ///< 0 if none is known.
   LogIndex compacted_index() const;  ///< The newest entry that has left memory.
+  /// The size of the applied entries in memory.
+  std::uint64_t applied_bytes() const;
   LogIndex commit_index() const;
   LogIndex last_index() const;
   LogIndex persisted_index() const;

@@ -31,8 +31,14 @@ std::optional<mvcc::Holder> ValueCache::on_fetched(const Fetched& event, Effects
   return state_.holds.end_fetch(event.id, true);
 }
 
+std::uint64_t ValueCache::budget_bytes() const {
+  const Limits& limits = state_.config.limits;
+  const std::uint64_t excess = std::max(state_.raft.applied_bytes(), limits.log_bytes_max) - limits.log_bytes_max;
+  return limits.value_cache_bytes - std::min(excess, limits.value_cache_bytes);
+}
+
 bool ValueCache::must_drop() const {
-  return values().cached_bytes() > state_.config.limits.value_cache_bytes && state_.config.has_engine &&
+  return values().cached_bytes() > budget_bytes() && state_.config.has_engine &&
          values().can_drop(std::min(checkpoints_.written_revision(), state_.holds.floor()));
 }
 
@@ -44,7 +50,7 @@ void ValueCache::warm() {
   }
   if (!values().has_missing()) return;
   // Unless all values fit, some room stays free. Otherwise each write would drop a value that was just fetched.
-  const std::uint64_t budget = state_.config.limits.value_cache_bytes;
+  const std::uint64_t budget = budget_bytes();
   const std::uint64_t cached = values().cached_bytes();
   const bool do_all_fit = cached + values().lent_bytes() + values().missing_bytes() <= budget;
   const std::uint64_t target = do_all_fit ? budget : budget / 8 * 7;

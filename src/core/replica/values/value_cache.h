@@ -26,6 +26,8 @@ class ValueCache {
 
  private:
   mvcc::Values& values() const { return state_.applier->store().values(); }
+  /// Entries that wait for a peer's snapshot or for a checkpoint are mostly values too. So they take from the budget.
+  std::uint64_t budget_bytes() const;
   bool must_drop() const;
   void warm();
 
