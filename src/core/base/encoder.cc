@@ -2,24 +2,6 @@
 
 namespace metastore {
 
-std::size_t varint_size(std::uint64_t value) {
-  std::size_t size = 1;
-  while (value >= 0x80) {
-    value >>= 7;
-    ++size;
-  }
-  return size;
-}
-
-char* write_varint(char* out, std::uint64_t value) {
-  while (value >= 0x80) {
-    *out++ = static_cast<char>(value | 0x80);
-    value >>= 7;
-  }
-  *out++ = static_cast<char>(value);
-  return out;
-}
-
 void append_varint(std::string& out, std::uint64_t value) {
   if (value < 0x80) return out.push_back(static_cast<char>(value));
   char buffer[10];

@@ -4,6 +4,7 @@
 #ifndef METASTORE_CORE_BASE_ENCODER_H_
 #define METASTORE_CORE_BASE_ENCODER_H_
 
+#include <bit>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -15,9 +16,16 @@
 namespace metastore {
 
 /// The encoded size of `value`: 1 to 10 bytes.
-std::size_t varint_size(std::uint64_t value);
+constexpr std::size_t varint_size(std::uint64_t value) {
+  // The same as (bits + 6) / 7.
+  return (static_cast<std::size_t>(std::bit_width(value | 1)) * 9 + 64) / 64;
+}
 /// Writes `value` at `out` and returns the position after it. Requires: room for varint_size(value).
-char* write_varint(char* out, std::uint64_t value);
+inline char* write_varint(char* out, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>(value | 0x80);
+  *out++ = static_cast<char>(value);
+  return out;
+}
 void append_varint(std::string& out, std::uint64_t value);
 
 class Encoder {

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
+#include "core/kv/first_key.h"
 #include "core/kv/message.h"
 #include "core/kv/wire.h"
 
@@ -226,6 +227,15 @@ auth::Caller caller_of(BytesView message) {
   Command command;
   if (!read_fields(message, field(Field::header, last)) || !read_header(last, command)) return {};
   return command.caller;
+}
+
+BytesView first_key_of_command(BytesView data) {
+  for (WireReader reader(data); reader.next();) {
+    for (const Method method : {Method::put, Method::txn, Method::delete_range}) {
+      if (reader.tag() == bytes_tag(field_of(method))) return first_key(method, reader.bytes());
+    }
+  }
+  return {};
 }
 
 std::optional<Command> decode_command(BytesView data) {

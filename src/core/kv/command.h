@@ -93,6 +93,8 @@ auth::Caller caller_of(BytesView message);
 
 /// The command in `data`, as views of its bytes. Returns none if it is damaged or of a kind that we do not write.
 std::optional<Command> decode_command(BytesView data);
+/// See first_key.h.
+BytesView first_key_of_command(BytesView data);
 
 }  // namespace metastore::kv
 

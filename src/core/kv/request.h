@@ -184,6 +184,7 @@ class Request {
 
   Method method() const { return method_; }
   const Body& body() const { return body_; }
+  BytesView message() const { return message_.view(); }
   std::uint64_t message_bytes() const { return message_.size(); }
   Consistency consistency() const;
 

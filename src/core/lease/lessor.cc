@@ -46,6 +46,7 @@ Result<std::vector<std::string>> Lessor::revoke(LeaseId id) {
   unschedule(id, *found->second);
   hash_ -= hash_of(id, found->second->ttl_seconds, found->second->remaining_seconds);
   leases_.erase(found);
+  found_ = {};
   ++counts_.revoked;
   changed_.insert(id);
   return keys;
@@ -122,9 +123,8 @@ void Lessor::demote() {
 
 std::optional<std::int64_t> Lessor::renew(LeaseId id, Instant now) {
   ASSERT(is_primary_);
-  const auto found = leases_.find(id);
-  if (found == leases_.end() || found->second->is_handed_out) return std::nullopt;
-  Lease& lease = *found->second;
+  if (!exists(id) || is_expiring(id)) return std::nullopt;
+  Lease& lease = *find(id);
   ASSERT(!lease.is_cut_short());
   ++counts_.renewed;
   unschedule(id, lease);
@@ -132,13 +132,10 @@ std::optional<std::int64_t> Lessor::renew(LeaseId id, Instant now) {
   return lease.ttl_seconds;
 }
 
-bool Lessor::is_cut_short(LeaseId id) const {
-  const auto found = leases_.find(id);
-  return found != leases_.end() && found->second->is_cut_short();
-}
+bool Lessor::is_cut_short(LeaseId id) const { return exists(id) && find(id)->is_cut_short(); }
 
 void Lessor::reset(LeaseId id) {
-  Lease& lease = *leases_.find(id)->second;
+  Lease& lease = *find(id);
   if (lease.is_noting) return;
   notes_.erase({note_at(lease), id});
   lease.is_noting = true;
@@ -154,7 +151,7 @@ std::vector<Remaining> Lessor::take_notes(Instant now, std::size_t limit, const 
       continue;
     }
     due = notes_.erase(due);
-    Lease& lease = *leases_.find(id)->second;
+    Lease& lease = *find(id);
     lease.is_noting = true;
     // Rounded up, so that no client loses time that it was promised. Leases that have just expired are about to be
     // revoked.
@@ -172,7 +169,7 @@ std::vector<LeaseId> Lessor::take_expired(Instant now, std::size_t limit) {
   std::vector<LeaseId> expired;
   while (expired.size() < limit && !deadlines_.empty() && deadlines_.begin()->first <= now) {
     const LeaseId id = deadlines_.begin()->second;
-    Lease& lease = *leases_.find(id)->second;
+    Lease& lease = *find(id);
     notes_.erase({note_at(lease), id});
     lease.is_handed_out = true;
     deadlines_.erase(deadlines_.begin());
@@ -182,10 +179,7 @@ std::vector<LeaseId> Lessor::take_expired(Instant now, std::size_t limit) {
   return expired;
 }
 
-bool Lessor::is_expiring(LeaseId id) const {
-  const auto found = leases_.find(id);
-  return found != leases_.end() && found->second->is_handed_out;
-}
+bool Lessor::is_expiring(LeaseId id) const { return exists(id) && find(id)->is_handed_out; }
 
 std::optional<TimeToLive> Lessor::time_to_live(LeaseId id, Instant now) const {
   ASSERT(is_primary_);
@@ -205,6 +199,13 @@ std::vector<LeaseId> Lessor::list() const {
   ids.reserve(by_deadline.size());
   for (const auto& [deadline, id] : by_deadline) ids.push_back(id);
   return ids;
+}
+
+Lessor::Lease* Lessor::find(LeaseId id) const {
+  if (found_.second != nullptr && found_.first == id) return found_.second;
+  const auto place = leases_.find(id);
+  found_ = {id, place == leases_.end() ? nullptr : place->second.get()};
+  return found_.second;
 }
 
 void Lessor::schedule(LeaseId id, Lease& lease, Instant deadline) {

@@ -112,7 +112,7 @@ class Lessor {
     while (at != leases_.end() && visit(at->first, at->second->ttl_seconds, at->second->keys)) ++at;
   }
 
-  bool exists(LeaseId id) const { return leases_.contains(id); }
+  bool exists(LeaseId id) const { return find(id) != nullptr; }
   /// A hash of all leases, their times to live and their noted remaining times. Attached keys follow from the store.
   std::uint64_t hash() const { return hash_; }
   std::size_t size() const { return leases_.size(); }
@@ -179,6 +179,8 @@ class Lessor {
     METASTORE_FIELDS(ttl_seconds, remaining_seconds, deadline, is_handed_out, is_noting);
   };
 
+  /// Null if there is none.
+  Lease* find(LeaseId id) const;
   void schedule(LeaseId id, Lease& lease, Instant deadline);
   void unschedule(LeaseId id, const Lease& lease);
   /// When the lease is due for a note.
@@ -197,6 +199,9 @@ class Lessor {
   /// Those of them that live long enough to need a note, and have none under way.
   absl::btree_set<std::pair<Instant, LeaseId>> notes_;
   std::vector<Remaining> resets_;
+  /// The last result of find(), because a renewal asks several questions about one lease.
+  mutable std::pair<LeaseId, Lease*> found_;
+  // No decision depends on found_.
   METASTORE_FIELDS(note_interval_, is_primary_, hash_, counts_, leases_, changed_, deadlines_, notes_, resets_);
 };
 

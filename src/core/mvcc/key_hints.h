@@ -30,19 +30,16 @@ class KeyHints {
   Candidates find(BytesView key, std::size_t size, const KeyAt& key_at) const {
     if (size == 0) return {};
     const std::uint32_t sought = hint_of(key);
-    // Without branches: the processor loads the four cache lines at once, and the compiler compares several hints.
-    std::size_t smaller = 0;
-    for (std::size_t last = group - 1; last + group < capacity; last += group)
-      smaller += hints_[last] < sought ? group : 0;
-    std::uint32_t within = 0;
-    for (std::size_t i = 0; i < group; ++i) within += hints_[smaller + i] < sought ? 1 : 0;
-    smaller += within;
+    const std::size_t smaller = count_smaller(sought);
     const int order = prefix_of(key).compare(prefix_of(key_at(std::min<std::size_t>(smaller, size - 1))));
     if (order != 0) return order < 0 ? Candidates{0, 0} : Candidates{size, size};
     std::size_t last = smaller;
     while (last < size && hints_[last] == sought) ++last;
     return {smaller, last};
   }
+
+  /// The place of `key` if it is in the node, and no earlier key has the same hint. It reads no key.
+  std::size_t guess(BytesView key) const { return count_smaller(hint_of(key)); }
 
   template <typename KeyAt>
   void rebuild(std::size_t size, const KeyAt& key_at) {
@@ -79,6 +76,15 @@ class KeyHints {
   static constexpr std::size_t group = 8;
   static_assert(capacity % group == 0);
 
+  std::size_t count_smaller(std::uint32_t sought) const {
+    // Without branches: the processor loads the four cache lines at once, and the compiler compares several hints.
+    std::size_t smaller = 0;
+    for (std::size_t last = group - 1; last + group < capacity; last += group)
+      smaller += hints_[last] < sought ? group : 0;
+    std::uint32_t within = 0;
+    for (std::size_t i = 0; i < group; ++i) within += hints_[smaller + i] < sought ? 1 : 0;
+    return smaller + within;
+  }
   BytesView prefix_of(BytesView key) const { return key.substr(0, shared_); }
   /// A short key is filled up with zeros.
   std::uint32_t hint_of(BytesView key) const {

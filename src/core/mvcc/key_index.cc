@@ -32,6 +32,12 @@ const Item* first_after(const Item* first, const Item* last, const IsBefore& is_
   return std::partition_point(first, last, is_before);
 }
 
+/// g++ would drop the call of a function that only prefetches. An invalid address does no harm.
+[[gnu::always_inline]] inline void fetch_bytes(const void* first, std::size_t bytes) {
+  constexpr std::size_t line_bytes = 64;
+  for (std::size_t at = 0; at < bytes; at += line_bytes) __builtin_prefetch(static_cast<const char*>(first) + at);
+}
+
 }  // namespace
 
 void KeyIndex::Free::operator()(Node* node) const {
@@ -51,9 +57,7 @@ std::size_t KeyIndex::NodeOf<Item>::search(BytesView key, const IsBefore& is_bef
   return static_cast<std::size_t>(found - items.data());
 }
 
-KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
-  Position at;
-  if (size_ == 0) return at;
+inline void KeyIndex::find_leaf(BytesView key, Position& at) const {
   Node* node = root_.get();
   for (std::size_t level = levels_; level-- > 0;) {
     auto* const branch = static_cast<Branch*>(node);
@@ -61,8 +65,43 @@ KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
     node = at.steps[level].child().node.get();
   }
   at.leaf = static_cast<Leaf*>(node);
+}
+
+KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
+  Position at;
+  if (size_ == 0) return at;
+  find_leaf(key, at);
   at.slot = at.leaf->search(key, [key](BytesView other) { return other < key; });
   return at;
+}
+
+KeyIndex::Position KeyIndex::lower_bound_from_end(BytesView key) const {
+  Position at;
+  if (size_ == 0) return at;
+  Node* node = root_.get();
+  for (std::size_t level = levels_; level-- > 0; node = at.steps[level].child().node.get())
+    at.steps[level] = {static_cast<Branch*>(node), node->size - 1};
+  at.leaf = static_cast<Leaf*>(node);
+  at.slot = node->size;
+  return at.leaf->items[at.slot - 1].key() < key ? at : lower_bound(key);
+}
+
+void KeyIndex::warm(std::span<const BytesView> keys) const {
+  if (size_ == 0) return;
+  // Most records are shorter.
+  constexpr std::size_t record_bytes = 384;
+  std::array<const Leaf*, warmed_keys_max> leaves{};
+  std::array<const Entry*, warmed_keys_max> entries{};
+  Position at;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    find_leaf(keys[i], at);
+    fetch_bytes(leaves[i] = at.leaf, sizeof(Node));
+  }
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    entries[i] = &leaves[i]->items[std::min(leaves[i]->hints.guess(keys[i]), leaves[i]->size - 1)];
+    __builtin_prefetch(entries[i]);
+  }
+  for (std::size_t i = 0; i < keys.size(); ++i) fetch_bytes(entries[i]->newest.data(), record_bytes);
 }
 
 Record KeyIndex::newest(const Position& at, BytesView key) {

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <type_traits>
 
@@ -147,9 +148,16 @@ class KeyIndex {
   KeyIndex() : root_(std::make_unique<Branch>()) {}
 
   Position lower_bound(BytesView key) const;
+  /// The same for keys that often come in ascending order. It needs no search for a key behind all others.
+  Position lower_bound_from_end(BytesView key) const;
   /// The newest record of `key`, given its lower bound, or none if the key is not in the index.
   static Record newest(const Position& at, BytesView key);
   Record newest(BytesView key) const { return newest(lower_bound(key), key); }
+
+  static constexpr std::size_t warmed_keys_max = 16;
+  /// Asks the processor for the leaves and newest records of keys that are about to be looked up. It loads them side by
+  /// side, whereas each lookup would wait for three loads in a row.   Requires: at most warmed_keys_max keys.
+  void warm(std::span<const BytesView> keys) const;
 
   /// Requires: `at` is the lower bound of the record's key, which is not in the index yet.
   void insert(Position at, Record record);
@@ -266,6 +274,8 @@ class KeyIndex {
   static std::int64_t change_of(const Entry& entry) { return entry.change; }
   static std::int64_t change_of(const Child& child) { return child.summary.newest_change; }
 
+  /// Without the slot.   Requires: the index is not empty.
+  void find_leaf(BytesView key, Position& at) const;
   /// Adds to the summaries on the way to `at`.
   void add(const Position& at, Summary change);
   void to_next_leaf(Position& at, const Skip& skips) const;

@@ -16,7 +16,8 @@ namespace {
 class Pair {
  public:
   void insert(const std::string& key) {
-    const KeyIndex::Position position = index_.lower_bound(key);
+    const KeyIndex::Position position =
+        key.size() % 2 == 0 ? index_.lower_bound(key) : index_.lower_bound_from_end(key);
     if (index_.newest(position, key)) return;
     RecordFields fields;
     fields.key = key;
@@ -35,6 +36,7 @@ class Pair {
   }
   /// Counts and visits [key, end), and looks both keys up.
   void check(const std::string& key, const std::string& end) const {
+    index_.warm(std::array<BytesView, 2>{key, end});
     CHECK(static_cast<bool>(index_.newest(key)) == map_.contains(key));
     const KeyRange range{key, end};
     auto expected = map_.lower_bound(key);

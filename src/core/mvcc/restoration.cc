@@ -40,7 +40,7 @@ bool Restoration::add(const RecordFields& fields) {
   }
   last_ = revision;
   has_leases_ = has_leases_ || fields.lease != LeaseId();
-  const KeyIndex::Position position = store_.index_.lower_bound(fields.key);
+  const KeyIndex::Position position = store_.index_.lower_bound_from_end(fields.key);
   const Record newest = store_.index_.newest(position, fields.key);
   // Records in between may have been compacted.
   transaction_->next_sub_ = revision.sub;
@@ -52,7 +52,7 @@ bool Restoration::settle(RevisionPair revision, BytesView message) {
   RecordFields fields;
   if (!read(revision, message, fields) || fields.version <= 0 || last_ != RevisionPair{}) return false;
 
-  const KeyIndex::Position position = store_.index_.lower_bound(fields.key);
+  const KeyIndex::Position position = store_.index_.lower_bound_from_end(fields.key);
   if (store_.index_.newest(position, fields.key)) return false;
   has_leases_ = has_leases_ || fields.lease != LeaseId();
   const Record record = store_.allocate(fields, Record());

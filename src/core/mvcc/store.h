@@ -11,6 +11,8 @@
 #ifndef METASTORE_CORE_MVCC_STORE_H_
 #define METASTORE_CORE_MVCC_STORE_H_
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -70,6 +72,18 @@ class Store {
   /// The record of `key` at `moment`, or none if the key does not exist then.
   /// Requires: the moment is readable, pinned, or of the open transaction.   Bounds: O(log keys + log versions).
   Record get(BytesView key, Moment moment) const;
+  /// Speeds up the lookups of the next `count` requests. `key_at(number)` returns the first key of one, which may be
+  /// empty. Returns how many requests it has covered: at least one, if there is one.
+  template <typename KeyAt>
+  std::size_t warm(std::size_t count, const KeyAt& key_at) const {
+    if (count < 2) return count;
+    count = std::min(count, KeyIndex::warmed_keys_max);
+    std::array<BytesView, KeyIndex::warmed_keys_max> keys;
+    std::size_t size = 0;
+    for (std::size_t i = 0; i < count; ++i) size += !(keys[size] = key_at(i)).empty();
+    index_.warm({keys.data(), size});
+    return count;
+  }
   /// The record of the same key one revision earlier, or none.   Requires: as for get().
   Record former(Record record) const { return at(record, record.mod_revision().previous()); }
 

@@ -212,7 +212,12 @@ void Replica::apply_committed(Instant now, Effects& effects) {
   if (parts_.snapshots.is_installing()) return;
   // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
   std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
-  while (state_.applied_index < state_.raft.commit_index() && bytes_left > 0 && !calls_.watches.is_busy()) {
+  const auto key_at = [this](std::size_t number) {
+    return kv::first_key_of_command(state_.raft.entry(state_.applied_index.plus(number + 1)).data.view());
+  };
+  const LogIndex commit = state_.raft.commit_index();
+  for (std::size_t warmed = 0; state_.applied_index < commit && bytes_left > 0 && !calls_.watches.is_busy(); --warmed) {
+    if (warmed == 0) warmed = state_.store().warm(commit.value() - state_.applied_index.value(), key_at);
     const raft::Entry& entry = state_.raft.entry(state_.applied_index.next());
     const std::uint64_t entry_bytes = entry.data.size();
     const ReplyCost cost(effects, *state_.applier);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/first_key.h"
 #include "core/replica/replica.h"
 #include "core/replica/reply_cost.h"
 #include "core/replica/requests/responses.h"
@@ -31,7 +32,12 @@ void Replica::take_confirmed_reads() {
 
 void Replica::serve_reads(Instant now, Effects& effects) {
   std::uint64_t bytes_left = state_.config.limits.range_bytes_a_step;
-  while (calls_.reads.has_ready() && bytes_left > 0) {
+  const auto key_at = [this](std::size_t number) {
+    const kv::Request& request = calls_.reads.ready()[number].request;
+    return kv::has_keys(request.method()) ? kv::first_key(request.method(), request.message()) : BytesView();
+  };
+  for (std::size_t warmed = 0; calls_.reads.has_ready() && bytes_left > 0; --warmed) {
+    if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
     Read read = calls_.reads.take_next();
     const ReplyCost cost(effects, *state_.applier);
     const kv::Method method = read.request.method();

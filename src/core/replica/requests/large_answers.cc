@@ -70,7 +70,7 @@ bool LargeAnswers::is_timed(const Sending& sending) {
 
 bool LargeAnswers::has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys,
                               std::uint64_t bytes) {
-  // A message that has begun cannot time out, so it gets all its values before.
+  // A message that has begun cannot time out, so all its values are fetched before it begins.
   if (is_timed(sending)) bytes = timed_answer_bytes;
   if (!store.values().has_missing() || !mvcc::is_any_missing(sending.answer.ahead(store, keys, bytes))) return true;
   const std::uint64_t credit = credit_bytes() - std::min(credit_bytes(), sending.undrained_bytes);

@@ -68,6 +68,7 @@ class Reads {
 
   void serve_later(Read read) { ready_.push_back(std::move(read)); }
   bool has_ready() const { return !ready_.empty(); }
+  const std::deque<Read>& ready() const { return ready_; }
   /// Takes out the next ready read. Requires: has_ready().
   Read take_next();
 
