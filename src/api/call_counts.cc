@@ -23,7 +23,7 @@ void CallCounts::started(kv::Method method, const ClientVersion& version) {
     found = std::find_if(versions_.begin(), versions_.end(), is(counted));
     if (found == versions_.end()) found = versions_.insert(versions_.end(), VersionCounts{.version = counted});
   }
-  ++(rpc_type(method).streams_responses ? found->streams : found->unary);
+  ++(streams_responses(method) ? found->streams : found->unary);
 }
 
 void CallCounts::received(kv::Method method, std::uint64_t message_bytes) {

@@ -6,6 +6,7 @@
 
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
+#include "core/kv/first_key.h"
 #include "core/kv/request.h"
 
 namespace metastore::api {
@@ -51,7 +52,7 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     return true;
   }
   call.client = call.account->label.of(credentials, facts_);
-  if (has_keys(call.method)) call.prefix = ledger_.prefix_of(first_key(call.method, request.view()));
+  if (kv::has_keys(call.method)) call.prefix = ledger_.prefix_of(kv::first_key(call.method, request.view()));
   const bool lacks_leader = call.require_leader && !facts_.has_leader();
   if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
     refuse(id, ErrorCode::no_leader);
@@ -259,7 +260,7 @@ void CallTable::on_end(const Call& call, StatusCode status) {
   const Instant now = loop_.now();
   counts_.handled(call.method, status, now - call.began);
   add_to_ledger(call, status, now);
-  if (now - call.began <= slow_ || rpc_type(call.method).streams_responses) return;
+  if (now - call.began <= slow_ || streams_responses(call.method)) return;
   if (now >= warns_again_at_) {
     warns_again_at_ = now + Duration::seconds(1);
     warnings_left_ = 10;

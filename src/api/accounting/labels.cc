@@ -3,7 +3,6 @@
 #include <string>
 
 #include "core/base/urls.h"
-#include "core/kv/wire.h"
 #include "core/mvcc/hash.h"
 #include "core/mvcc/prefixes.h"
 
@@ -12,16 +11,6 @@ namespace {
 
 /// Longer names of users and certificates are cut.
 constexpr std::size_t label_name_bytes_max = 128;
-
-BytesView first_field(BytesView message, std::uint32_t number) {
-  // Nearly always it comes first, and is short.
-  const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(message[at]); };
-  if (message.size() >= 2 && byte(0) == kv::bytes_tag(number) && byte(1) < 0x80) return message.substr(2, byte(1));
-  for (kv::WireReader reader(message); reader.next();) {
-    if (reader.tag() == kv::bytes_tag(number)) return reader.bytes();
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -58,16 +47,6 @@ const Label& ClientLabel::renew(const port::Credentials& credentials, const port
   }
   label += credentials.address.view();
   return label_ = {Bytes::copy_of(label), mvcc::hash_of(label)};
-}
-
-BytesView first_key(kv::Method method, BytesView request) {
-  if (method != kv::Method::txn) return first_field(request, 1);
-  kv::WireReader txn(request);
-  if (!txn.next()) return {};
-  if (txn.tag() == kv::bytes_tag(1)) return first_field(txn.bytes(), 3);
-  // An operation has one field: a range, a put, a delete, or a txn, which is not searched.
-  kv::WireReader operation(txn.bytes());
-  return operation.next() && operation.tag() != kv::bytes_tag(4) ? first_field(operation.bytes(), 1) : BytesView();
 }
 
 BytesView row_prefix(BytesView key) {

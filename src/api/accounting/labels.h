@@ -9,7 +9,6 @@
 #include "core/base/bytes.h"
 #include "core/host/port/credentials.h"
 #include "core/host/port/member_facts.h"
-#include "core/kv/method.h"
 
 namespace metastore::api {
 
@@ -44,10 +43,6 @@ class ClientLabel {
   std::optional<std::uint64_t> proof_;  ///< A hash of the credentials that `label_` was made for.
 };
 
-/// Whether the requests of the method have keys.
-constexpr bool has_keys(kv::Method method) { return method <= kv::Method::txn; }
-/// The first key of a request, which need not be valid. Empty if it has none.   Requires: has_keys(method).
-BytesView first_key(kv::Method method, BytesView request);
 /// The longest prefix of `key` that can be a row (mvcc/prefixes.h).
 BytesView row_prefix(BytesView key);
 /// "/a/" for "/a/b/", "/" for "/a/", and "" for "/".   Requires: it is not empty.

@@ -18,6 +18,7 @@
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "core/host/port/waits.h"
+#include "core/kv/first_key.h"
 #include "core/kv/method.h"
 
 namespace metastore::api {
@@ -60,7 +61,7 @@ class Ledger {
   void add_unary(kv::Method method, const Label& client, const Label& prefix, const Load& load) {
     rates_.add_unary(method, load.nanoseconds);
     add(client, load);
-    if (!has_keys(method)) return;
+    if (!kv::has_keys(method)) return;
     Run& run = prefix_runs_[prefix.hash % runs];
     if (prefix.name.data() != run.name.data()) end_prefix_run(run).name = prefix.name;
     run.load += load;

@@ -7,6 +7,7 @@
 
 #include "api/accounting/labels.h"
 #include "api/store_messages.h"
+#include "core/kv/first_key.h"
 #include "core/mvcc/hash.h"
 
 namespace metastore::api::ledger_test {
@@ -97,7 +98,7 @@ TEST_CASE("each second has its rates and latencies, and a silent one has zeros")
 
 TEST_CASE("a request counts under its first key") {
   const auto key_of = [](const StoreRequest& request) {
-    return std::string(first_key(request.method, request.message.view()));
+    return std::string(kv::first_key(request.method, request.message.view()));
   };
   CHECK(key_of(range_request({"r", "s"}, {})) == "r");
   CHECK(key_of(txn_request({{{"compared"}}}, {put_request("p", "v", 0)})) == "compared");

@@ -140,10 +140,12 @@ TEST_CASE("every served method is found by its path, and others get grpc-go's er
   CHECK(refusal("") == "malformed method name: \"\"");
 }
 
-RequestHead head_of(const testing::Headers& headers) {
+Result<CallHead, GrpcStatus> parsed(const testing::Headers& headers) {
   RequestHead head(1000);
   for (const auto& [name, value] : headers) head.add(name, value);
-  return head;
+  CallHead call;
+  if (auto error = head.parse(Instant(), call)) return *std::move(error);
+  return call;
 }
 
 TEST_CASE("headers are checked for content type, method, timeout, path and encoding") {
@@ -152,11 +154,11 @@ TEST_CASE("headers are checked for content type, method, timeout, path and encod
     for (auto& header : headers) {
       if (header.first == name) {
         header.second = value;
-        return head_of(headers).parse(Instant());
+        return parsed(headers);
       }
     }
     headers.emplace_back(name, value);
-    return head_of(headers).parse(Instant());
+    return parsed(headers);
   };
   CHECK(with("te", "trailers").value().method == kv::Method::put);
   CHECK(with("te", "trailers").value().context.deadline == Instant::never());
@@ -178,7 +180,7 @@ TEST_CASE("headers are checked for content type, method, timeout, path and encod
   CHECK(with("grpc-encoding", "zstd").error() ==
         GrpcStatus{StatusCode::unimplemented, "grpc: Decompressor is not installed for grpc-encoding \"zstd\""});
   CHECK(with("x-long", std::string(1000, 'x')).error().http_status == 431);
-  CHECK(head_of({}).parse(Instant()).error().http_status == 415);
+  CHECK(parsed({}).error().http_status == 415);
 }
 
 TEST_CASE("a token bucket gives its burst at once and its rate afterwards, fractions included") {

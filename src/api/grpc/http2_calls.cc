@@ -97,7 +97,7 @@ void Http2Calls::submit(CallEvent& event) {
           held_request_bytes_ += request_bytes(call);
           held_.push_back(std::move(call));
         } else {
-          submit_call(std::move(call));
+          submit_call(call);
         }
       },
       [this](CallOpened& call) {
@@ -112,7 +112,7 @@ void Http2Calls::submit(CallEvent& event) {
   visit(visitor, event);
 }
 
-void Http2Calls::submit_call(CallReceived call) {
+void Http2Calls::submit_call(CallReceived& call) {
   call.context.credentials.common_name = connection_.common_name();
   call.context.credentials.address = connection_.address();
   // A refused call is answered when the connection is flushed.
@@ -136,7 +136,7 @@ bool Http2Calls::holds_requests() const {
 void Http2Calls::release_held() {
   while (!held_.empty() && (is_closed_ || http2_.waiting_bytes() <= limits_.connection_reply_bytes_max)) {
     held_request_bytes_ -= request_bytes(held_.front());
-    submit_call(std::move(held_.front()));
+    submit_call(held_.front());
     held_.pop_front();
   }
 }

@@ -77,7 +77,7 @@ class Http2Calls final : public port::CallSink {
   /// submitted.
   bool announce(CallEvent& event);
   void submit(CallEvent& event);
-  void submit_call(CallReceived call);
+  void submit_call(CallReceived& call);
   bool holds_requests() const;
   void release_held();
 

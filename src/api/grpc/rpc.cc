@@ -21,10 +21,15 @@ constexpr Row served[] = {
 
 }  // namespace
 
-Result<kv::Method, GrpcStatus> find_method(std::string_view path) {
+std::optional<kv::Method> method_at(std::string_view path) {
   for (const Row& row : served) {
     if (row.path == path) return row.method;
   }
+  return std::nullopt;
+}
+
+Result<kv::Method, GrpcStatus> find_method(std::string_view path) {
+  if (const auto method = method_at(path)) return *method;
   std::string_view name = path;
   if (name.starts_with('/')) name.remove_prefix(1);
   const std::size_t slash = name.rfind('/');

@@ -2,6 +2,7 @@
 #ifndef METASTORE_API_GRPC_RPC_H_
 #define METASTORE_API_GRPC_RPC_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,11 +13,19 @@
 
 namespace metastore::api {
 
-/// The method of `path`, or grpc-go's error.
+std::optional<kv::Method> method_at(std::string_view path);
+/// The same, or grpc-go's error.
 Result<kv::Method, GrpcStatus> find_method(std::string_view path);
 
 /// Its messages, as the .proto files declare them.
 const RpcType& rpc_type(kv::Method method);
+
+/// The same as rpc_type(method).streams_responses, without a search.
+constexpr bool streams_responses(kv::Method method) {
+  using enum kv::Method;
+  return method == range_stream || method == watch || method == lease_keep_alive || method == health_watch ||
+         method == observe || method == snapshot;
+}
 
 /// Its type in gRPC's metrics: "unary", "server_stream" or "bidi_stream".
 std::string_view grpc_type(kv::Method method);

@@ -1,4 +1,5 @@
-// Helpers for nghttp2's C interface that the server's and the client's sessions share. Only http2 files include them.
+// Helpers for nghttp2's C interface that the server's HPACK and the client's session share. Only http2 files include
+// them.
 #ifndef METASTORE_API_HTTP_HTTP2_HEADER_H_
 #define METASTORE_API_HTTP_HTTP2_HEADER_H_
 

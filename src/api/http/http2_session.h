@@ -1,5 +1,5 @@
 // The server's side of one HTTP/2 connection, with gRPC calls and other HTTP requests: bytes in, bytes out. It has no
-// socket and no clock, so the simulator runs the same code as production. nghttp2 does frames, HPACK and flow control;
+// socket and no clock, so the simulator runs the same code as production. Its transport does frames and flow control;
 // gRPC's rules and the limits for abusive clients are here.
 // Source: RFC 9113; grpc-go's server transport.
 #ifndef METASTORE_API_HTTP_HTTP2_SESSION_H_
@@ -18,6 +18,7 @@
 #include "api/grpc/grpc.h"
 #include "api/http/flood_guard.h"
 #include "api/http/http_message.h"
+#include "api/http2/transport.h"
 #include "api/memory_budget.h"
 #include "api/session_options.h"
 #include "api/unfinished_requests.h"
@@ -27,8 +28,6 @@
 #include "core/base/variant.h"
 #include "core/kv/method.h"
 #include "core/replica/input.h"
-
-struct nghttp2_session;
 
 namespace metastore::api {
 
@@ -84,7 +83,7 @@ using CallEvent = Variant<CallReceived, CallOpened, StreamRequest, StreamRequest
 /// 1. Each CallReceived and CallOpened is followed by finish() or by one CallCanceled, never by both. No event of the
 ///    call follows that. The same holds for HttpReceived, the end of its response, and HttpCanceled.
 /// 2. The same bytes give the same events, however they are split.
-class Http2Session {
+class Http2Session final : private http2::TransportUser {
  public:
   /// `ids` is shared by all sessions of a member. It and `account` outlive this one.
   Http2Session(const SessionOptions& options, RequestIds& ids, Account& account);
@@ -118,37 +117,38 @@ class Http2Session {
   /// Resets those streams.
   void reset_stalled(Instant stalled_by);
   /// Frames that wait to be written, without DATA.
-  std::size_t waiting_frames() const;
+  std::size_t waiting_frames() const { return transport_.waiting_frames(); }
   /// Since when the client has sent nothing more of a preface, headers or message that it began. The oldest one counts.
   std::optional<Instant> unfinished_since() const;
   /// Calls that have not ended.
   std::size_t calls_open() const { return calls_open_; }
 
-  /// Asks the client to begin no more calls. Calls that it has already sent are still served, or they would be lost
-  /// with the connection. Once the client has answered, end_shutdown() follows by itself (RFC 9113, 6.8).
-  void begin_shutdown();
-  /// New calls are refused, and the client may make them elsewhere. Open ones get their answers.
-  void end_shutdown();
-  /// Between begin_shutdown() and end_shutdown().
-  bool is_announcing_shutdown() const { return shutdown_ == Shutdown::announced && !is_terminated_; }
+  /// As in Transport.
+  void begin_shutdown() { transport_.begin_shutdown(); }
+  void end_shutdown() { transport_.end_shutdown(); }
+  bool is_announcing_shutdown() const { return !is_closed_ && transport_.is_announcing_shutdown(); }
   /// Refuses all streams, and sends the client the reason.
-  void refuse_all(std::string_view reason);
+  void refuse_all(std::string_view reason) { transport_.fail({http2::Code::enhance_your_calm, reason}); }
   /// The first gRPC call ends the connection with this reason, which is a literal.
   void refuse_grpc(std::string_view reason) { grpc_refusal_ = reason; }
-  void send_ping();
+  void send_ping() { transport_.ping(); }
   /// Nothing more will be read, and everything is written.
-  bool is_finished() const;
+  bool is_finished() const { return is_closed_ || transport_.is_finished(); }
 
  private:
   struct Stream;
-  struct Callbacks;
-  struct HeaderList;
-  struct Deleter {
-    void operator()(nghttp2_session* session) const;
-  };
 
-  Stream& open_stream(std::int32_t number);
-  Stream* find_stream(std::int32_t number) const;
+  http2::Stream& on_opened() override;
+  void on_header(http2::Stream& stream, std::string_view name, std::string_view value) override;
+  void on_head_complete(http2::Stream& stream) override;
+  void on_body(http2::Stream& stream, BytesView bytes) override;
+  void on_request_end(http2::Stream& stream) override;
+  void on_reset(const http2::Stream* stream) override;
+  void on_ping() override;
+  void on_sent(http2::Stream& stream, std::uint64_t bytes, std::uint64_t message_bytes) override;
+  void on_closed(http2::Stream& stream) override;
+  void on_failed() override;
+
   /// Requires: its call has not ended.
   Stream& find_call(StreamId stream);
 
@@ -157,7 +157,6 @@ class Http2Session {
   void on_grpc_body(Stream& stream, BytesView bytes);
   void on_grpc_request_end(Stream& stream);
   void end_answer(Stream& stream, const GrpcStatus& status);
-  void submit_trailers(const Stream& stream);
 
   // In http2_session_http.cc.
   void on_http_headers(Stream& stream);
@@ -168,15 +167,13 @@ class Http2Session {
   // In http2_session_room.cc.
   /// Refuses the call if the budget has no room for it. False then. `request_bytes`: 0 if not known yet.
   bool admit(Stream& stream, std::uint64_t request_bytes = 0);
-  /// `bytes` of a body were taken. Lets the client send more, unless the request must wait for room.
-  void pace(Stream& stream, std::uint64_t bytes);
+  /// Some of a body was taken. Lets the client send more, unless the request must wait for room.
+  void pace(Stream& stream);
   std::uint64_t expected_bytes(const Stream& stream) const;
   void reserve(Stream& stream);
-  void open_window(Stream& stream);
   /// The request that was arriving is complete, or never will be.
   void release(Stream& stream);
 
-  void on_stream_close(Stream& stream);
   void count_received(Stream& stream);
   void begin_call(Stream& stream);
   void end_call(Stream& stream);
@@ -184,16 +181,11 @@ class Http2Session {
   void cancel_all(std::vector<CallEvent>& events);
   /// The client has broken a rule: the call fails with `status`, whatever has become of it.
   void refuse(Stream& stream, const GrpcStatus& status);
-  void begin_answer(Stream& stream, const HeaderList& headers);
-  /// Lets nghttp2 read the answer's body again.
-  void resume(Stream& stream);
-  /// Ends the connection with GOAWAY and cancels all calls.
-  void terminate(std::uint32_t http2_error, std::string_view reason);
 
   const SessionOptions options_;
   RequestIds& ids_;
   Account& account_;
-  std::unique_ptr<nghttp2_session, Deleter> session_;
+  http2::Transport transport_;
   std::vector<std::unique_ptr<Stream>> streams_;  ///< The open ones, and some that are kept for later.
   std::vector<Stream*> unused_;
   std::size_t streaming_calls_ = 0;      ///< Open streams that count in limits.streams_max.
@@ -210,15 +202,9 @@ class Http2Session {
   // Valid during receive() and write_to().
   Instant now_;
   std::vector<CallEvent>* events_ = nullptr;
-  std::string* out_ = nullptr;
-  std::size_t out_bytes_max_ = 0;
 
-  enum class Shutdown : std::uint8_t { none, announced, ended };
-  Shutdown shutdown_ = Shutdown::none;
   std::optional<Instant> begun_at_;
-  bool has_settings_ = false;  ///< The client's preface is complete.
-  bool is_terminated_ = false;
-  bool is_all_written_ = false;  ///< After terminate().
+  bool is_closed_ = false;
 };
 
 }  // namespace metastore::api

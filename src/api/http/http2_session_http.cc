@@ -2,13 +2,25 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
-#include "api/http/http2_header.h"
 #include "api/http/http2_session.h"
 #include "api/http/http2_stream.h"
 
 namespace metastore::api {
+namespace {
+
+http2::Headers headers_of(const HttpResponse& response, bool is_whole) {
+  http2::Headers headers = {{":status", std::to_string(response.status)}};
+  const std::string lines = header_lines(response, is_whole);
+  for (std::string_view rest = lines; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1)) {
+    const std::string_view line = rest.substr(0, rest.find('\r'));
+    const std::size_t colon = line.find(':');
+    headers.emplace_back(lower_case(line.substr(0, colon)), line.substr(colon + 2));
+  }
+  return headers;
+}
+
+}  // namespace
 
 void Http2Session::on_http_headers(Stream& stream) {
   auto request = stream.headers.http_request();
@@ -38,7 +50,7 @@ void Http2Session::on_http_request_end(Stream& stream) {
     return refuse(stream, {StatusCode::invalid_argument, "invalid HTTP request: Content-Length is wrong", 400});
   }
   begin_call(stream);
-  events_->push_back(HttpReceived{StreamId(stream.number), *std::exchange(stream.request, std::nullopt)});
+  events_->push_back(HttpReceived{StreamId(stream.number()), *std::exchange(stream.request, std::nullopt)});
   count_received(stream);
 }
 
@@ -54,20 +66,9 @@ void Http2Session::send_response(Stream& stream, const ResponseParts& parts) {
   if (is_whole && !stream.is_head) stream.body.add_unframed(Bytes::copy_of(parts.head->body));
   for (const std::string& chunk : parts.chunks) stream.body.add_unframed(Bytes::copy_of(chunk));
   waiting_bytes_ += stream.body.unsent_bytes();
-  stream.is_answer_complete = parts.end != ResponseParts::End::none;
-  stream.is_answer_broken = parts.end == ResponseParts::End::broken;
-  if (!parts.head) return resume(stream);
-
-  const std::string status = std::to_string(parts.head->status);
-  const std::string lines = header_lines(*parts.head, is_whole);
-  std::vector<nghttp2_nv> headers = {header(":status", status, NGHTTP2_NV_FLAG_NONE)};
-  for (std::string_view rest = lines; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1)) {
-    const std::string_view line = rest.substr(0, rest.find('\r'));
-    const std::size_t colon = line.find(':');
-    // nghttp2 turns the name into lower case.
-    headers.push_back(header(line.substr(0, colon), line.substr(colon + 2), NGHTTP2_NV_FLAG_NONE));
-  }
-  begin_answer(stream, {headers});
+  parts.head ? transport_.begin_answer(stream, headers_of(*parts.head, is_whole)) : transport_.resume(stream);
+  if (parts.end == ResponseParts::End::none) return;
+  transport_.end_answer(stream, parts.end == ResponseParts::End::broken ? http2::Ending::reset : http2::Ending::body);
 }
 
 }  // namespace metastore::api

@@ -3,21 +3,12 @@
 // other, and the connection is still read: small calls, pings and resets pass those that wait.
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <utility>
 
-#include "api/http/http2_header.h"
 #include "api/http/http2_session.h"
 #include "api/http/http2_stream.h"
 
 namespace metastore::api {
-namespace {
-
-/// A stream's window until the client has acknowledged our settings. Then it shrinks by the difference (RFC
-/// 9113, 6.9.2).
-constexpr std::uint64_t window_before_settings = 65'535;
-
-}  // namespace
 
 bool Http2Session::admit(Stream& stream, std::uint64_t request_bytes) {
   const bool begins_streaming = !stream.is_http && stream.is_stream() && !stream.is_counted;
@@ -50,15 +41,14 @@ std::uint64_t Http2Session::expected_bytes(const Stream& stream) const {
   return received < options_.limits.stream_window_bytes ? received : options_.body_bytes_max();
 }
 
-void Http2Session::pace(Stream& stream, std::uint64_t bytes) {
-  stream.unacknowledged_bytes += bytes;
+void Http2Session::pace(Stream& stream) {
   const std::uint64_t expected = stream.reserved_bytes > 0 ? 0 : expected_bytes(stream);
   if (expected > 0 && !admit(stream, expected)) return;
-  if (!account_.budget().is_large_request(expected)) return open_window(stream);
+  if (!account_.budget().is_large_request(expected)) return transport_.open_window(stream);
   if (without_room_.empty() && account_.has_room(Pool::reserved)) return reserve(stream);
   // Now it is not the client that leaves the request unfinished.
   unfinished_.remove(stream.unfinished);
-  without_room_.insert(stream.number);
+  without_room_.insert(stream.number());
   account_.wait_for(Pool::reserved);
 }
 
@@ -66,24 +56,15 @@ void Http2Session::reserve(Stream& stream) {
   stream.reserved_bytes = expected_bytes(stream);
   account_.add(Pool::reserved, stream.reserved_bytes);
   if (!stream.is_http) stream.reader.allocate_message();
-  const auto window = static_cast<std::int32_t>(std::min<std::uint64_t>(stream.reserved_bytes + window_before_settings,
-                                                                        std::numeric_limits<std::int32_t>::max()));
-  if (window > nghttp2_session_get_stream_effective_local_window_size(session_.get(), stream.number)) {
-    nghttp2_must(nghttp2_session_set_local_window_size(session_.get(), NGHTTP2_FLAG_NONE, stream.number, window));
-  }
-  open_window(stream);
-}
-
-void Http2Session::open_window(Stream& stream) {
-  nghttp2_must(
-      nghttp2_session_consume_stream(session_.get(), stream.number, std::exchange(stream.unacknowledged_bytes, 0)));
+  // The client may have sent a first window before it read our settings. Its own count is then lower by that.
+  transport_.open_window(stream, stream.reserved_bytes + http2::first_window_bytes);
 }
 
 std::uint64_t Http2Session::use_reserved_room(Instant now) {
-  if (without_room_.empty() || is_terminated_) return 0;
+  if (without_room_.empty() || is_closed_ || transport_.has_failed()) return 0;
   std::uint64_t bytes = 0;
   if (account_.has_room(Pool::reserved)) {
-    Stream& stream = *find_stream(without_room_.extract(without_room_.begin()).value());
+    Stream& stream = static_cast<Stream&>(*transport_.find(without_room_.extract(without_room_.begin()).value()));
     reserve(stream);
     unfinished_.on_part(stream.unfinished, now);
     bytes = stream.reserved_bytes;
@@ -97,8 +78,7 @@ std::uint64_t Http2Session::stalled_percent(Instant now, Instant stalled_by) {
   std::uint64_t stalled = 0;
   for (const auto& stream : streams_) {
     const std::uint64_t bytes = stream->body.unsent_bytes();
-    const bool is_shut =
-        bytes > 0 && nghttp2_session_get_stream_remote_window_size(session_.get(), stream->number) == 0;
+    const bool is_shut = bytes > 0 && transport_.send_window(*stream) <= 0;
     stream->taking.update(is_shut, bytes, now);
     unsent += bytes > 0 ? 1 : 0;
     stalled += stream->taking.lacking_since() <= stalled_by ? 1 : 0;
@@ -111,13 +91,13 @@ void Http2Session::reset_stalled(Instant stalled_by) {
     if (stream->taking.lacking_since() > stalled_by) continue;
     stream->taking = {};
     // gRPC reports this code as Internal, after which etcd's client opens its watches again.
-    nghttp2_must(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream->number, NGHTTP2_INTERNAL_ERROR));
+    transport_.reset(*stream, http2::Code::internal_error);
   }
 }
 
 void Http2Session::release(Stream& stream) {
   account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
-  without_room_.erase(stream.number);
+  without_room_.erase(stream.number());
 }
 
 }  // namespace metastore::api

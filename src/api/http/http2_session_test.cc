@@ -19,7 +19,7 @@ constexpr std::string_view put = "/etcdserverpb.KV/Put";
 
 TEST_CASE("a session opens with its settings and a wide connection window") {
   CHECK(TestServer().opening ==
-        Lines{"SETTINGS 3=4294967295 4=32768 6=65536", "SETTINGS ack", "WINDOW_UPDATE 0 +4128769"});
+        Lines{"SETTINGS 3=4294967295 4=32768 6=65536", "WINDOW_UPDATE 0 +4128769", "SETTINGS ack"});
 }
 
 TEST_CASE("a unary call is received whole and answered with headers, data and trailers") {
@@ -145,7 +145,10 @@ TEST_CASE("invalid headers get an error at once, before the body arrives") {
 }
 
 TEST_CASE("every RPC of the .proto files is served") {
-  for (const RpcType& rpc : rpc_types()) CHECK(find_method(rpc.path).ok());
+  for (const RpcType& rpc : rpc_types()) {
+    REQUIRE(find_method(rpc.path).ok());
+    CHECK(streams_responses(find_method(rpc.path).value()) == rpc.streams_responses);
+  }
 }
 
 TEST_CASE("the body of a unary request is exactly one message") {

@@ -39,28 +39,22 @@ std::string_view take_line(std::string_view& lines) {
 }  // namespace
 
 void RequestHead::clear() {
-  header_bytes_ = 0;
+  facts_ = {};
   for (std::string* text : {&method_, &authority_, &path_, &content_type_, &encoding_, &timeout_, &token_, &lines_}) {
+    if (text->empty()) continue;
     text->clear();
     if (text->capacity() > text_bytes_kept) text->shrink_to_fit();
   }
-  context_ = {};
-  is_version_text_ = true;
-  has_invalid_line_ = false;
 }
 
 void RequestHead::add(std::string_view name, std::string_view value) {
-  header_bytes_ += name.size() + value.size() + header_overhead_bytes;
-  if (header_bytes_ > header_bytes_max_) return;
-  if (!name.starts_with(':') && !is_grpc(content_type_)) keep_for_http(name, value);
-  if (name == ":path") {
-    path_.assign(value);
-  } else if (name == ":method") {
-    method_.assign(value);
-  } else if (name == ":authority") {
-    authority_.assign(value);
-  } else if (name == "content-type") {
-    content_type_.assign(value);
+  facts_.header_bytes += name.size() + value.size() + header_overhead_bytes;
+  if (facts_.header_bytes > header_bytes_max_) return;
+  if (name.starts_with(':')) return add_pseudo_header(name, value);
+  if (is_http()) keep_for_http(name, value);
+  if (name == "content-type") {
+    facts_.has_grpc_type = is_grpc(value);
+    if (!facts_.has_grpc_type) content_type_.assign(value);
   } else if (name == "grpc-timeout") {
     timeout_.assign(value);
   } else if (name == "grpc-encoding") {
@@ -68,28 +62,39 @@ void RequestHead::add(std::string_view name, std::string_view value) {
   } else if (name == "token" || (name == "authorization" && token_.empty())) {
     token_.assign(bare_token(value));
   } else if (name == "hasleader") {
-    context_.require_leader = value == "true";
+    facts_.require_leader = value == "true";
   } else if (name == "client-api-version") {
-    is_version_text_ = is_utf8(value);
-    if (is_version_text_) context_.client_version = ClientVersion(value);
+    facts_.is_version_text = is_utf8(value);
+    if (facts_.is_version_text) facts_.client_version = ClientVersion(value);
+  }
+}
+
+void RequestHead::add_pseudo_header(std::string_view name, std::string_view value) {
+  if (name == ":path") {
+    facts_.rpc = method_at(value);
+    if (!facts_.rpc) path_.assign(value);
+  } else if (name == ":method") {
+    facts_.is_post = value == "POST";
+    if (!facts_.is_post) method_.assign(value);
+  } else if (name == ":authority" && is_http()) {
+    authority_.assign(value);
   }
 }
 
 void RequestHead::keep_for_http(std::string_view name, std::string_view value) {
-  has_invalid_line_ |= !is_allowed_header(name, value);
+  facts_.has_invalid_line |= !is_allowed_header(name, value);
   lines_.append(name).append(1, '\n').append(value).append(1, '\n');
 }
 
-bool RequestHead::is_http() const { return !is_grpc(content_type_) && !find_method(path_); }
-
 Result<HttpRequest, GrpcStatus> RequestHead::http_request() const {
-  if (header_bytes_ > header_bytes_max_) {
+  if (facts_.header_bytes > header_bytes_max_) {
     return GrpcStatus{StatusCode::resource_exhausted, headers_too_large(header_bytes_max_), 431};
   }
-  if (has_invalid_line_ || !is_allowed_header("host", authority_) || method_.empty() || path_.empty()) {
+  const std::string method = facts_.is_post ? "POST" : method_;
+  if (facts_.has_invalid_line || !is_allowed_header("host", authority_) || method.empty() || path_.empty()) {
     return GrpcStatus{StatusCode::invalid_argument, "invalid HTTP request: a header is missing or not allowed", 400};
   }
-  HttpRequest request{method_, path_, ""};
+  HttpRequest request{method, path_, ""};
   if (!authority_.empty()) request.headers.emplace_back("host", authority_);
   for (std::string_view rest = lines_; !rest.empty();) {
     const std::string_view name = take_line(rest);
@@ -98,39 +103,39 @@ Result<HttpRequest, GrpcStatus> RequestHead::http_request() const {
   return request;
 }
 
-Result<CallHead, GrpcStatus> RequestHead::parse(Instant now) const {
-  if (header_bytes_ > header_bytes_max_) {
+std::optional<GrpcStatus> RequestHead::parse(Instant now, CallHead& head) const {
+  if (facts_.header_bytes > header_bytes_max_) {
     return GrpcStatus{StatusCode::resource_exhausted,
-                      "grpc: received headers larger than max (" + std::to_string(header_bytes_) + " vs. " +
+                      "grpc: received headers larger than max (" + std::to_string(facts_.header_bytes) + " vs. " +
                           std::to_string(header_bytes_max_) + ")",
                       431};
   }
-  if (!is_grpc(content_type_)) {
+  if (!facts_.has_grpc_type) {
     return GrpcStatus{StatusCode::invalid_argument, "invalid gRPC request content-type " + quoted(content_type_), 415};
   }
-  if (method_ != "POST") {
+  if (!facts_.is_post) {
     return GrpcStatus{StatusCode::internal,
                       "Received a HEADERS frame with :method " + quoted(method_) + " which should be POST", 405};
   }
-  CallHead head{.context = context_};
-  head.context.credentials.token = token_;
+  head.context.require_leader = facts_.require_leader;
+  head.context.client_version = facts_.client_version;
+  if (!token_.empty()) head.context.credentials.token = token_;
   if (!timeout_.empty()) {
     const auto timeout = parse_timeout(timeout_);
     if (!timeout) return GrpcStatus{StatusCode::internal, "malformed grpc-timeout: " + timeout.error(), 400};
     if (timeout.value() < Duration::max()) head.context.deadline = now + timeout.value();
   }
-  const auto method = find_method(path_);
-  if (!method) return method.error();
-  head.method = method.value();
-  head.is_gzip = encoding_ == "gzip";
+  if (!facts_.rpc) return find_method(path_).error();
+  head.method = *facts_.rpc;
+  head.is_gzip = std::string_view(encoding_) == "gzip";
   if (!encoding_.empty() && encoding_ != "identity" && !head.is_gzip) {
     return GrpcStatus{StatusCode::unimplemented,
                       "grpc: Decompressor is not installed for grpc-encoding " + quoted(encoding_)};
   }
-  if (!is_version_text_) {
+  if (!facts_.is_version_text) {
     return GrpcStatus{StatusCode::invalid_argument, "etcdserver: invalid client api version"};
   }
-  return head;
+  return std::nullopt;
 }
 
 }  // namespace metastore::api

@@ -4,6 +4,7 @@
 #define METASTORE_API_HTTP_REQUEST_HEAD_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,30 +30,42 @@ class RequestHead {
 
   void clear();
   void add(std::string_view name, std::string_view value);
-  /// The call that the headers ask for, or why it cannot be served. Its timeout begins `now`.
-  Result<CallHead, GrpcStatus> parse(Instant now) const;
+  /// Fills a new `head` with the call that the headers ask for, or returns why it cannot be served. Its timeout begins
+  /// `now`.
+  [[nodiscard]] std::optional<GrpcStatus> parse(Instant now, CallHead& head) const;
 
   /// The request is not meant as gRPC: neither its content type nor its path says so.
-  bool is_http() const;
+  bool is_http() const { return !facts_.has_grpc_type && !facts_.rpc; }
   /// That request without its body, or why it cannot be served.
   Result<HttpRequest, GrpcStatus> http_request() const;
 
  private:
+  struct Facts {
+    std::uint64_t header_bytes = 0;
+    std::optional<kv::Method> rpc;
+    bool is_post = false;
+    bool has_grpc_type = false;
+    bool require_leader = false;
+    ClientVersion client_version;
+    bool is_version_text = true;
+    bool has_invalid_line = false;
+  };
+
+  void add_pseudo_header(std::string_view name, std::string_view value);
   void keep_for_http(std::string_view name, std::string_view value);
 
   std::uint64_t header_bytes_max_;
-  std::uint64_t header_bytes_ = 0;
+  Facts facts_;
+  // A valid call needs only the facts. So these have only what is unusual, or what came while is_http().
   std::string method_;
   std::string authority_;
   std::string path_;
   std::string content_type_;
+  std::string lines_;  ///< Names and values in turn, a line each.
+
   std::string encoding_;
   std::string timeout_;
   std::string token_;
-  std::string lines_;    ///< Names and values in turn, a line each. They end at a content type of gRPC.
-  CallContext context_;  ///< Without the deadline and the credentials.
-  bool is_version_text_ = true;
-  bool has_invalid_line_ = false;
 };
 
 }  // namespace metastore::api

@@ -84,7 +84,7 @@ Result<kv::Method, GrpcStatus> find_json_method(const HttpRequest& request) {
     if (route.name != name) continue;
     auto method = find_method(route.rpc);
     if (!method || request.method == "POST") return method;
-    if (is_web_socket_request(request) && rpc_type(method.value()).streams_responses) return method;
+    if (is_web_socket_request(request) && streams_responses(method.value())) return method;
     return GrpcStatus{StatusCode::unimplemented, "Method Not Allowed"};
   }
   return GrpcStatus{StatusCode::not_found, "Not Found"};

@@ -1,0 +1,54 @@
+#include "api/http2/hpack.h"
+
+#include <vector>
+
+#include "core/base/assert.h"
+
+namespace metastore::api::http2 {
+
+Hpack::Hpack() {
+  constexpr std::size_t first_table_bytes = 4'096;
+  nghttp2_must(nghttp2_hd_deflate_new(&deflater_, first_table_bytes));
+  nghttp2_must(nghttp2_hd_inflate_new(&inflater_));
+}
+
+Hpack::~Hpack() {
+  nghttp2_hd_deflate_del(deflater_);
+  nghttp2_hd_inflate_del(inflater_);
+}
+
+BytesView Hpack::encode(const Headers& headers, Part part) {
+  if (!headers.empty()) {
+    deflate(headers);
+    usual_ = {};
+    return block_;
+  }
+  std::string& known = usual_[static_cast<std::size_t>(part)];
+  if (!known.empty()) return known;
+  const Headers usual = part == Part::head ? Headers{{":status", "200"}, {"content-type", "application/grpc"}}
+                                           : Headers{{"grpc-status", "0"}};
+  deflate(usual);
+  // A header of one byte is an index. Any other may have changed the table, and so the indexes of the known blocks.
+  if (block_.size() == usual.size()) return known = block_;
+  usual_ = {};
+  return block_;
+}
+
+void Hpack::deflate(const Headers& headers) {
+  std::vector<nghttp2_nv> fields;
+  fields.reserve(headers.size());
+  for (const auto& [name, value] : headers) fields.push_back(header(name, value, NGHTTP2_NV_FLAG_NONE));
+  std::string block(nghttp2_hd_deflate_bound(deflater_, fields.data(), fields.size()), '\0');
+  const ssize_t size = nghttp2_hd_deflate_hd(deflater_, reinterpret_cast<std::uint8_t*>(block.data()), block.size(),
+                                             fields.data(), fields.size());
+  ASSERT(size >= 0);
+  block.resize(static_cast<std::size_t>(size));
+  block_.swap(block);
+}
+
+void Hpack::limit_table(std::size_t bytes) {
+  nghttp2_must(nghttp2_hd_deflate_change_table_size(deflater_, bytes));
+  usual_ = {};
+}
+
+}  // namespace metastore::api::http2

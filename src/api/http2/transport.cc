@@ -1,0 +1,207 @@
+#include "api/http2/transport.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/http2/hpack.h"
+#include "core/base/assert.h"
+
+namespace metastore::api::http2 {
+namespace {
+
+/// While both kinds of streams wait, the urgent ones get so many frames for each frame of the others.
+constexpr std::uint64_t urgent_frames = 16;
+
+std::int64_t as_window(std::uint64_t bytes, std::int64_t bytes_max = window_bytes_max) {
+  return static_cast<std::int64_t>(std::min(bytes, static_cast<std::uint64_t>(bytes_max)));
+}
+
+std::string setting(Setting name, std::uint64_t value) {
+  return number_bytes(static_cast<std::uint64_t>(name), 2) + number_bytes(std::min<std::uint64_t>(value, UINT32_MAX));
+}
+
+std::string code_bytes(Code code) { return number_bytes(static_cast<std::uint64_t>(code)); }
+
+void append_block(std::string& out, std::int32_t stream, BytesView block, std::uint8_t flags) {
+  for (FrameType type = FrameType::headers; !block.empty(); type = FrameType::continuation, flags = 0) {
+    const BytesView part = block.substr(0, frame_bytes_max);
+    block.remove_prefix(part.size());
+    append_frame(out, type, block.empty() ? flags | flag::end_headers : flags, stream, part);
+  }
+}
+
+}  // namespace
+
+Transport::Transport(const Limits& limits, TransportUser& user)
+    : limits_(limits),
+      user_(user),
+      hpack_(std::make_unique<Hpack>()),
+      window_{as_window(limits.connection_window_bytes), first_window_bytes},
+      stream_window_bytes_(as_window(limits.stream_window_bytes)) {
+  add_control(FrameType::settings, 0, 0,
+              setting(Setting::max_concurrent_streams, limits.connection_streams_max) +
+                  setting(Setting::initial_window_size, static_cast<std::uint64_t>(stream_window_bytes_)) +
+                  setting(Setting::max_header_list_size, limits.header_bytes_max));
+  refill(window_, 0, 1);
+}
+
+Transport::~Transport() = default;
+
+Stream* Transport::find(std::int32_t number) {
+  if (found_ != nullptr && found_->number() == number) return found_;
+  const auto place = streams_.find(number);
+  return found_ = place == streams_.end() ? nullptr : place->second;
+}
+
+void Transport::add_control(FrameType type, std::uint8_t flags, std::int32_t stream, BytesView payload) {
+  append_frame(control_, type, flags, stream, payload);
+  ++control_frames_;
+}
+
+void Transport::refill(ReceiveWindow& window, std::int32_t stream, std::int64_t bytes_min) {
+  const std::int64_t lack = window.size - window.left;
+  if (lack <= 0 || lack < bytes_min) return;
+  window.left = window.size;
+  add_control(FrameType::window_update, 0, stream, number_bytes(static_cast<std::uint64_t>(lack)));
+}
+
+void Transport::open_window(Stream& stream, std::uint64_t bytes_min) {
+  if (stream.state_.has_request_ended || stream.state_.is_reset) return;
+  ReceiveWindow& window = stream.state_.window;
+  // Until the client has read our settings, its window is larger than ours. It must not overflow there.
+  const std::int64_t size = as_window(bytes_min, window_bytes_max - first_window_bytes);
+  const bool grows = size > window.size;
+  if (grows) window.size = size;
+  refill(window, stream.number(), grows ? 1 : window.size / 2);
+}
+
+void Transport::begin_answer(Stream& stream, Headers head) {
+  ASSERT(!stream.has_answer_begun());
+  stream.state_.has_answer_begun = stream.state_.owes_head = true;
+  ++heads_owed_;
+  stream.head_ = std::move(head);
+  resume(stream);
+}
+
+void Transport::resume(Stream& stream) {
+  if (stream.queue_ == &stream.idle_) stream.move_to(due_);
+}
+
+void Transport::end_answer(Stream& stream, Ending ending, Headers trailers) {
+  ASSERT(ending == Ending::head ? stream.state_.owes_head : stream.has_answer_begun());
+  stream.state_.ending = ending;
+  stream.trailers_ = std::move(trailers);
+  resume(stream);
+}
+
+void Transport::reset(Stream& stream, Code code) {
+  if (std::exchange(stream.state_.is_reset, true)) return;
+  if (receiving_ == &stream) receiving_ = nullptr;
+  add_control(FrameType::reset, 0, stream.number(), code_bytes(code));
+  stream.move_to(due_);
+}
+
+void Transport::ping() { add_control(FrameType::ping, 0, 0, number_bytes(0, 8)); }
+
+void Transport::add_goaway(std::int32_t last_stream, const Failure& failure) {
+  add_control(FrameType::goaway, 0, 0,
+              number_bytes(static_cast<std::uint64_t>(last_stream)) + code_bytes(failure.code).append(failure.reason));
+}
+
+void Transport::begin_shutdown() {
+  if (has_failed_ || shutdown_ != Shutdown::none) return;
+  shutdown_ = Shutdown::announced;
+  add_goaway(INT32_MAX, {Code::no_error, {}});
+  add_control(FrameType::ping, 0, 0, shutdown_ping);
+}
+
+void Transport::end_shutdown() {
+  if (has_failed_ || std::exchange(shutdown_, Shutdown::ended) == Shutdown::ended) return;
+  add_goaway(last_opened_, {Code::no_error, {}});
+}
+
+void Transport::fail(const Failure& failure) {
+  if (std::exchange(has_failed_, true)) return;
+  receiving_ = nullptr;
+  add_goaway(last_opened_, failure);
+  user_.on_failed();
+}
+
+bool Transport::has_frames_of_streams() const {
+  return !due_.empty() || (send_window_ > 0 && !(urgent_.empty() && ordinary_.empty()));
+}
+
+bool Transport::is_finished() const {
+  if (!control_.empty()) return false;
+  if (has_failed_) return !has_frames_of_streams();
+  return streams_.empty() && (shutdown_ == Shutdown::ended || is_client_leaving_);
+}
+
+bool Transport::write_to(std::string& out, std::size_t bytes) {
+  const std::size_t end = out.size() + bytes;
+  if (!control_.empty()) out.append(std::exchange(control_, {}));
+  control_frames_ = acknowledgements_ = 0;
+  if (std::exchange(has_other_first_window_, false)) {
+    while (!blocked_.empty()) blocked_.front()->move_to(due_);
+  }
+  const std::size_t before = out.size();
+  while (out.size() < end && has_frames_of_streams()) {
+    if (!due_.empty()) {
+      advance(*due_.front(), false, out);
+      continue;
+    }
+    const bool is_urgent = ordinary_.empty() || (!urgent_.empty() && ++turns_ % (urgent_frames + 1) != 0);
+    advance(*(is_urgent ? urgent_ : ordinary_).front(), true, out);
+  }
+  return out.size() > before;
+}
+
+void Transport::advance(Stream& stream, bool has_turn, std::string& out) {
+  Stream::State& state = stream.state_;
+  if (state.is_reset) return close(stream);
+  if (std::exchange(state.owes_head, false)) {
+    --heads_owed_;
+    append_block(out, state.number, hpack_->encode(std::exchange(stream.head_, {}), Hpack::Part::head),
+                 state.ending == Ending::head ? flag::end_stream : 0);
+  }
+  const bool has_ended = has_turn && write_data(stream, out);
+  if (stream.body.unsent_bytes() > 0)
+    return stream.move_to(send_window(stream) <= 0 ? blocked_ : state.is_urgent ? urgent_ : ordinary_);
+  if (state.ending == Ending::none) return stream.move_to(stream.idle_);
+  if (state.ending == Ending::body && !has_ended)
+    append_frame(out, FrameType::data, flag::end_stream, state.number, {});
+  if (state.ending == Ending::trailers)
+    append_block(out, state.number, hpack_->encode(stream.trailers_, Hpack::Part::trailers), flag::end_stream);
+  // After a complete answer, the client need not send the rest of its request (RFC 9113, 8.1).
+  if (state.ending == Ending::reset || !state.has_request_ended) {
+    append_frame(out, FrameType::reset, 0, state.number,
+                 code_bytes(state.ending == Ending::reset ? Code::internal_error : Code::no_error));
+  }
+  close(stream);
+}
+
+bool Transport::write_data(Stream& stream, std::string& out) {
+  const std::int64_t unsent = as_window(stream.body.unsent_bytes());
+  const std::int64_t size = std::min({unsent, std::int64_t{frame_bytes_max}, send_window_, send_window(stream)});
+  if (size <= 0) return false;
+  const bool is_last = size == unsent && stream.state_.ending == Ending::body;
+  send_window_ -= size;
+  stream.state_.credit -= size;
+  const auto bytes = static_cast<std::size_t>(size);
+  append_head(out, {FrameType::data, is_last ? flag::end_stream : std::uint8_t{0}, stream.number(), bytes});
+  user_.on_sent(stream, bytes, stream.body.send(bytes, out));
+  return is_last;
+}
+
+void Transport::close(Stream& stream) {
+  streams_.erase(stream.number());
+  found_ = nullptr;
+  if (receiving_ == &stream) receiving_ = nullptr;
+  heads_owed_ -= stream.state_.owes_head;
+  stream.head_ = Headers();
+  stream.trailers_ = Headers();
+  stream.move_to(stream.idle_);
+  user_.on_closed(stream);
+}
+
+}  // namespace metastore::api::http2
