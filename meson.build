@@ -35,6 +35,9 @@ if part == 'checked'
   # AddressSanitizer sees what these three checks see. A trap at a misaligned pointer compiles faster than a report.
   add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize=null,vptr,object-size', '-fsanitize-trap=alignment',
     '-fno-sanitize-recover=all', '-DMETASTORE_ADDRESS_SANITIZER', language: 'cpp')
+else
+  # Only for libraries, above all Abseil's B-trees. Our own ASSERT is always on.
+  add_project_arguments('-DNDEBUG', language: 'cpp')
 endif
 
 root_inc = include_directories('src')
