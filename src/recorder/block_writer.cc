@@ -48,7 +48,7 @@ void BlockWriter::put(const Fetched* fetched) {
 }
 
 void BlockWriter::put(const BackupRead* slice) {
-  put_without(*slice, keeps_pages_ ? nullptr : &slice->pages, BytesForm::size_only);
+  put_without(*slice, pages_ == BytesForm::whole ? nullptr : &slice->pages, pages_);
 }
 
 void BlockWriter::put(const raft::Entry* entry) {
@@ -106,13 +106,14 @@ Block BlockWriter::take_turns() {
   return {BlockKind::turns, take(), payloads_.take(raft_)};
 }
 
-Block BlockWriter::anchor(const Replica& replica, bool keeps_pages) {
+Block BlockWriter::anchor(const Replica& replica, BytesForm pages) {
   ASSERT(size() == 0);
   is_anchor_ = true;
-  keeps_pages_ = keeps_pages;
+  pages_ = pages;
   write_value(*this, replica.config());
   write_value(*this, replica);
-  is_anchor_ = keeps_pages_ = false;
+  is_anchor_ = false;
+  pages_ = BytesForm::size_only;
   names_.clear();
   address_ = {};
   return {BlockKind::anchor, take(), payloads_.take(raft_)};
@@ -137,7 +138,7 @@ Head head_of(const Replica& replica) {
 std::uint32_t state_digest(const Replica& replica) {
   // The hash comes first. It fills caches that are saved with the state, and a replay's judge has filled them too.
   const auto hash = static_cast<std::uint32_t>(replica.hash());
-  const Block state = BlockWriter().anchor(replica, false);
+  const Block state = BlockWriter().anchor(replica, BytesForm::size_only);
   return crc32c_extend(crc32c_extend(hash, state.fields), state.payloads) | 1;
 }
 

@@ -22,8 +22,8 @@ class BlockWriter : public Buffer {
   void add_unfinished_turn(std::span<const Input> inputs, std::uint32_t state);
   std::size_t block_bytes() const { return size() + payloads_.size(); }
   Block take_turns();
-  /// `keeps_pages`: those that a backup has not sent yet.   Requires: no turn was added since take_turns().
-  Block anchor(const Replica& replica, bool keeps_pages = true);
+  /// `pages`: the form of those that a backup has not sent yet.   Requires: no turn was added since take_turns().
+  Block anchor(const Replica& replica, BytesForm pages = BytesForm::whole);
 
   /// For write_value().
   void put(const Instant* instant);
@@ -55,7 +55,7 @@ class BlockWriter : public Buffer {
   const Bytes* apart_ = nullptr;
   BytesForm apart_form_ = BytesForm::payload;
   bool is_anchor_ = false;
-  bool keeps_pages_ = false;
+  BytesForm pages_ = BytesForm::size_only;
   std::vector<std::string_view> names_;
 };
 

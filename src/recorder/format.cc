@@ -14,7 +14,7 @@ constexpr std::string_view signature = "metastore-trace 3\n";
 constexpr std::string_view former_signature = "metastore-trace 2\n";
 constexpr std::size_t name_digits = 16;
 constexpr std::size_t frame_bytes = 13;
-/// A file is synced in pieces of this size. The kernel would write hundreds of them at once, while the log waits.
+/// A file is synced after each such piece. Otherwise the kernel would write hundreds at once, and the log would wait.
 constexpr std::uint64_t synced_bytes = 2 << 20;
 
 /// The kind, both sizes, and a checksum of these and the block.

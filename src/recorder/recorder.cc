@@ -11,8 +11,6 @@ namespace {
 constexpr std::uint64_t block_bytes_max = 1 << 20;
 constexpr Duration block_age_max = Duration::milliseconds(250);
 constexpr std::uint64_t unwritten_bytes_max = 16 << 20;
-/// A full ring has about so many files.
-constexpr std::uint64_t ring_files = 8;
 /// What an entry takes in the log, besides its data.
 constexpr std::uint64_t entry_frame_bytes = 40;
 /// After a failed write, and after a slow one.

@@ -13,6 +13,9 @@
 
 namespace metastore::recorder {
 
+/// A full ring has about so many files.
+inline constexpr std::uint64_t ring_files = 8;
+
 class Ring {
  public:
   /// `data` is the member's data directory. The ring leaves `spared_bytes` of the disk free.

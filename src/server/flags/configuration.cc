@@ -7,6 +7,7 @@
 
 #include "core/base/utf8.h"
 #include "core/replica/config.h"
+#include "recorder/ring.h"
 #include "server/flags/config_file.h"
 #include "server/flags/former_flags.h"
 #include "server/flags/initial_cluster.h"
@@ -261,8 +262,9 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   limits.wal_files_kept = flags.max_wals;
   if (flags.quota_backend_bytes > 0) limits.pinned_bytes_max = static_cast<std::uint64_t>(flags.quota_backend_bytes);
   if (flags.value_cache_bytes != 0) limits.value_cache_bytes = flags.value_cache_bytes;
-  // The recorder can begin a file only at a checkpoint, and a full ring has about eight files.
-  if (flags.trace_size > 0) limits.checkpoint_bytes = std::min(limits.checkpoint_bytes, flags.trace_size / 8);
+  // The recorder can begin a file only at a checkpoint.
+  if (flags.trace_size > 0)
+    limits.checkpoint_bytes = std::min(limits.checkpoint_bytes, flags.trace_size / recorder::ring_files);
   if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
@@ -394,6 +396,7 @@ Verdict read_member_flags(const Flags& flags, const Limits& defaults, Configurat
   if (!auth) return auth.error();
   configuration.auth = auth.value();
   member.config.limits = limits.value();
+  member.config.compaction_pause = compaction_pause_of(flags, limits.value());
   member.config.token_ttl = auth.value().token_ttl;
   member.forces_new_cluster = flags.force_new_cluster;
   member.sessions = {.limits = limits.value(),

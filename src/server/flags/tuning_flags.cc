@@ -21,14 +21,15 @@ std::string first_outer_address(std::string_view urls) {
   return {};
 }
 
-/// Between the steps of a compaction: about three times as long as a step, at most 4 ms. Without a pause, the turns of
-/// each write would be as long as the steps.
-Duration usual_pause(const Flags& flags) {
-  return Duration::microseconds(2) *
-         static_cast<std::int64_t>(std::min<std::uint64_t>(flags.compaction_batch_limit, 2'000));
-}
-
 }  // namespace
+
+Duration compaction_pause_of(const Flags& flags, const Limits& limits) {
+  if (flags.compaction_sleep_interval != Duration()) return flags.compaction_sleep_interval;
+  // About three times as long as a step, at most 4 ms. Without a pause, the turns of each write would be as long as the
+  // steps.
+  return Duration::microseconds(2) *
+         static_cast<std::int64_t>(std::min<std::uint64_t>(limits.compact_records_a_step, 2'000));
+}
 
 Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::vector<std::string>& warnings) {
   const auto parsed = parse_feature_gates(flags.feature_gates);
@@ -40,8 +41,6 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
   if (flags.metrics_heaviest > 100) return std::string("--metrics-heaviest must be at most 100");
   config.heals_quota = flags.auto_disarm_nospace;
   config.advances_first_election = flags.initial_election_tick_advance;
-  config.compaction_pause =
-      flags.compaction_sleep_interval != Duration() ? flags.compaction_sleep_interval : usual_pause(flags);
   config.checkpoint_records = flags.backend_batch_limit;
   config.corruption_checks = {gates.initial_corrupt_check, flags.corrupt_check_time,
                               gates.compact_hash_check ? flags.compact_hash_check_time : Duration()};

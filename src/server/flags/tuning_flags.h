@@ -30,6 +30,8 @@ struct Tuning {
 /// Sets the replica's part in `config`, and adds to `warnings` what has no effect.
 /// Errors: a sentence that says what to change.
 Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::vector<std::string>& warnings);
+/// Between the steps of a compaction.
+Duration compaction_pause_of(const Flags& flags, const Limits& limits);
 
 }  // namespace metastore::server
 
