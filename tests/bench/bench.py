@@ -3,8 +3,8 @@
 the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor
 (floor_server.cc) takes its turns too.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | store | recovery | growth | recorder] [--quick | --smoke]
-                [--only=WORD] [--gigabytes=N] [--json=PATH]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | apiserver | store | recovery | growth | recorder]
+                [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
 the number of puts, and the kernel wrote at least the puts' bytes to disk for this server. Before anything is measured,
@@ -27,6 +27,7 @@ from typing import Any
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
+from apiserver_rows import ApiserverRows
 from cluster_rows import ClusterRows
 from floor import FLOOR, FloorServer
 from growth_rows import GrowthRows
@@ -47,6 +48,7 @@ NEAR_FLOOR = 1.3  # A row whose CPU is at most so many times the floor's has met
 BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time limits the rate.
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
+         "apiserver": lambda bench: ApiserverRows(bench).run(),
          "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
          "recovery": lambda bench: ClusterRows(bench).recovery()}
 

@@ -20,7 +20,7 @@ ROWS = (
     *((f"{kind}: {percentile}", "ms", 1) for kind, percentiles in (
         ("writes", ("p50", "p99", "p99.9")), ("events", ("p50", "p99")), ("pages of 500 pods", ("p50",)))
       for percentile in percentiles),
-    ("CPU of all members", "cores", 1),
+    ("CPU of all members", "cores", 0.2),
     ("anonymous memory of a member", "MiB", None),
     ("bytes written for a byte of values", "", 1),
     ("disk of a member without the recorder", "MiB", 1),
@@ -52,7 +52,7 @@ class KubernetesRows:
                            smaller_is_better=True)
         if not self.bench.settings.smoke:
             rates = {side: found[side]["rate"] for side in found}
-            self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", rates, "/s", 1)
+            self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", rates, "/s", 4)
 
     def measure(self, side: str) -> dict[str, float]:
         cluster, endpoints = self.cluster(side)

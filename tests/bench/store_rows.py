@@ -62,6 +62,12 @@ class StoreRows:
         for name, unit, target in ROWS:
             self.bench.add(f"{self.bytes / 2**30:.3g} GiB: {name}", {side: found[side][name] for side in found}, unit,
                            target, smaller_is_better=True)
+        for event in EVENTS:
+            pairs = {side: (found[side][f"writes: p99.9 beside {event}"], found[side]["writes: p99.9"])
+                     for side in found}
+            self.bench.add(f"p99.9 beside {event}, against that without",
+                           {side: beside if isinstance(beside, str) else beside / float(alone)
+                            for side, (beside, alone) in pairs.items()}, "times", limit=2)
 
     def measure(self, side: str) -> dict[str, float | str]:
         self.figures = {}
@@ -181,6 +187,8 @@ class StoreRows:
             added = self.control(member, "member", "add", learner.name, "--learner", f"--peer-urls={learner.peer_url}",
                                  "-w", "json")
             learner.initial_cluster += "," + member.initial_cluster
+            # It would have a machine of its own. Here it gets the CPU time that the member and its clients leave.
+            learner.wrapper = [*learner.wrapper, "chrt", "--idle", "0"]
             learner.arguments.append("--initial-cluster-state=existing")
             revision = self.status(member)["header"]["revision"]
             with AnonymousPeak(learner.start(wait=False)) as peak:

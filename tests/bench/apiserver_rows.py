@@ -1,0 +1,136 @@
+"""The benchmark's rows under a real kube-apiserver, which must be on the path: three members with mutual TLS, one
+product after the other. The apiserver needs most of two CPUs, so the rate is a fifth of that of 5,000 nodes."""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import random
+import shutil
+import ssl
+import statistics
+import subprocess
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from cluster_rows import end
+from kubernetes_rows import FIXED_RATE, KubernetesRows
+from process_figures import cpu_seconds
+from servers import HOST, free_ports
+
+RATE = FIXED_RATE // 5
+CLIENTS = 10
+OBJECTS_A_CLIENT = 20
+READY_SECONDS = 120
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+PODS = "/api/v1/namespaces/default/pods"
+EVENTS = "/api/v1/namespaces/default/events"
+MIX = (*[LEASES] * 10, PODS, PODS, EVENTS)
+
+
+def new_object(path: str, name: str) -> dict[str, Any]:
+    if path == EVENTS:
+        return {"metadata": {"name": name}, "involvedObject": {"kind": "Pod", "namespace": "default", "name": name},
+                "reason": "Pulled", "message": "Container image already present on machine"}
+    if path == LEASES:
+        return {"metadata": {"name": name}, "spec": {"holderIdentity": name, "leaseDurationSeconds": 40}}
+    variables = [{"name": f"SERVICE_{number}_ADDRESS", "value": random.randbytes(16).hex()} for number in range(100)]
+    return {"metadata": {"name": name}, "spec": {"containers": [{"name": "main", "image": "main", "env": variables}]}}
+
+
+class ApiserverRows(KubernetesRows):
+    def __init__(self, bench: Any) -> None:
+        super().__init__(bench)
+        self.port = 0
+        self.context = ssl.create_default_context(cafile=self.authority.path("ca.pem"))
+        self.context.load_cert_chain(self.certificate)
+
+    def run(self) -> None:
+        if not shutil.which("kube-apiserver"):
+            raise SystemExit("bench: kube-apiserver is not on the path")
+        found = {side: self.measure(side) for side in self.bench.binaries}
+        for name, unit, target in (("CPU of all members", "cores", 0.2), ("writes: p50", "ms", None)):
+            self.bench.add(f"kube-apiserver, {RATE} writes/s: {name}", {side: found[side][name] for side in found},
+                           unit, target, smaller_is_better=True)
+
+    def measure(self, side: str) -> dict[str, float]:
+        cluster, endpoints = self.cluster(side)
+        try:
+            cluster.__enter__()
+            pids = [member.process.pid for member in cluster.members if member.process]
+            with self.apiserver(endpoints), concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+                list(pool.map(self.fill, range(CLIENTS)))
+                self.say(f"{side}: {RATE} writes a second for {self.fixed_seconds} s")
+                began, before = time.monotonic(), sum(map(cpu_seconds, pids))
+                times = [one for some in pool.map(self.write, range(CLIENTS)) for one in some]
+                cores = (sum(map(cpu_seconds, pids)) - before) / (time.monotonic() - began)
+            return {"CPU of all members": cores, "writes: p50": statistics.median(times) * 1e3}
+        finally:
+            end(cluster)
+
+    @contextlib.contextmanager
+    def apiserver(self, endpoints: str) -> Iterator[None]:
+        [self.port] = free_ports(1)
+        path = self.authority.path
+        flags = {"etcd-servers": endpoints, "etcd-cafile": path("ca.pem"), "etcd-certfile": path("apiserver.pem"),
+                 "etcd-keyfile": path("apiserver.key"), "bind-address": HOST, "advertise-address": HOST,
+                 "endpoint-reconciler-type": "none", "secure-port": self.port, "client-ca-file": path("ca.pem"),
+                 "tls-cert-file": path("member.pem"), "tls-private-key-file": path("member.key"),
+                 "service-account-key-file": path("member.key"), "service-account-signing-key-file": path("member.key"),
+                 "service-account-issuer": "bench", "disable-admission-plugins": "ServiceAccount"}
+        log = Path(self.bench.scratch, "apiserver.log")
+        with log.open("wb") as out, subprocess.Popen(
+                ["kube-apiserver", *(f"--{name}={value}" for name, value in flags.items())], stderr=out) as process:
+            try:
+                deadline = time.monotonic() + READY_SECONDS
+                while not self.is_ready():
+                    if process.poll() is not None or time.monotonic() > deadline:
+                        raise SystemExit(f"bench: kube-apiserver is not ready:\n{log.read_text()[-2_000:]}")
+                    time.sleep(0.2)
+                yield
+            finally:
+                process.kill()
+
+    def connection(self) -> contextlib.closing[http.client.HTTPSConnection]:
+        return contextlib.closing(http.client.HTTPSConnection(HOST, self.port, timeout=60, context=self.context))
+
+    @staticmethod
+    def ask(connection: http.client.HTTPSConnection, method: str, path: str, body: object = None) -> None:
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        connection.request(method, path, json.dumps(body) if body else None, {"Content-Type": kind})
+        response = connection.getresponse()
+        text = response.read()
+        if response.status >= 300:
+            raise ConnectionError(f"{method} {path}: {text[:500]!r}")
+
+    def is_ready(self) -> bool:
+        with contextlib.suppress(ConnectionError), self.connection() as connection:
+            for path in ("/readyz", "/api/v1/namespaces/default"):
+                self.ask(connection, "GET", path)
+            return True
+        return False
+
+    def fill(self, client: int) -> None:
+        with self.connection() as connection:
+            for path in (LEASES, PODS):
+                for number in range(OBJECTS_A_CLIENT):
+                    self.ask(connection, "POST", path, new_object(path, f"object-{client}-{number}"))
+
+    def write(self, client: int) -> list[float]:
+        """Returns the seconds that each write took."""
+        times = []
+        began = time.monotonic()
+        with self.connection() as connection:
+            for number in range(client, int(RATE * self.fixed_seconds), CLIENTS):
+                due = began + number / RATE
+                time.sleep(max(0, due - time.monotonic()))
+                path = MIX[number % len(MIX)]
+                if path == EVENTS:
+                    self.ask(connection, "POST", path, new_object(path, f"event-{number}"))
+                else:
+                    self.ask(connection, "PATCH", f"{path}/object-{client}-{number // CLIENTS % OBJECTS_A_CLIENT}",
+                             {"metadata": {"labels": {"write": str(number)}}})
+                times.append(time.monotonic() - due)
+        return times
