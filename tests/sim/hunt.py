@@ -85,6 +85,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--shard", type=shard_of, default=(1, 1))
     parser.add_argument("--members", type=positive)
     parser.add_argument("--no-shrink", action="store_true")
+    parser.add_argument("--shrink-seconds", default="300", help=argparse.SUPPRESS)
     parser.add_argument("--twice", action="store_true")
     parser.add_argument("--hashes", type=Path)
     parser.add_argument("--known", type=Path, default=ROOT / "tests" / "sim" / "known")
@@ -123,7 +124,8 @@ def main() -> int:
         if failure.oracle and not options.no_shrink:
             options.found.mkdir(parents=True, exist_ok=True)
             sys.stdout.flush()
-            subprocess.run([options.simulator, "shrink", "--seed", str(failure.seed), *settings, "-o",
+            subprocess.run([options.simulator, "shrink", "--seed", str(failure.seed), *settings, "--seconds",
+                            options.shrink_seconds, "-o",
                             options.found / file_name(failure.seed, options.members)], check=False)
     return 1 if unknown else 0
 

@@ -37,7 +37,7 @@ class Hunt(unittest.TestCase):
         self.assertEqual(1, self.hunt("--seeds", "2", "--members", "99")[0])
 
     def test_a_failure_is_shrunk_and_then_accepted_as_known(self):
-        status, output = self.hunt("--from", "7", "--seeds", "1", *STUCK)
+        status, output = self.hunt("--from", "7", "--seeds", "1", "--shrink-seconds", "2", *STUCK)
         self.assertEqual(1, status)
         self.assertRegex(output, r"(?s)FAILED seed 7 .*SHRUNK to=\S+/seed_7_members_1.txt oracle=O8")
         shutil.move(self.found / "seed_7_members_1.txt", self.known)

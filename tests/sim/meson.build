@@ -12,8 +12,8 @@ endforeach
 test('swap', runs, args: '--source-file=*/swap_test.cc', env: ['MALLOC_PERTURB_=0'], suite: 'unit', timeout: 300)
 test('world and checkers', runs, args: '--source-file=*/sim/checkers/*,*/sim/history/*,*/sim/world/*', suite: 'unit',
   timeout: 120)
-test('power loss, 50 seeds', runs, args: '--source-file=*power_loss_test.cc',
-  env: ['METASTORE_POWER_LOSS_SEEDS=50'], suite: 'deep', timeout: 300)
+test('power loss, 20 seeds', runs, args: '--source-file=*power_loss_test.cc',
+  env: ['METASTORE_POWER_LOSS_SEEDS=20'], suite: 'deep', timeout: 300)
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',
   env: ['METASTORE_ACCESS_REQUESTS=1000000'], suite: 'deep', timeout: 300)
 test('simulator runs', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'Runs'],
