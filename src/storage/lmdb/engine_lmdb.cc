@@ -26,7 +26,7 @@ namespace {
 
 constexpr std::string_view parent = "member";
 constexpr std::string_view directory = "member/db";
-constexpr std::string_view file = "member/db/data.mdb";
+constexpr std::string_view file_name = "member/db/data.mdb";
 constexpr std::string_view file_before = "member/db/next.tmp";
 constexpr std::string_view file_staged = "member/db/staged.mdb";
 
@@ -163,7 +163,7 @@ class EngineLmdb final : public port::Engine {
     staged.reset();
     // A defragmentation begins again.
     copy_.reset();
-    if (const StorageStatus status = files_.rename(file_staged, file); !status) return status;
+    if (const StorageStatus status = files_.rename(file_staged, file_name); !status) return status;
     if (const StorageStatus status = files_.sync_directory(directory); !status) return status;
     map_bytes_ = map_bytes_for(size_of(path_));
     return load();
@@ -228,7 +228,7 @@ class EngineLmdb final : public port::Engine {
     StorageStatus status = copy->status;
     // The new file is checked as at boot before it replaces the old one.
     if (status) status = copy->engine->check();
-    if (status) status = files_.rename(file_before, file);
+    if (status) status = files_.rename(file_before, file_name);
     if (!status) {
       const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
       return status.error().message + (removed ? "" : "; " + removed.error().message);
@@ -334,7 +334,7 @@ StorageStatus read_table(const std::string& path, Table table, port::RowVisitor&
 StorageStatus EnginesLmdb::create() {
   EngineLmdb engine(files_, directory_, file_before, options_);
   if (const StorageStatus status = engine.create(); !status) return status;
-  if (const StorageStatus status = files_.rename(file_before, file); !status) return status;
+  if (const StorageStatus status = files_.rename(file_before, file_name); !status) return status;
   return files_.sync_directory(directory);
 }
 
@@ -347,14 +347,14 @@ StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open() {
   if (files_.exists(file_before)) {
     if (const StorageStatus status = files_.remove(file_before); !status) return status.error();
   }
-  if (!files_.exists(file)) {
+  if (!files_.exists(file_name)) {
     if (const StorageStatus status = create(); !status) return status.error();
   }
-  const std::string path = full_path(file);
+  const std::string path = full_path(file_name);
   if (const StorageStatus status = options_.checks_in_child ? check_in_child(path) : check(path); !status) {
     return status.error();
   }
-  auto engine = std::make_unique<EngineLmdb>(files_, directory_, file, options_);
+  auto engine = std::make_unique<EngineLmdb>(files_, directory_, file_name, options_);
   if (const StorageStatus status = engine->load(); !status) return status.error();
   return std::unique_ptr<port::Engine>(std::move(engine));
 }
