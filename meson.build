@@ -29,6 +29,8 @@ if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
   # not fit, as has happened to one with the attribute `flatten`.
   add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', '-Wno-error=coverage-mismatch',
     language: 'cpp')
+  # Across files, GCC 12 warns about the writes in Bytes::build, whose size it cannot know.
+  add_project_link_arguments('-Wno-stringop-overflow', language: 'cpp')
 endif
 
 if part == 'checked'
