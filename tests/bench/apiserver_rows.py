@@ -78,7 +78,7 @@ class ApiserverRows(KubernetesRows):
                  "etcd-keyfile": path("apiserver.key"), "bind-address": HOST, "advertise-address": HOST,
                  "endpoint-reconciler-type": "none", "secure-port": self.port, "client-ca-file": path("ca.pem"),
                  "tls-cert-file": path("member.pem"), "tls-private-key-file": path("member.key"),
-                 "service-account-key-file": path("member.key"), "service-account-signing-key-file": path("member.key"),
+                 "service-account-key-file": path("member.pem"), "service-account-signing-key-file": path("member.key"),
                  "service-account-issuer": "bench", "disable-admission-plugins": "ServiceAccount"}
         log = Path(self.bench.scratch, "apiserver.log")
         with log.open("wb") as out, subprocess.Popen(

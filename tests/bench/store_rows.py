@@ -4,9 +4,11 @@ backup, a joining member, a compaction and a defragmentation. One product runs a
 import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import time
+import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -204,8 +206,12 @@ class StoreRows:
         assert learner.process
         if learner.process.poll() is not None:
             raise Failed(learner.log()[-2_000:])
-        code, out, _ = etcdctl(learner.endpoint, "--command-timeout=2s", "endpoint", "status", "-w", "json")
-        return code == 0 and json.loads(out)[0]["Status"]["header"].get("revision", 0) >= revision
+        # Starting etcdctl five times a second would delay the load.
+        url = f"http://{learner.endpoint}/metrics"
+        with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=2) as page:
+            found = re.search(rb"^etcd_debugging_mvcc_current_revision (\S+)", page.read(), re.MULTILINE)
+            return found is not None and float(found[1]) >= revision
+        return False
 
     def compact(self, member: Server) -> None:
         """Keeps the last 200 revisions, so that no watcher is canceled."""
