@@ -292,6 +292,7 @@ std::uint64_t Raft::applied_bytes() const { return state_->log.applied_bytes(); 
 LogIndex Raft::commit_index() const { return state_->commit; }
 LogIndex Raft::last_index() const { return state_->log.last_index(); }
 LogIndex Raft::persisted_index() const { return state_->log.persisted(); }
+bool Raft::lacks_committed_entries() const { return state_->leader_commit > last_index(); }
 const ConfState& Raft::conf_state() const { return state_->conf(); }
 LogIndex Raft::conf_index() const { return state_->membership.index(); }
 const Entry& Raft::entry(LogIndex index) const { return state_->log.entry(index); }

@@ -153,6 +153,8 @@ class Raft {
   LogIndex commit_index() const;
   LogIndex last_index() const;
   LogIndex persisted_index() const;
+  /// Whether a leader has told this follower of committed entries that have not arrived yet.
+  bool lacks_committed_entries() const;
   /// The newest log write, unless it is durable.
   std::optional<LogWriteId> unfinished_write() const;
   HardState hard_state() const;

@@ -1,6 +1,6 @@
 replica_lib = static_library('replica', host_sources,
-  'effects.cc', 'input.cc', 'lease_duty.cc', 'peer_messages.cc', 'replica.cc', 'replica_requests.cc',
-  'replica_state.cc', 'replica_reads.cc', 'trail.cc', 'maintenance/auto_compaction.cc',
+  'catch_up_pace.cc', 'effects.cc', 'input.cc', 'lease_duty.cc', 'peer_messages.cc', 'replica.cc',
+  'replica_requests.cc', 'replica_state.cc', 'replica_reads.cc', 'trail.cc', 'maintenance/auto_compaction.cc',
   'maintenance/backups.cc', 'maintenance/compactions.cc',
   'maintenance/defragmentation.cc', 'maintenance/initial_check.cc', 'maintenance/key_hashes.cc',
   'maintenance/space_alarm.cc', 'maintenance/state_baseline.cc', 'maintenance/state_comparison.cc',
@@ -20,6 +20,7 @@ replica_dep = declare_dependency(link_with: replica_lib, include_directories: ro
   dependencies: [proto_dep, raft_dep, kv_dep, watch_dep])
 if part == 'all' or part == 'checked'
   test('replica', executable('replica_test',
+    'catch_up_pace_test.cc',
     'peer_messages_test.cc', 'replica_auth_test.cc', 'replica_lease_checkpoints_test.cc', 'replica_leases_test.cc',
     'replica_maintenance_test.cc', 'replica_members_test.cc', 'replica_metrics_test.cc', 'replica_peers_test.cc',
     'replica_snapshots_test.cc', 'replica_space_test.cc', 'replica_state_hash_test.cc', 'replica_streams_test.cc',

@@ -37,7 +37,8 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       publication(state, calls, proposals, leader),
       peers(state),
       prefetcher(state, calls.watches),
-      values(state, checkpoints) {}
+      values(state, checkpoints),
+      pace(state) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now), calls_(state_.config, state_.holds), parts_(state_, calls_, now) {
@@ -134,6 +135,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.defragmentation.run(now, effects);
   parts_.backups.run(now, effects);
   parts_.checkpoints.take_if_due(now, effects);
+  parts_.pace.run(effects.messages);
 
   // Answer requests and streams, within this step's budget.
   take_confirmed_reads();
@@ -169,11 +171,11 @@ Instant Replica::wake_at(Instant now) const {
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-               prefetcher, values] = parts_;
+               prefetcher, values, pace] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls,
                             logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-                            transfers, publication, peers, prefetcher, values),
+                            transfers, publication, peers, prefetcher, values, pace),
                    state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
                    calls_.watches.wake_at(), calls_.large_answers.wake_at()});
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/replica/catch_up_pace.h"
 #include "core/replica/lease_duty.h"
 #include "core/replica/maintenance/backups.h"
 #include "core/replica/maintenance/compactions.h"
@@ -129,9 +130,10 @@ class Replica {
     PeerList peers;
     Prefetcher prefetcher;
     ValueCache values;
+    CatchUpPace pace;
     METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
                      leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
-                     publication, peers, prefetcher, values);
+                     publication, peers, prefetcher, values, pace);
   };
 
   // Requests of clients and peers, as they arrive.

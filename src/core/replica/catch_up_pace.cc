@@ -1,0 +1,27 @@
+#include "core/replica/catch_up_pace.h"
+
+#include <cstdint>
+#include <utility>
+
+namespace metastore {
+
+void CatchUpPace::run(std::vector<Envelope>& messages) {
+  constexpr std::uint64_t checkpoints_waiting_max = 4;
+  const bool delays = state_.raft.lacks_committed_entries() &&
+                      state_.store().unsaved_bytes() / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes;
+  if (!delays && delayed_) messages.insert(messages.begin(), *std::exchange(delayed_, std::nullopt));
+  for (Envelope& envelope : messages) {
+    auto* const reply = get_if<raft::AppendReply>(&envelope.message);
+    if (reply == nullptr || !reply->accepted) continue;
+    if (delays && reply->term == term_ && reply->match_index > match_index_) {
+      // The reply leaves without its news, because it also keeps the leader in office and confirms reads.
+      delayed_ = envelope;
+      reply->match_index = match_index_;
+    } else {
+      term_ = reply->term;
+      match_index_ = reply->match_index;
+    }
+  }
+}
+
+}  // namespace metastore

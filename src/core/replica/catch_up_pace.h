@@ -1,0 +1,35 @@
+// Lets a follower catch up no faster than its engine writes. Until its checkpoint is durable, a value is in memory four
+// times: in the log, in the store, in the checkpoint's rows and in the engine's pages. So while too many changes wait,
+// the follower delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks
+// committed entries, which shows that the others form a majority without it.
+#ifndef METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
+#define METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
+
+#include <optional>
+#include <vector>
+
+#include "core/base/fields.h"
+#include "core/replica/replica_state.h"
+
+namespace metastore {
+
+class CatchUpPace {
+ public:
+  explicit CatchUpPace(const ReplicaState& state) : state_(state) {}
+
+  /// Called with all messages of a turn, after its checkpoint was taken.
+  void run(std::vector<Envelope>& messages);
+  Instant wake_at(Instant) const { return Instant::never(); }
+
+ private:
+  const ReplicaState& state_;
+  // Of the last acknowledgement that was sent unchanged.
+  Term term_;
+  LogIndex match_index_;
+  std::optional<Envelope> delayed_;
+  METASTORE_FIELDS(term_, match_index_, delayed_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
