@@ -7,14 +7,18 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <cstring>
+#include <ctime>
 #include <deque>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "storage/lmdb/environment_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
 #include "storage/lmdb/stretches_lmdb.h"
@@ -84,9 +88,30 @@ namespace {
 constexpr MDB_dbi free_table = 0;
 /// The first two pages are LMDB's roots.
 constexpr std::uint64_t pages_before = 2;
+/// So many reads at once keep a solid-state disk busy. A member that serves takes fewer, or the log's syncs would wait.
+constexpr std::size_t readers_at_boot = 32;
+constexpr std::size_t readers_while_serving = 6;
 /// Leaves that are not scattered need threads only for the processor's work.
 constexpr std::size_t readers_a_processor = 8;
 constexpr std::size_t stretches_a_thread_min = 16;
+
+/// Keeps a thread within a share of one processor. Time in which the thread waits for the disk counts as rest.
+class ProcessorShare {
+ public:
+  explicit ProcessorShare(std::size_t sharers) : sharers_(static_cast<std::int64_t>(sharers)) {}
+  void rest() const { std::this_thread::sleep_until(began_ + (used() - used_before_) * sharers_); }
+
+ private:
+  static std::chrono::nanoseconds used() {
+    timespec time{};
+    ASSERT(::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time) == 0);
+    return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+  }
+
+  const std::int64_t sharers_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  const std::chrono::nanoseconds used_before_ = used();
+};
 
 /// Reads a file in one transaction. Each thread has its own.
 class Inspector final : private port::RowVisitor {
@@ -183,7 +208,7 @@ class Inspector final : private port::RowVisitor {
 
 /// Checks the records and the pages of all parts. Each thread takes the next stretch. Returns what it has found.
 StorageResult<Summary> check_records(const Opened& file, const std::vector<std::string>& bounds,
-                                     const std::vector<bool>& free, std::size_t threads_max) {
+                                     const std::vector<bool>& free, std::size_t threads_max, CheckTime time) {
   std::vector<StorageResult<Summary>> results(bounds.size() - 1, Summary());
   const auto in_parts = [](BytesView bound) { return bound.empty() ? "" : part_key(Table::records, bound, 0); };
   const auto check_stretch = [&](BytesView first, BytesView end) -> StorageResult<Summary> {
@@ -194,13 +219,18 @@ StorageResult<Summary> check_records(const Opened& file, const std::vector<std::
     if (!status) return status.error();
     return inspector.found;
   };
+  const std::size_t count = std::min(threads_max, results.size() / stretches_a_thread_min);
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
-    for (std::size_t i = next++; i < results.size(); i = next++) results[i] = check_stretch(bounds[i], bounds[i + 1]);
+    for (std::size_t i = next++; i < results.size(); i = next++) {
+      // All threads together take half of a processor.
+      const ProcessorShare share(2 * count);
+      results[i] = check_stretch(bounds[i], bounds[i + 1]);
+      if (time == CheckTime::while_serving && count > 1) share.rest();
+    }
   };
   std::deque<OptionalThread> threads;
-  while (threads.size() + 1 < std::min(threads_max, results.size() / stretches_a_thread_min))
-    threads.emplace_back(work);
+  while (threads.size() + 1 < count) threads.emplace_back(work);
   work();
   threads.clear();
 
@@ -223,7 +253,8 @@ StorageResult<Opened> open_for_check(const std::string& path, unsigned flags) {
 
 }  // namespace
 
-StorageStatus check(const std::string& path, std::size_t readers) {
+StorageStatus check(const std::string& path, CheckTime time) {
+  const std::size_t readers = time == CheckTime::at_boot ? readers_at_boot : readers_while_serving;
   const Stretches stretches = stretches_of(path);
   const StorageResult<Opened> file = open_for_check(path, MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0));
   if (!file) return file.error();
@@ -231,8 +262,9 @@ StorageStatus check(const std::string& path, std::size_t readers) {
   if (const StorageStatus status = inspector.begin(); !status) return status;
   const StorageResult<std::vector<bool>> free = inspector.free_pages();
   if (!free) return free.error();
-  const StorageResult<Summary> records = check_records(
-      file.value(), stretches.bounds, free.value(), stretches.are_scattered ? readers : readers / readers_a_processor);
+  const StorageResult<Summary> records =
+      check_records(file.value(), stretches.bounds, free.value(),
+                    stretches.are_scattered ? readers : readers / readers_a_processor, time);
   if (!records) return records.error();
   inspector.found = records.value();
   inspector.found.has_outlines = inspector.found.has_outlines || inspector.written.has_outlines;

@@ -11,12 +11,11 @@
 
 namespace metastore::storage {
 
-/// So many reads at once keep a solid-state disk busy. A member that serves takes fewer, or the log's syncs would wait.
-inline constexpr std::size_t readers_at_boot = 32;
-inline constexpr std::size_t readers_while_serving = 6;
+/// A member that serves leaves most of the disk and the processors to its clients.
+enum class CheckTime : std::uint8_t { at_boot, while_serving };
 
 /// Reads the file in this process, which may crash.
-port::StorageStatus check(const std::string& path, std::size_t readers = readers_at_boot);
+port::StorageStatus check(const std::string& path, CheckTime time = CheckTime::at_boot);
 /// The same in a forked child.
 port::StorageStatus check_in_child(const std::string& path);
 

@@ -157,7 +157,7 @@ class EngineLmdb final : public port::Engine {
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
-  StorageStatus check() override { return metastore::storage::check(path_, readers_while_serving); }
+  StorageStatus check() override { return metastore::storage::check(path_, CheckTime::while_serving); }
 
   StorageStatus install(std::unique_ptr<port::Engine> staged) override {
     staged.reset();
