@@ -189,9 +189,9 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (!account_.has_room(Pool::writes) && is_bulky() && !is_probe(admission_)) {
     account_.wait_for(Pool::writes);
   } else if (!is_writing_) {
-    // A write is a copy, even of shared bytes. With small ones, thousands of slow readers fit into the pool.
+    // A write that waits is a copy, even of shared bytes. With small ones, thousands of slow readers fit into the pool.
     if (account_.budget().is_half_full(Pool::writes)) bytes_max = std::min(bytes_max, bulky_bytes);
-    std::string out;
+    Rope out;
     writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
     if (!out.empty()) {
       is_writing_ = true;

@@ -119,7 +119,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     std::uint64_t requests_taken() const { return 0; }
     bool has_waiting() const { return false; }
     bool has_asked() const { return false; }
-    bool write_to(std::string&, std::uint64_t) { return false; }
+    bool write_to(Rope&, std::uint64_t) { return false; }
     std::uint64_t unsent_reply_bytes() const { return 0; }
     std::uint64_t held_bytes() const { return 0; }
     std::uint64_t buffered_bytes() const { return 0; }

@@ -174,6 +174,7 @@ class QueuedBytes {
     if (account_ != nullptr) release();
   }
 
+  const Bytes& bytes() const { return bytes_; }
   BytesView view() const { return bytes_.view(); }
   std::size_t size() const { return bytes_.size(); }
 

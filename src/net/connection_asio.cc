@@ -2,6 +2,8 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/asio/write.hpp>
 #include <cstring>
 #include <span>
@@ -43,6 +45,20 @@ void set_options(int socket) {
   setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &keepalive_interval_seconds, sizeof keepalive_interval_seconds);
   setsockopt(socket, IPPROTO_TCP, TCP_KEEPCNT, &keepalive_questions_max, sizeof keepalive_questions_max);
   setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms_max, sizeof unacknowledged_ms_max);
+}
+
+/// Returns how many bytes the socket has taken. An error counts as none, because the second attempt fails in the same
+/// way. Asio itself would pass only 64 parts.
+std::size_t write_at_once(int socket, const Rope& bytes) {
+  std::array<iovec, 256> parts;
+  msghdr message{};
+  message.msg_iov = parts.data();
+  bytes.each_part([&](BytesView part) {
+    if (message.msg_iovlen < parts.size()) parts[message.msg_iovlen++] = {const_cast<char*>(part.data()), part.size()};
+  });
+  const ssize_t taken = message.msg_iovlen == 1 ? ::send(socket, parts[0].iov_base, parts[0].iov_len, MSG_NOSIGNAL)
+                                                : ::sendmsg(socket, &message, MSG_NOSIGNAL);
+  return static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
 }
 
 std::string address_of(const AnyStream::socket& socket) {
@@ -94,16 +110,16 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     socket_.close(ignored);
   }
 
-  void write(std::string bytes) {
+  void write(Rope bytes) {
     ASSERT(!writing_ && !ending_);
     writing_ = true;
     // Usually the socket takes everything at once. Asio would report that only after another look at all sockets.
-    error_code ignored;  // The second attempt fails in the same way.
-    const std::size_t taken = socket_.write_some(boost::asio::buffer(bytes), ignored);
+    const std::size_t taken = write_at_once(socket_.native_handle(), bytes);
     if (taken == bytes.size()) return loop_.run_soon(*this);
-    outgoing_ = std::move(bytes);
+    // The rest is copied, so that a slow reader does not keep the whole blocks of its parts in memory.
+    outgoing_ = std::move(bytes).join(taken);
     boost::asio::async_write(
-        socket_, boost::asio::buffer(outgoing_) + taken,
+        socket_, boost::asio::buffer(outgoing_),
         [self = shared_from_this()](const error_code& error, std::size_t) { self->on_written(error); });
   }
 
@@ -179,7 +195,7 @@ ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket)
     : stream_(std::make_shared<Stream>(loop, std::move(socket))) {}
 ConnectionAsio::~ConnectionAsio() { stream_->silence_and_close(); }
 void ConnectionAsio::set_user(port::ConnectionUser& user) { stream_->set_user(user); }
-void ConnectionAsio::write(std::string bytes) { stream_->write(std::move(bytes)); }
+void ConnectionAsio::write(Rope bytes) { stream_->write(std::move(bytes)); }
 void ConnectionAsio::pause_reading(bool paused) { stream_->pause_reading(paused); }
 void ConnectionAsio::shut_down() { stream_->shut_down(); }
 std::string_view ConnectionAsio::remote_address() const { return stream_->remote_address(); }

@@ -68,7 +68,7 @@ class ConnectionAsio final : public port::Connection {
   ConnectionAsio(LoopAsio& loop, AnyStream::socket socket);
   ~ConnectionAsio() override;
   void set_user(port::ConnectionUser& user) override;
-  void write(std::string bytes) override;
+  void write(Rope bytes) override;
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::string_view remote_address() const override;

@@ -151,6 +151,36 @@ TEST_CASE_FIXTURE(Fixture, "while reading is paused the sender is blocked, and n
   run_until([&] { return server.received.size() == sent; });
 }
 
+TEST_CASE_FIXTURE(Fixture, "a write of shared and copied parts arrives in order, however little the socket takes") {
+  listen();
+  connect();
+  run_until([&] { return server.connections == 1; });
+  std::string letters;
+  for (int i = 0; i < 100'000; ++i) letters += static_cast<char>('a' + i % 23);
+  const Bytes block = Bytes::copy_of(letters);
+  client.non_blocking(true);
+  // One call, more parts than one call has, and more bytes than the socket takes.
+  for (const auto& [parts, bytes] : {std::pair{3U, 3'000U}, {300U, 2'048U}, {100U, 90'000U}}) {
+    Rope rope;
+    std::string sent;
+    for (std::size_t part = 0; part < parts; ++part) {
+      rope.append(block, part, bytes);
+      rope.append(block, part, part % 3);
+      sent += letters.substr(part, bytes) + letters.substr(part, part % 3);
+    }
+    const int drained = server.drained;
+    server.connection->write(std::move(rope));
+    std::string got;
+    std::array<char, 65536> part;
+    boost::system::error_code error;
+    while (got.size() < sent.size() || server.drained == drained) {
+      got.append(part.data(), client.read_some(boost::asio::buffer(part), error));
+      loop.context().poll();
+    }
+    CHECK(got == sent);
+  }
+}
+
 TEST_CASE_FIXTURE(Fixture,
                   "shut_down sends the last write completely, and the connection closes when the peer closes") {
   listen();

@@ -25,7 +25,7 @@ class ReadAhead final : public port::Connection, private port::Task {
     raw_->set_user(user);
     loop_.run_soon(*this);
   }
-  void write(std::string bytes) override { raw_->write(std::move(bytes)); }
+  void write(Rope bytes) override { raw_->write(std::move(bytes)); }
   void pause_reading(bool paused) override {
     is_paused_ = paused;
     if (first_.empty()) return raw_->pause_reading(paused);

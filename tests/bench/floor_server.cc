@@ -95,9 +95,9 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
     transport_.write_to(out_, limits.connection_write_bytes);
     if (out_.empty()) return;
     is_writing_ = true;
-    const std::size_t size = out_.size();
+    const std::size_t size = out_.tail().size();
     connection_->write(std::exchange(out_, {}));
-    out_.reserve(size);
+    out_.tail().reserve(size);
   }
 
   static constexpr Limits limits{.stream_window_bytes = 1 << 30, .connection_window_bytes = 1 << 30};
@@ -107,7 +107,7 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
   api::http2::Transport transport_{limits, *this};
   std::deque<Stream> streams_;
   std::vector<Stream*> unused_;
-  std::string out_;
+  Rope out_;
   bool is_writing_ = false;
 };
 

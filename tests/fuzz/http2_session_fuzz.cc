@@ -26,7 +26,7 @@ std::vector<CallEvent> listen(const std::vector<BytesView>& pieces) {
   testing::LoneAccount lone;
   Http2Session session(small_options(), ids, lone.account);
   std::vector<CallEvent> events;
-  std::string sent;
+  Rope sent;
   for (const BytesView piece : pieces) session.receive(piece, Instant(), events);
   session.write_to(sent, std::size_t{1} << 30, events);
   session.close(events);
@@ -40,7 +40,7 @@ void serve(const std::vector<BytesView>& pieces) {
   testing::LoneAccount lone;
   Http2Session session(small_options(), ids, lone.account);
   std::vector<CallEvent> events;
-  std::string sent;
+  Rope sent;
   for (const BytesView piece : pieces) {
     session.receive(piece, Instant(), events);
     for (std::size_t i = 0; i < events.size(); ++i) {

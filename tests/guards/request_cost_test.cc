@@ -148,12 +148,12 @@ class WireConnection final : public port::Connection {
  public:
   explicit WireConnection(Wire& wire) : wire_(wire) {}
   void set_user(port::ConnectionUser& user) override { wire_.user = &user; }
-  void write(std::string bytes) override {
+  void write(Rope bytes) override {
     const Uncounted uncounted;
     ++counters.socket_writes;
     counters.socket_bytes += bytes.size();
     wire_.writing = true;
-    wire_.written += bytes;
+    wire_.written += std::move(bytes).join();
   }
   void pause_reading(bool) override {}
   void shut_down() override {}

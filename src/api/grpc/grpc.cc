@@ -81,7 +81,7 @@ void OutgoingBody::clear() {
   has_next_prefix_ = false;
 }
 
-std::uint64_t OutgoingBody::send(std::uint64_t bytes, std::string& out) {
+std::uint64_t OutgoingBody::send(std::uint64_t bytes, Rope& out) {
   ASSERT(bytes <= unsent_bytes_);
   unsent_bytes_ -= bytes;
   std::uint64_t payload = 0;
@@ -89,13 +89,13 @@ std::uint64_t OutgoingBody::send(std::uint64_t bytes, std::string& out) {
     Piece& piece = pieces_[first_];
     if (sent_bytes_ < piece.prefix_size) {
       const std::uint64_t size = std::min(bytes, piece.prefix_size - sent_bytes_);
-      out.append(piece.prefix.data() + sent_bytes_, size);
+      out.tail().append(piece.prefix.data() + sent_bytes_, size);
       sent_bytes_ += size;
       bytes -= size;
     }
     const std::uint64_t from = sent_bytes_ - std::min<std::uint64_t>(sent_bytes_, piece.prefix_size);
     const std::uint64_t size = std::min(bytes, piece.bytes.size() - from);
-    out.append(piece.bytes.view().substr(from, size));
+    out.append(piece.bytes.bytes(), from, size);
     sent_bytes_ += size;
     bytes -= size;
     payload += size;

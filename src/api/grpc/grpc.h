@@ -15,6 +15,7 @@
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/result.h"
+#include "core/base/rope.h"
 #include "core/base/time.h"
 
 namespace metastore::api {
@@ -55,7 +56,7 @@ class OutgoingBody {
   bool is_complete() const { return expected_bytes_ == 0; }
   /// Appends the next `bytes` bytes to `out`, and returns how many of them belong to messages.
   /// Requires: bytes <= unsent_bytes().
-  std::uint64_t send(std::uint64_t bytes, std::string& out);
+  std::uint64_t send(std::uint64_t bytes, Rope& out);
 
  private:
   struct Piece {

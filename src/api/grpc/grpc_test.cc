@@ -86,9 +86,9 @@ TEST_CASE("an outgoing message is the same in pieces of any size") {
       outgoing.begin_message(size);
       if (size > 0) outgoing.add(Bytes::copy_of(message).slice(0, size / 2 + 1));
       if (size > 1) outgoing.add(Bytes::copy_of(message).slice(size / 2 + 1, size - size / 2 - 1));
-      std::string out;
+      Rope out;
       while (outgoing.unsent_bytes() > 0) outgoing.send(std::min<std::size_t>(piece, outgoing.unsent_bytes()), out);
-      CHECK(out == prefixed(message));
+      CHECK(std::move(out).join() == prefixed(message));
     }
   }
 }

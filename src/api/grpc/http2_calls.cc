@@ -151,14 +151,14 @@ void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error) {
   connection_.flush_soon();
 }
 
-bool Http2Calls::write_to(std::string& out, std::uint64_t bytes_max) {
+bool Http2Calls::write_to(Rope& out, std::uint64_t bytes_max) {
   const std::uint64_t bytes = std::min({bytes_max, limits_.connection_write_bytes, limits_.connection_send_bytes_max});
   exchanges_.advance(turn_began_, bytes);
   const std::uint64_t waited_bytes = http2_.waiting_bytes();
   // With room for what surrounds each reply, which is more than a small reply itself, and for a last frame beyond the
   // limit. So the string does not grow again.
   const std::uint64_t around_replies = std::min<std::uint64_t>(2 * waited_bytes, 16'384) + waited_bytes / 64 + 256;
-  out.reserve(std::min(waited_bytes + around_replies, bytes + 32'768));
+  out.tail().reserve(std::min(waited_bytes + around_replies, bytes + 32'768));
   http2_.write_to(out, bytes, events_);
   const bool writes_replies = http2_.waiting_bytes() < waited_bytes;
   handle_events();

@@ -46,7 +46,7 @@ class Http2Calls final : public port::CallSink {
   bool has_asked() const { return has_asked_; }
 
   /// Appends up to `bytes_max`, and returns whether replies are among them.
-  bool write_to(std::string& out, std::uint64_t bytes_max);
+  bool write_to(Rope& out, std::uint64_t bytes_max);
   std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes() + exchanges_.unsent_bytes(); }
   std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
   std::uint64_t buffered_bytes() const { return 0; }

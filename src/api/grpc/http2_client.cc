@@ -109,7 +109,9 @@ struct Http2Client::Callbacks {
     Http2Client& client = self(user);
     if (client.out_->size() >= client.out_bytes_max_) return NGHTTP2_ERR_WOULDBLOCK;
     client.out_->append(text_of(frame_head, http2_frame_head_bytes));
-    static_cast<Call*>(source->ptr)->request.send(size, *client.out_);
+    Rope data;
+    static_cast<Call*>(source->ptr)->request.send(size, data);
+    data.each_part([&](BytesView part) { client.out_->append(part); });
     return 0;
   }
 };

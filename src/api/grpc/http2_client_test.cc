@@ -25,8 +25,9 @@ struct ConnectedPair {
       std::string to_server;
       client.write_to(to_server, piece, results);
       session.receive(to_server, now, events);
-      std::string to_client;
-      session.write_to(to_client, piece, events);
+      Rope written;
+      session.write_to(written, piece, events);
+      const std::string to_client = std::move(written).join();
       for (std::size_t at = 0; at < to_client.size(); at += piece) {
         client.receive(BytesView(to_client).substr(at, piece), results);
       }

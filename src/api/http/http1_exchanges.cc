@@ -60,11 +60,11 @@ void Http1Exchanges::pass_response(std::uint64_t bytes_max) {
   if (!exchange_) http1_.end_response(parts.end == ResponseParts::End::complete);
 }
 
-bool Http1Exchanges::write_to(std::string& out, std::uint64_t bytes_max) {
+bool Http1Exchanges::write_to(Rope& out, std::uint64_t bytes_max) {
   const std::uint64_t write_bytes = context_.options.limits.connection_write_bytes;
   if (exchange_ && http1_.buffered_bytes() < write_bytes) pass_response(bytes_max);
   // With room for what surrounds a part of a body, so that both leave in one write.
-  http1_.write_to(out, 2 * write_bytes);
+  http1_.write_to(out.tail(), 2 * write_bytes);
   return true;
 }
 

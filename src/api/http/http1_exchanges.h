@@ -29,7 +29,7 @@ class Http1Exchanges final : private port::Task {
   bool has_asked() const { return has_asked_; }
 
   /// Appends about `bytes_max`. What is written is always a reply.
-  bool write_to(std::string& out, std::uint64_t bytes_max);
+  bool write_to(Rope& out, std::uint64_t bytes_max);
   std::uint64_t unsent_reply_bytes() const { return exchange_ ? exchange_->unsent_bytes() : 0; }
   std::uint64_t held_bytes() const { return http1_.held_bytes() + (exchange_ ? exchange_->held_bytes() : 0); }
   std::uint64_t buffered_bytes() const { return http1_.buffered_bytes(); }

@@ -78,11 +78,11 @@ TEST_CASE("output is written in portions of bounded size, whatever the client's 
   std::string all;
   int portions = 0;
   for (;; ++portions) {
-    std::string out;
+    Rope out;
     server.session.write_to(out, 100'000, server.events);
     CHECK(out.size() <= 100'000 + 16'384 + 9);
     if (out.empty()) break;
-    all += out;
+    all += std::move(out).join();
   }
   CHECK(portions > 20);
   server.reader.read(all);
@@ -198,9 +198,9 @@ TEST_CASE("a wrong preface gets GOAWAY with PROTOCOL_ERROR") {
   Http2Session session(SessionOptions{}, ids, lone.account);
   std::vector<CallEvent> events;
   session.receive("PRI * HTTP/2.0\r\n\r\nXX", Instant(), events);
-  std::string out;
+  Rope out;
   session.write_to(out, unlimited, events);
-  const Lines lines = FrameReader().read(out);
+  const Lines lines = FrameReader().read(std::move(out).join());
   REQUIRE(!lines.empty());
   CHECK(lines.back().starts_with("GOAWAY last=0 code=1"));
   CHECK(session.is_finished());

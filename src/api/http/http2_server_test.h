@@ -39,9 +39,9 @@ struct TestServer {
   void receive(std::string_view bytes) { session.receive(bytes, now, events); }
   /// What the session sends, one line a frame.
   Lines lines() {
-    std::string out;
+    Rope out;
     session.write_to(out, unlimited, events);
-    return reader.read(out);
+    return reader.read(std::move(out).join());
   }
   CallReceived call() {
     REQUIRE(!events.empty());

@@ -174,7 +174,7 @@ void Http2Session::close(std::vector<CallEvent>& events) {
   is_closed_ = true;
 }
 
-void Http2Session::write_to(std::string& out, std::size_t bytes, std::vector<CallEvent>& events) {
+void Http2Session::write_to(Rope& out, std::size_t bytes, std::vector<CallEvent>& events) {
   events_ = &events;
   if (transport_.write_to(out, bytes)) flood_guard_.on_sent();
   for (Stream* stream : std::exchange(draining_, {})) {

@@ -104,7 +104,7 @@ class Http2Session final : private http2::TransportUser {
 
   /// Appends what may be sent now, up to `bytes`; the last frame may exceed them. A stream that ends with what is sent
   /// here (after a protocol error, or with GOAWAY) cancels its call.
-  void write_to(std::string& out, std::size_t bytes, std::vector<CallEvent>& events);
+  void write_to(Rope& out, std::size_t bytes, std::vector<CallEvent>& events);
   /// Replies that wait for flow control or for the socket.
   std::uint64_t waiting_bytes() const { return waiting_bytes_; }
   /// The memory of incomplete messages, and of open streams besides those of streaming calls.

@@ -85,13 +85,13 @@ TEST_CASE("the same bytes give the same events and answers, however they are spl
     bytes += FrameWriter::data(3, prefixed("two").substr(4), true);
     bytes += server.write.call(7, "/etcdserverpb.KV/Nope", "four");
     bytes += server.write.call(9, put, "five");
-    std::string out;
+    Rope out;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
       server.receive(std::string_view(bytes).substr(at, piece));
       server.session.write_to(out, unlimited, server.events);
     }
     // A refusal also resets the stream if its request has not arrived completely.
-    Lines lines = server.reader.read(out);
+    Lines lines = server.reader.read(std::move(out).join());
     std::erase(lines, "RST_STREAM 7 code=0");
     return std::pair(server.events, lines);
   };

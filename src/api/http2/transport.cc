@@ -137,9 +137,9 @@ bool Transport::is_finished() const {
   return streams_.empty() && (shutdown_ == Shutdown::ended || is_client_leaving_);
 }
 
-bool Transport::write_to(std::string& out, std::size_t bytes) {
+bool Transport::write_to(Rope& out, std::size_t bytes) {
   const std::size_t end = out.size() + bytes;
-  if (!control_.empty()) out.append(std::exchange(control_, {}));
+  if (!control_.empty()) out.tail().append(std::exchange(control_, {}));
   control_frames_ = acknowledgements_ = 0;
   if (std::exchange(has_other_first_window_, false)) {
     while (!blocked_.empty()) blocked_.front()->move_to(due_);
@@ -156,12 +156,12 @@ bool Transport::write_to(std::string& out, std::size_t bytes) {
   return out.size() > before;
 }
 
-void Transport::advance(Stream& stream, bool has_turn, std::string& out) {
+void Transport::advance(Stream& stream, bool has_turn, Rope& out) {
   Stream::State& state = stream.state_;
   if (state.is_reset) return close(stream);
   if (std::exchange(state.owes_head, false)) {
     --heads_owed_;
-    append_block(out, state.number, hpack_->encode(std::exchange(stream.head_, {}), Hpack::Part::head),
+    append_block(out.tail(), state.number, hpack_->encode(std::exchange(stream.head_, {}), Hpack::Part::head),
                  state.ending == Ending::head ? flag::end_stream : 0);
   }
   const bool has_ended = has_turn && write_data(stream, out);
@@ -169,18 +169,18 @@ void Transport::advance(Stream& stream, bool has_turn, std::string& out) {
     return stream.move_to(send_window(stream) <= 0 ? blocked_ : state.is_urgent ? urgent_ : ordinary_);
   if (state.ending == Ending::none) return stream.move_to(stream.idle_);
   if (state.ending == Ending::body && !has_ended)
-    append_frame(out, FrameType::data, flag::end_stream, state.number, {});
+    append_frame(out.tail(), FrameType::data, flag::end_stream, state.number, {});
   if (state.ending == Ending::trailers)
-    append_block(out, state.number, hpack_->encode(stream.trailers_, Hpack::Part::trailers), flag::end_stream);
+    append_block(out.tail(), state.number, hpack_->encode(stream.trailers_, Hpack::Part::trailers), flag::end_stream);
   // After a complete answer, the client need not send the rest of its request (RFC 9113, 8.1).
   if (state.ending == Ending::reset || !state.has_request_ended) {
-    append_frame(out, FrameType::reset, 0, state.number,
+    append_frame(out.tail(), FrameType::reset, 0, state.number,
                  code_bytes(state.ending == Ending::reset ? Code::internal_error : Code::no_error));
   }
   close(stream);
 }
 
-bool Transport::write_data(Stream& stream, std::string& out) {
+bool Transport::write_data(Stream& stream, Rope& out) {
   const std::int64_t unsent = as_window(stream.body.unsent_bytes());
   const std::int64_t size = std::min({unsent, std::int64_t{frame_bytes_max}, send_window_, send_window(stream)});
   if (size <= 0) return false;
@@ -188,7 +188,7 @@ bool Transport::write_data(Stream& stream, std::string& out) {
   send_window_ -= size;
   stream.state_.credit -= size;
   const auto bytes = static_cast<std::size_t>(size);
-  append_head(out, {FrameType::data, is_last ? flag::end_stream : std::uint8_t{0}, stream.number(), bytes});
+  append_head(out.tail(), {FrameType::data, is_last ? flag::end_stream : std::uint8_t{0}, stream.number(), bytes});
   user_.on_sent(stream, bytes, stream.body.send(bytes, out));
   return is_last;
 }

@@ -57,7 +57,7 @@ class Transport {
   void receive(BytesView bytes);
   /// Appends frames until `bytes` are reached. Frames that carry no answer come first, and all at once. Returns whether
   /// a stream had its turn.
-  bool write_to(std::string& out, std::size_t bytes);
+  bool write_to(Rope& out, std::size_t bytes);
 
   /// Null unless it is open.
   Stream* find(std::int32_t number);
@@ -118,9 +118,9 @@ class Transport {
   void refill(ReceiveWindow& window, std::int32_t stream, std::int64_t bytes_min);
   bool has_frames_of_streams() const;
   /// Writes what flow control does not limit, and one frame of the body if it `has_turn`.
-  void advance(Stream& stream, bool has_turn, std::string& out);
+  void advance(Stream& stream, bool has_turn, Rope& out);
   /// Returns whether that frame has ended the stream.
-  bool write_data(Stream& stream, std::string& out);
+  bool write_data(Stream& stream, Rope& out);
   void close(Stream& stream);
 
   const Limits& limits_;

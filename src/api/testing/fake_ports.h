@@ -94,11 +94,11 @@ class FakeConnection final : public port::Connection {
   explicit FakeConnection(FakeSocket& socket) : socket_(socket) {}
   ~FakeConnection() override { socket_.destroyed = true; }
   void set_user(port::ConnectionUser& user) override { socket_.user = &user; }
-  void write(std::string bytes) override {
+  void write(Rope bytes) override {
     ASSERT(!socket_.writing);
     socket_.writing = true;
     ++socket_.writes;
-    socket_.written += bytes;
+    socket_.written += std::move(bytes).join();
   }
   void pause_reading(bool paused) override { socket_.paused = paused; }
   void shut_down() override { socket_.shut_down = true; }

@@ -39,8 +39,10 @@ void TlsConnection::set_user(port::ConnectionUser& user) {
   loop_.run_soon(*this);
 }
 
-void TlsConnection::write(std::string bytes) {
+void TlsConnection::write(Rope rope) {
   ASSERT(!is_writing_ && !is_shut_down_);
+  // Each part would begin a record of its own.
+  const std::string bytes = std::move(rope).join();
   is_writing_ = true;
   forget_errors();
   // Each record of 16 KiB adds at most 85 bytes.

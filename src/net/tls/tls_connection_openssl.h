@@ -25,7 +25,7 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   TlsConnection& operator=(const TlsConnection&) = delete;
 
   void set_user(port::ConnectionUser& user) override;
-  void write(std::string bytes) override;
+  void write(Rope rope) override;
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::string_view remote_address() const override { return raw_->remote_address(); }

@@ -178,7 +178,7 @@ class NetworkSim::ConnectionSim final : public port::Connection {
   explicit ConnectionSim(End& end) : end_(end) { end.attach(*this); }
   ~ConnectionSim() override { end_.detach(); }
   void set_user(port::ConnectionUser& user) override { end_.set_user(user); }
-  void write(std::string bytes) override { end_.write(std::move(bytes)); }
+  void write(Rope bytes) override { end_.write(std::move(bytes).join()); }
   void pause_reading(bool is_paused) override { end_.pause_reading(is_paused); }
   void shut_down() override { end_.shut_down(); }
   std::string_view remote_address() const override { return end_.remote_address(); }

@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/base/rope.h"
 #include "core/base/time.h"
 
 namespace metastore::port {
@@ -36,7 +37,7 @@ class Connection {
   virtual void set_user(ConnectionUser& user) = 0;
   /// Takes the bytes over and sends them in order. Only one write may be under way; the next is allowed after
   /// on_drained.
-  virtual void write(std::string bytes) = 0;
+  virtual void write(Rope bytes) = 0;
   /// Nothing is read while paused, so that the peer feels back-pressure.
   virtual void pause_reading(bool paused) = 0;
   /// Closes our side after all written bytes have left (TCP FIN). on_closed follows when the peer has closed its side
