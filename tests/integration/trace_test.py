@@ -213,8 +213,11 @@ class OneMember(unittest.TestCase):
         self.assertEqual(len(keys_in(json.loads(server.log().splitlines()[-1])["path"])["k"]), 1_200_000)
 
     def test_damage_is_named_and_what_stands_before_it_replays(self):
-        self.start()
-        self.load(10_000)
+        ring = ring_of(self.start())
+        # On a fast machine, all turns would lie in one block, and nothing would stand before the damage.
+        self.load(2_000)
+        wait_until(lambda: (ring / f"{1:016x}.trace").stat().st_size > 16_000)
+        self.load(8_000)
         saved = self.save()
         events = last_event(replay(saved))
         for path in saved / f"{1:016x}.trace", sorted(saved.glob("*.wal*"))[1]:
