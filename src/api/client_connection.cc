@@ -189,7 +189,7 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (!account_.has_room(Pool::writes) && is_bulky() && !is_probe(admission_)) {
     account_.wait_for(Pool::writes);
   } else if (!is_writing_) {
-    // A write that waits is a copy, even of shared bytes. With small ones, thousands of slow readers fit into the pool.
+    // A write that waits copies even shared bytes. With small writes, thousands of slow readers fit into the pool.
     if (account_.budget().is_half_full(Pool::writes)) bytes_max = std::min(bytes_max, bulky_bytes);
     Rope out;
     writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);

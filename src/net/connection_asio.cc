@@ -47,8 +47,8 @@ void set_options(int socket) {
   setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms_max, sizeof unacknowledged_ms_max);
 }
 
-/// Returns how many bytes the socket has taken. An error counts as none, because the second attempt fails in the same
-/// way. Asio itself would pass only 64 parts.
+/// Returns how many bytes the socket has taken. After an error that is 0, and the caller's next attempt reports the
+/// error. It does not use Asio, which passes only 64 parts to one call.
 std::size_t write_at_once(int socket, const Rope& bytes) {
   std::array<iovec, 256> parts;
   msghdr message{};

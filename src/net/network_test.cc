@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(Fixture, "a write of shared and copied parts arrives in order,
   for (int i = 0; i < 100'000; ++i) letters += static_cast<char>('a' + i % 23);
   const Bytes block = Bytes::copy_of(letters);
   client.non_blocking(true);
-  // One call, more parts than one call has, and more bytes than the socket takes.
+  // Three cases: one system call is enough; there are too many parts for one; the socket takes only some bytes.
   for (const auto& [parts, bytes] : {std::pair{3U, 3'000U}, {300U, 2'048U}, {100U, 90'000U}}) {
     Rope rope;
     std::string sent;

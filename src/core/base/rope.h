@@ -14,7 +14,7 @@ namespace metastore {
 
 class Rope {
  public:
-  /// Copying less is faster than one more part in a system call.
+  /// Shorter pieces are copied, because each part adds work to the system call.
   static constexpr std::size_t shared_bytes_min = 2'048;
 
   Rope() = default;
@@ -25,7 +25,7 @@ class Rope {
   bool empty() const { return size() == 0; }
   /// What is appended to this string is appended to the rope.
   std::string& tail() { return copied_; }
-  /// Appends `size` of the bytes, from `offset` on.
+  /// Appends `size` bytes of `bytes`, from `offset` on.
   void append(const Bytes& bytes, std::size_t offset, std::size_t size) {
     if (size < shared_bytes_min) return static_cast<void>(copied_.append(bytes.view().substr(offset, size)));
     shared_.push_back({copied_.size(), bytes.slice(offset, size)});

@@ -14,7 +14,7 @@ void CatchUpPace::run(std::vector<Envelope>& messages) {
     auto* const reply = get_if<raft::AppendReply>(&envelope.message);
     if (reply == nullptr || !reply->accepted) continue;
     if (delays && reply->term == term_ && reply->match_index > match_index_) {
-      // The reply leaves without its news, because it also keeps the leader in office and confirms reads.
+      // A reply with the old index still leaves, because the leader needs it to stay leader and to confirm reads.
       delayed_ = envelope;
       reply->match_index = match_index_;
     } else {

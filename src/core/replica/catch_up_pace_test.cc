@@ -31,7 +31,7 @@ TEST_CASE("a follower catches up no faster than its engine writes") {
   CHECK(replica.raft().last_index() < LogIndex(20));
   CHECK(replica.status().leader == MemberId(leader));
 
-  // It waits for one heartbeat, and for no further one.
+  // After the next heartbeat, the delayed acknowledgements leave without waiting for further ones.
   cluster.settles = true;
   const Revision revision = cluster.at(leader).replica.status().revision;
   CHECK(cluster.run_until([&] { return replica.status().revision == revision; }, config.heartbeat_interval * 2));

@@ -41,7 +41,7 @@ void TlsConnection::set_user(port::ConnectionUser& user) {
 
 void TlsConnection::write(Rope rope) {
   ASSERT(!is_writing_ && !is_shut_down_);
-  // Each part would begin a record of its own.
+  // The parts are joined, or each would begin a TLS record of its own.
   const std::string bytes = std::move(rope).join();
   is_writing_ = true;
   forget_errors();

@@ -48,7 +48,7 @@ void ValueCache::warm() {
     values().cache_lent();
     state_.holds.release(warming_holder);
   }
-  // Catching up goes first. Its values would displace those that are fetched now.
+  // A follower catches up first. The values of those entries would displace the ones that are fetched now.
   if (!values().has_missing() || state_.raft.lacks_committed_entries()) return;
   // Unless all values fit, some room stays free. Otherwise each write would drop a value that was just fetched.
   const std::uint64_t budget = budget_bytes();
