@@ -33,10 +33,10 @@ void check_round_trip(const Bytes& message) {
     outgoing.add(message.slice(0, message.size() / 2 + 1));
     outgoing.add(message.slice(message.size() / 2 + 1, message.size() - message.size() / 2 - 1));
   }
-  std::string sent;
+  Rope sent;
   Prng prng(message.size(), "pieces");
   while (outgoing.unsent_bytes() > 0) outgoing.send(1 + prng.below(outgoing.unsent_bytes()), sent);
-  const Body body = read(fuzz::cut(sent));
+  const Body body = read(fuzz::cut(std::move(sent).join()));
   PROPERTY(!body.failure.has_value());
   PROPERTY(body.messages == std::vector<Bytes>{message});
 }
