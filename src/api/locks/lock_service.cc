@@ -179,6 +179,7 @@ void LockService::send_responses(Call& call) {
 void LockService::end(Call& call, std::optional<ErrorCode> error) {
   call.has_ended = true;
   call.has_succeeded = !error.has_value();
+  call.is_error_queued = error.has_value();
   ends_.push_back({call.opened.id, error});
   loop_.run_soon(*this);
 }
@@ -187,7 +188,7 @@ void LockService::clean_up(Call& call) {
   const RequestId id = call.opened.id;
   deadlines_.erase({call.opened.deadline, id});
   close_watch(call);
-  if (call.step) return;
+  if (call.step || call.is_error_queued) return;
   auto* const acquisition = call.recipe && !call.has_succeeded ? get_if<Acquisition>(&*call.recipe) : nullptr;
   if (acquisition != nullptr) {
     // The answer to the step that was under way tells what there is to clean up.
@@ -208,7 +209,14 @@ void LockService::run() {
     clean_up(call);
   }
   loop_.run_at(*this, deadlines_.empty() ? Instant::never() : deadlines_.begin()->first);
-  clients_->stream(std::exchange(chunks_, {}), std::exchange(ends_, {}));
+  const std::vector<StreamEnd> ends = std::exchange(ends_, {});
+  clients_->stream(std::exchange(chunks_, {}), ends);
+  for (const StreamEnd& ended : ends) {
+    if (!ended.error) continue;
+    Call& call = calls_.find(ended.id)->second;
+    call.is_error_queued = false;
+    clean_up(call);
+  }
 }
 
 }  // namespace metastore::api

@@ -30,6 +30,7 @@ inline constexpr RequestId first_recipe_step{std::uint64_t{1} << 62};
 /// 1. A call has at most one step under way.
 /// 2. A call that has ended for its caller stays until its unary step is answered and its clean-up is done. Steps
 ///    therefore have no deadline but the replica's own.
+/// 3. The clean-up of a failed call begins after the caller was told, so a caller that still waits has its key.
 class LockService final : public port::Inbox, public port::ClientExecutor, private port::Task {
  public:
   /// `loop`, `store` and `facts` outlive this.
@@ -68,6 +69,7 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
     std::uint64_t undrained_bytes = 0;
     bool has_ended = false;  ///< For the caller.
     bool has_succeeded = false;
+    bool is_error_queued = false;  ///< In `ends_`.
     int clean_ups = 0;
   };
 

@@ -54,8 +54,10 @@ struct LockRig final : port::ClientExecutor {
   }
   void answer(const ClientRequest& step) { service.reply({{step.id, execute({step.method, step.message})}}); }
   void settle() {
-    while (!inbox.requests.empty()) answer(take_step());
-    loop.settle();
+    do {
+      while (!inbox.requests.empty()) answer(take_step());
+      loop.settle();
+    } while (!inbox.requests.empty());
   }
   bool has_key(const std::string& key) {
     const Bytes response = execute(txn_request({{{key}}}, {}));
@@ -133,6 +135,21 @@ TEST_CASE("a contender whose key was deleted and made again does not get the loc
   rig.settle();
   CHECK(rig.ends.back() == StreamEnd{second, ErrorCode::session_expired});
   CHECK(rig.has_key("n/2"));
+}
+
+TEST_CASE("a caller is told that its call has failed before its key is removed") {
+  LockRig rig;
+  rig.lock(1);
+  rig.settle();
+  const RequestId second = rig.lock(2);
+  rig.answer(rig.take_step());
+  rig.service.reply({{rig.take_step().id, ErrorCode::too_many_requests}});
+  CHECK(rig.inbox.requests.empty());
+  rig.loop.settle();
+  CHECK(rig.ends.back() == StreamEnd{second, ErrorCode::too_many_requests});
+  rig.settle();
+  CHECK(!rig.has_key("n/2"));
+  CHECK(rig.service.held_bytes() == 0);
 }
 
 TEST_CASE("Lock calls beyond their memory limit are refused until others end") {
