@@ -51,7 +51,7 @@ bool Simulation::step() {
   clients_.backup_client.on_event();
   judge_service();
   final_phase_.on_event(has_happened);
-  if (!final_phase_.has_begun() && is_workload_over() && clients_.are_idle()) final_phase_.begin();
+  begin_final_phase_if_due();
   is_over_ = final_phase_.is_over() || judge_.violation().has_value();
   return !is_over_;
 }
@@ -62,8 +62,15 @@ Report Simulation::run() {
   return report();
 }
 
-bool Simulation::is_workload_over() const {
-  return has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
+void Simulation::conclude() {
+  is_end_wanted_ = true;
+  // So it is the same run whether this is called before the last action or just after it.
+  begin_final_phase_if_due();
+}
+
+void Simulation::begin_final_phase_if_due() {
+  const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
+  if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
 }
 
 void Simulation::judge_service() {

@@ -67,7 +67,7 @@ class Simulation {
   bool has_played() const { return actions_ahead_.empty(); }
   /// Lets the run end once all actions are performed and all requests answered. Without this call, a scripted run never
   /// ends.
-  void conclude() { is_end_wanted_ = true; }
+  void conclude();
   /// Clients send no new requests.
   void end_workload() { stage_.operations_left = 0; }
   /// Whether the plan has all members and clients that the action names.
@@ -88,7 +88,7 @@ class Simulation {
 
  private:
   void play_next();
-  bool is_workload_over() const;
+  void begin_final_phase_if_due();
   /// Checks O8 during the run.
   void judge_service();
   std::vector<RunningMember> running_members() const;

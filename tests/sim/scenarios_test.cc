@@ -2,6 +2,9 @@
 // that a drawn run, printed as a scenario and read again, is the same run.
 #include <doctest/doctest.h>
 
+#include <fstream>
+#include <iterator>
+
 #include "sim/scenario.h"
 #include "sim/tools/shrink.h"
 #include "sim/words.h"
@@ -54,6 +57,21 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
     actions += run->actions.size();
   }
   CHECK(actions > 1'000);
+}
+
+TEST_CASE("a scenario is the run that the shrinker has judged") {
+  std::ifstream file(METASTORE_ROOT "/tests/sim/scenarios/refused_campaign_is_told_first.txt");
+  const std::string text(std::istreambuf_iterator<char>(file), {});
+  std::string wrong;
+  const std::vector<Command> commands = read_scenario(text, wrong).value();
+  Story story;
+  for (const Command& command : commands) story.execute(command.words, command.input);
+
+  const WrittenRun run = read_written_run(text, wrong).value();
+  Simulation judged(run.plan);
+  judged.play(run.actions);
+  judged.conclude();
+  CHECK(judged.run().hash == story.simulation()->report().hash);
 }
 
 /// Decides that a run fails if it kills a member after two certain puts, with keys=3, and with an odd seed for the
