@@ -358,7 +358,7 @@ server::MemberOptions Machine::options(const MemberSettings& settings) const {
   options.config.election_timeout = settings.election_timeout;
   options.config.checkpoint_interval = settings.checkpoint_interval;
   options.config.watch_progress_interval = around_.plan.watch_progress_interval;
-  options.config.limits = settings.limits;
+  options.config.limits = options.sessions.limits = settings.limits;
   options.config.quota_bytes = around_.plan.quota_bytes;
   options.config.retention = {.period = around_.plan.retention_period, .revisions = around_.plan.retention_revisions};
   const Tuning& tuning = around_.plan.tuning;
