@@ -116,10 +116,11 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     // Usually the socket takes everything at once. Asio would report that only after another look at all sockets.
     const std::size_t taken = write_at_once(socket_.native_handle(), bytes);
     if (taken == bytes.size()) return loop_.run_soon(*this);
-    // The rest is copied, so that a slow reader does not keep the whole blocks of its parts in memory.
-    outgoing_ = std::move(bytes).join(taken);
+    // Shared parts are copied, so that a slow reader does not keep their whole blocks in memory.
+    const std::size_t dropped = bytes.has_shared_parts() ? taken : 0;
+    outgoing_ = std::move(bytes).join(dropped);
     boost::asio::async_write(
-        socket_, boost::asio::buffer(outgoing_),
+        socket_, boost::asio::buffer(outgoing_) + (taken - dropped),
         [self = shared_from_this()](const error_code& error, std::size_t) { self->on_written(error); });
   }
 

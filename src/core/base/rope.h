@@ -23,6 +23,7 @@ class Rope {
 
   std::size_t size() const { return copied_.size() + shared_bytes_; }
   bool empty() const { return size() == 0; }
+  bool has_shared_parts() const { return !shared_.empty(); }
   /// What is appended to this string is appended to the rope.
   std::string& tail() { return copied_; }
   /// Appends `size` bytes of `bytes`, from `offset` on.
