@@ -392,17 +392,19 @@ void Hub::send(Stream& stream, const kv::Header& header, Revision revision, cons
     return outboxes_.add(stream.id, encode(header, revision, head));
   }
   events_sent_ += events.size();
-  Response response{stream.id, 0, join(std::move(events))};
-  response.parts.insert(response.parts.begin(), encode(header, revision, head));
+  Response response{stream.id, 0, join(encode(header, revision, head), std::move(events))};
   response.message_bytes = response.size_bytes();
   stream.credit -= static_cast<std::int64_t>(response.message_bytes);
   out.push_back(std::move(response));
 }
 
-std::vector<Bytes> Hub::join(std::vector<Bytes> events) {
+std::vector<Bytes> Hub::join(Bytes head, std::vector<Bytes> events) {
   std::uint64_t size = 0;
   for (const Bytes& event : events) size += event.size();
-  if (events.size() < 2 || size > limits_.watch_response_bytes) return events;
+  if (events.size() < 2 || size > limits_.watch_response_bytes) {
+    events.insert(events.begin(), std::move(head));
+    return events;
+  }
   const auto is_same = [](const Bytes& a, const Bytes& b) { return a.data() == b.data(); };
   if (!std::equal(events.begin(), events.end(), joined_events_.begin(), joined_events_.end(), is_same)) {
     joined_ = Bytes::build(size, [&](char* out) {
@@ -412,7 +414,7 @@ std::vector<Bytes> Hub::join(std::vector<Bytes> events) {
   }
   events.clear();
   if (spare_.size() < spare_batches_max && events.capacity() <= spare_batch_events) spare_.push_back(std::move(events));
-  return {joined_};
+  return {std::move(head), joined_};
 }
 
 void Hub::become_lagging(Watcher& watcher) {

@@ -198,8 +198,8 @@ class Hub {
   void send_outboxes(const mvcc::Store& store, std::vector<Response>& out);
   std::uint64_t part_bytes() const { return std::min(limits_.range_chunk_bytes, limits_.stream_credit_bytes); }
 
-  /// Joins the events into one block if they are small. Watchers that get the same events one after another share it.
-  std::vector<Bytes> join(std::vector<Bytes> events);
+  /// The parts of a response. Small events become one block, which watchers with the same events in a row share.
+  std::vector<Bytes> join(Bytes head, std::vector<Bytes> events);
 
   void become_lagging(Watcher& watcher);
   void become_blocked(Stream& stream, Watcher& watcher);
