@@ -34,6 +34,15 @@ TEST_CASE("the hash depends on every draw: one more client or a slower disk chan
   CHECK(Simulation(plan).run().hash != Simulation(slower).run().hash);
 }
 
+TEST_CASE("the limits of a plan reach the gateway") {
+  Plan plan = draw_plan(1, 1);
+  plan.is_over_http2 = true;
+  plan.operations = 100;
+  Plan other = plan;
+  other.limits.stream_window_bytes = 64;
+  CHECK(Simulation(plan).run().hash != Simulation(other).run().hash);
+}
+
 TEST_CASE("a trace does not change the run") {
   CHECK(Simulation(draw_plan(2), true).run().hash == Simulation(draw_plan(2), false).run().hash);
 }
