@@ -2,11 +2,9 @@
 // that a drawn run, printed as a scenario and read again, is the same run.
 #include <doctest/doctest.h>
 
-#include <fstream>
-#include <iterator>
-
 #include "sim/scenario.h"
 #include "sim/tools/shrink.h"
+#include "sim/tools/text_file_posix.h"
 #include "sim/words.h"
 #include "tests/script/script.h"
 
@@ -60,8 +58,8 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
 }
 
 TEST_CASE("a scenario is the run that the shrinker has judged") {
-  std::ifstream file(METASTORE_ROOT "/tests/sim/scenarios/refused_campaign_is_told_first.txt");
-  const std::string text(std::istreambuf_iterator<char>(file), {});
+  const std::string text =
+      read_text_file(METASTORE_ROOT "/tests/sim/scenarios/refused_campaign_is_told_first.txt").value();
   std::string wrong;
   const std::vector<Command> commands = read_scenario(text, wrong).value();
   Story story;
