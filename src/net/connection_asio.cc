@@ -116,7 +116,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     // Usually the socket takes everything at once. Asio would report that only after another look at all sockets.
     const std::size_t taken = write_at_once(socket_.native_handle(), bytes);
     if (taken == bytes.size()) return loop_.run_soon(*this);
-    // Shared parts are copied, so that a slow reader does not keep their whole blocks in memory.
+    // A slow reader must not keep shared blocks in memory, so the unsent bytes are copied. A plain string is moved.
     const std::size_t dropped = bytes.has_shared_parts() ? taken : 0;
     outgoing_ = std::move(bytes).join(dropped);
     boost::asio::async_write(

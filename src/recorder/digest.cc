@@ -36,7 +36,8 @@ struct Digest {
   void i64(std::int64_t value) { u64(static_cast<std::uint64_t>(value)); }
   void bytes(BytesView value) {
     if (value.size() < sizeof(Words)) return u64(XXH3_64bits(value.data(), value.size()));
-    // Many watchers in a row share the bytes of their events. Each has a short head of its own before them.
+    // Watchers share the bytes of their events, so the last hash is kept. The head of each response lies between two
+    // shared blocks, and must not replace that hash.
     constexpr std::size_t head_bytes_max = 128;
     if (value.size() <= head_bytes_max) return u64(hash_of(value));
     if (value.data() != last.data() || value.size() != last.size()) last_hash = hash_of(value);

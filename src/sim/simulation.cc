@@ -64,7 +64,7 @@ Report Simulation::run() {
 
 void Simulation::conclude() {
   is_end_wanted_ = true;
-  // So it is the same run whether this is called before the last action or just after it.
+  // The last action may be done already. Waiting for the next step would then begin the final phase one event late.
   begin_final_phase_if_due();
 }
 

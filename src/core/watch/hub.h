@@ -198,7 +198,8 @@ class Hub {
   void send_outboxes(const mvcc::Store& store, std::vector<Response>& out);
   std::uint64_t part_bytes() const { return std::min(limits_.range_chunk_bytes, limits_.stream_credit_bytes); }
 
-  /// The parts of a response. Small events become one block, which watchers with the same events in a row share.
+  /// Returns the head, then the events. Small events are joined into one block. The next watcher shares that block if
+  /// it gets the same events.
   std::vector<Bytes> join(Bytes head, std::vector<Bytes> events);
 
   void become_lagging(Watcher& watcher);
