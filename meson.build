@@ -21,6 +21,8 @@ add_project_arguments(cpp.get_supported_arguments(
   '-fno-strict-aliasing',
   # Lines for backtraces; all that a debugger could show costs a quarter of the build's time.
   '-g1',
+  # Assertions and backtraces name a source in the same way in every clone.
+  '-ffile-prefix-map=@0@/='.format(meson.project_build_root()),
   # g++ collects its garbage less often.
   cpp.get_id() == 'gcc' ? '--param=ggc-min-heapsize=400000' : []), language: 'cpp')
 

@@ -190,7 +190,8 @@ stage_upgrade() {
     if [[ ! -f $tree/build/build.ninja ]]; then
       mkdir -p "$tree"
       git archive "$release" | tar x -C "$tree"
-      CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g
+      CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g \
+        -Dcpp_args="['-ffile-prefix-map=$PWD/$tree/build/=']"
     fi
     compile "released/$release/build" src/metastore
     check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
