@@ -76,6 +76,7 @@ StorageResult<Segment> read_segment(port::Files& files, const std::string& name,
   const auto file = files.open(name, port::OpenMode::read);
   const StorageResult<std::uint64_t> size = file ? file.value()->size() : file.error();
   if (!size) return size.error();
+  file.value()->drop_cached_pages();
   std::string bytes(size.value(), '\0');
   if (const auto got = file.value()->read_at(0, bytes); !got) return got.error();
   Segment segment{name};

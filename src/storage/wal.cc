@@ -1,7 +1,6 @@
 #include "storage/wal.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -21,23 +20,11 @@ constexpr std::uint64_t fill_bytes_min = 4096;
 /// One member in a mark: a tag and a varint.
 constexpr std::size_t member_bytes_max = 11;
 
-/// One page for each write. Linux keeps the pages of a larger write as one folio. It then counts the whole folio as
-/// written for each small batch, and a cgroup or a monitor sees up to 16 times the bytes.
-constexpr std::array<char, 4096> zeros{};
 /// Zeros save the sync of a file's size, which takes about as long as writing this many bytes twice. So a log whose
 /// batches are larger gets none.
 constexpr std::uint64_t zeroed_batch_bytes_max = 32'768;
 /// The mean size of a batch, and its mean number of entries, cover about so many batches.
 constexpr std::uint64_t batches_averaged = 16;
-
-StorageStatus write_zeros(port::File& file, std::uint64_t begin, std::uint64_t end) {
-  while (begin < end) {
-    const BytesView part(zeros.data(), std::min<std::uint64_t>(zeros.size(), end - begin));
-    if (const StorageStatus status = file.write_at(begin, {&part, 1}); !status) return status;
-    begin += part.size();
-  }
-  return Done{};
-}
 
 /// An upper bound of the size of `write` in a batch, without the hard state.
 std::size_t size_bound(const raft::LogWrite& write) {
@@ -103,6 +90,7 @@ StorageResult<std::unique_ptr<Wal>> Wal::resume(port::Files& files, std::string 
   }
   if (const StorageStatus status = wal->sync(*wal->file_); !status) return status.error();
   if (const StorageStatus status = files.sync_directory(wal->directory_); !status) return status.error();
+  wal->file_->write_directly();
   return wal;
 }
 
@@ -175,6 +163,7 @@ StorageStatus Wal::open_next() {
   StorageResult<std::unique_ptr<port::File>> file = files_.open(next_path(), port::OpenMode::create);
   if (!file) return file.error();
   next_ = std::move(file).value();
+  next_->write_directly();
   next_filled_ = 0;
   return Done{};
 }
@@ -210,7 +199,7 @@ StorageStatus Wal::fill() {
   const std::uint64_t end = std::min(filled + size, segment_size_);
   // Written zeros make a sync faster, but double the bytes. That pays only if requests queue for the disk.
   const bool is_busy = recent_entries_ / batches_averaged >= zeroed_entries_min_;
-  if (const auto status = is_busy ? write_zeros(file, filled, end) : file.allocate(filled, end); !status) return status;
+  if (const auto status = is_busy ? file.write_zeros(filled, end) : file.allocate(filled, end); !status) return status;
   if (const StorageStatus status = sync(file); !status) return status;
   filled = end;
   return Done{};

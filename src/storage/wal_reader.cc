@@ -77,6 +77,7 @@ port::StorageStatus WalReader::load() {
   const std::string segment_path = path_in(directory_, file_name(segment()));
   port::StorageResult<std::unique_ptr<port::File>> file = files_->open(segment_path, port::OpenMode::read);
   if (!file) return file.error();
+  file.value()->drop_cached_pages();
   const port::StorageResult<std::uint64_t> size = file.value()->size();
   if (!size) return size.error();
   bytes_.resize(size.value());

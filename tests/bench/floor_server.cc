@@ -5,7 +5,6 @@
 // Usage: floor_server --data-dir=DIRECTORY --listen-client-urls=URL,... [--cert-file=PATH --key-file=PATH]
 // Other flags are ignored, so it starts like a member.
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <deque>
 #include <filesystem>
@@ -23,6 +22,7 @@
 #include "net/signals_asio.h"
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
+#include "storage/posix/file_posix.h"
 #include "tests/bench/wire.h"
 
 namespace metastore::bench {
@@ -150,23 +150,22 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
   struct Sync final : port::Job {
     static constexpr std::size_t file_bytes = 64 << 20;
 
-    Sync(Floor& floor_, const std::string& path) : floor(floor_), file(::open(path.c_str(), O_RDWR | O_CREAT, 0600)) {
-      for (const std::string page(4'096, '\0'); end < file_bytes;) append(page);
-      ASSERT(::fsync(file) == 0);
-    }
-    void append(BytesView bytes) {
-      ASSERT(::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(end)) == std::ssize(bytes));
-      end += bytes.size();
+    Sync(Floor& floor_, const std::string& path)
+        : floor(floor_), file(path, ::open(path.c_str(), O_RDWR | O_CREAT, 0600), true) {
+      file.write_directly();
+      ASSERT(file.write_zeros(0, file_bytes).ok());
+      ASSERT(file.sync().ok());
     }
     void run() override {
-      if (end + batch.bytes.size() > file_bytes) end = 0;
-      append(batch.bytes);
-      ASSERT(::fdatasync(file) == 0);
+      const BytesView bytes = batch.bytes;
+      if (end + bytes.size() > file_bytes) end = 0;
+      ASSERT(file.write_at(std::exchange(end, end + bytes.size()), {&bytes, 1}).ok());
+      ASSERT(file.sync().ok());
     }
     void done() override { floor.on_synced(); }
 
     Floor& floor;
-    const int file;
+    storage::PosixFile file;
     std::size_t end = 0;
     Batch batch;
   };

@@ -4,7 +4,7 @@ load_client = executable('load_client', 'load_client.cc', include_directories: r
 kubernetes_client = executable('kubernetes_client', 'kubernetes_client.cc', include_directories: root_inc,
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
 floor_server = executable('floor_server', 'floor_server.cc', include_directories: root_inc,
-  dependencies: [api_dep, net_dep, tls_dep, script_dep, allocator_dep], build_by_default: false)
+  dependencies: [api_dep, net_dep, tls_dep, storage_posix_dep, script_dep, allocator_dep], build_by_default: false)
 if part != 'all'
   subdir_done()
 endif

@@ -5,19 +5,16 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "core/base/assert.h"
-#include "storage/posix/remedy_posix.h"
-#include "storage/posix/stopwatch_posix.h"
+#include "storage/posix/file_posix.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::storage {
@@ -28,98 +25,6 @@ using port::StorageResult;
 using port::StorageStatus;
 
 namespace {
-
-StorageError failed(std::string_view operation, std::string_view path) {
-  const int error = errno;
-  return StorageError{"cannot " + std::string(operation) + " " + std::string(path) + ": " +
-                      std::generic_category().message(error) + remedy_for(error)};
-}
-
-/// Repeats `call` while a signal interrupts it.
-template <typename Call>
-auto uninterrupted(Call call) {
-  while (true) {
-    const auto result = call();
-    if (result >= 0 || errno != EINTR) return result;
-  }
-}
-
-class PosixFile final : public port::File {
- public:
-  PosixFile(std::string path, int descriptor, bool syncs)
-      : path_(std::move(path)), descriptor_(descriptor), syncs_(syncs) {}
-  ~PosixFile() override { ::close(descriptor_); }
-  PosixFile(const PosixFile&) = delete;
-  PosixFile& operator=(const PosixFile&) = delete;
-
-  StorageResult<std::uint64_t> size() override {
-    struct stat status{};
-    if (::fstat(descriptor_, &status) != 0) return failed("get the size of", path_);
-    return static_cast<std::uint64_t>(status.st_size);
-  }
-
-  StorageResult<std::size_t> read_at(std::uint64_t offset, std::span<char> out) override {
-    std::size_t done = 0;
-    while (done < out.size()) {
-      const ssize_t got = uninterrupted([&] {
-        return ::pread(descriptor_, out.data() + done, out.size() - done, static_cast<off_t>(offset + done));
-      });
-      if (got < 0) return failed("read at offset " + std::to_string(offset + done) + " of", path_);
-      if (got == 0) break;
-      done += static_cast<std::size_t>(got);
-    }
-    return done;
-  }
-
-  StorageStatus write_at(std::uint64_t offset, std::span<const BytesView> parts) override {
-    const Stopwatch stopwatch(write_took);
-    std::size_t done_of_first = 0;  // The bytes of parts.front() that are already written.
-    while (!parts.empty()) {
-      std::array<iovec, 256> vectors;
-      const std::size_t count = std::min(vectors.size(), parts.size());
-      for (std::size_t i = 0; i < count; ++i) {
-        vectors[i] = {const_cast<char*>(parts[i].data()), parts[i].size()};
-      }
-      vectors[0] = {const_cast<char*>(parts[0].data()) + done_of_first, parts[0].size() - done_of_first};
-      const ssize_t got = uninterrupted(
-          [&] { return ::pwritev(descriptor_, vectors.data(), static_cast<int>(count), static_cast<off_t>(offset)); });
-      if (got < 0) return failed("write at offset " + std::to_string(offset) + " of", path_);
-      offset += static_cast<std::uint64_t>(got);
-      done_of_first += static_cast<std::size_t>(got);
-      while (!parts.empty() && done_of_first >= parts.front().size()) {
-        done_of_first -= parts.front().size();
-        parts = parts.subspan(1);
-      }
-    }
-    return Done{};
-  }
-
-  StorageStatus sync() override {
-    const Stopwatch stopwatch(sync_took);
-    if (syncs_ && ::fdatasync(descriptor_) != 0) return failed("sync", path_);
-    return Done{};
-  }
-
-  StorageStatus truncate(std::uint64_t size) override {
-    if (uninterrupted([&] { return ::ftruncate(descriptor_, static_cast<off_t>(size)); }) != 0) {
-      return failed("truncate", path_);
-    }
-    return Done{};
-  }
-
-  StorageStatus allocate(std::uint64_t begin, std::uint64_t end) override {
-    const auto call = [&] {
-      return ::fallocate(descriptor_, 0, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
-    };
-    if (uninterrupted(call) == 0) return Done{};
-    return errno == EOPNOTSUPP ? truncate(end) : failed("write at offset " + std::to_string(begin) + " of", path_);
-  }
-
- private:
-  const std::string path_;
-  const int descriptor_;
-  const bool syncs_;
-};
 
 /// Creates `directory` and its parents. Each is made durable in its own parent.
 StorageStatus make_directories(const std::string& directory) {

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/prng.h"
+#include "storage/posix/file_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::storage::files_posix_test {
@@ -77,6 +79,35 @@ TEST_CASE("any number of parts is written together and read back") {
   CHECK(got.substr(0, all.size()) == all);
   REQUIRE(file.value()->truncate(3).ok());
   CHECK(file.value()->size().value() == 3);
+}
+
+TEST_CASE("writes of whole blocks leave the same bytes as plain ones, and only zeros behind them") {
+  TempDirectory directory;
+  const std::string path = directory.path() + "/log";
+  Prng prng(1, "blocks");
+  std::string expected;
+  for (int start = 0; start < 8; ++start) {
+    PosixFile file(path, ::open(path.c_str(), O_RDWR | O_CREAT, 0600), true);
+    if (start % 2 == 0) REQUIRE(file.truncate(expected.size()).ok());
+    file.write_whole_blocks();
+    for (int batch = 0; batch < 20; ++batch) {
+      const std::size_t end = expected.size();
+      if (prng.chance(1, 4)) REQUIRE(file.write_zeros(end, end + prng.below(3 << 20)).ok());
+      // Some end with a block, and some fill the buffer once or twice.
+      const std::size_t edge = batch == 5 && start < 3 ? (start + 1) << 21 : 4'096;
+      const std::size_t size = batch % 5 == 0 ? edge - end % 4'096 + start % 2 : 1 + prng.below(6'000);
+      for (std::size_t at = end; at < end + size; ++at) expected += static_cast<char>(1 + at % 251);
+      const std::size_t cut = end + prng.below(size);
+      const BytesView parts[] = {BytesView(expected).substr(end, cut - end), {}, BytesView(expected).substr(cut)};
+      REQUIRE(file.write_at(end, parts).ok());
+    }
+    REQUIRE(file.sync().ok());
+    const auto reader = PosixFiles::open_to_read(path);
+    std::string found(file.size().value(), '?');
+    REQUIRE(reader.value()->read_at(0, found).value() == found.size());
+    CHECK(found.starts_with(expected));
+    CHECK(found.find_first_not_of('\0', expected.size()) == std::string::npos);
+  }
 }
 
 TEST_CASE("names are listed in order, renamed and removed") {

@@ -11,17 +11,18 @@ namespace metastore::storage {
 
 class Stopwatch {
  public:
-  /// Writes to `took` when it is destroyed.
-  explicit Stopwatch(Duration& took) : took_(took) {}
+  /// Writes its time, added to `before`, to `took` when it is destroyed.
+  explicit Stopwatch(Duration& took, Duration before = {}) : took_(took), before_(before) {}
   ~Stopwatch() {
     const auto passed = std::chrono::steady_clock::now() - began_;
-    took_ = Duration::nanoseconds(std::chrono::nanoseconds(passed).count());
+    took_ = before_ + Duration::nanoseconds(std::chrono::nanoseconds(passed).count());
   }
   Stopwatch(const Stopwatch&) = delete;
   Stopwatch& operator=(const Stopwatch&) = delete;
 
  private:
   Duration& took_;
+  const Duration before_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 

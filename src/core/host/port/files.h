@@ -4,6 +4,8 @@
 #ifndef METASTORE_CORE_HOST_PORT_FILES_H_
 #define METASTORE_CORE_HOST_PORT_FILES_H_
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -41,10 +43,28 @@ class File {
   virtual StorageStatus truncate(std::uint64_t size) = 0;
   /// Grows the file from `begin`, its size, to `end`. The new bytes are zeros. They get blocks, but are not written.
   virtual StorageStatus allocate(std::uint64_t /*begin*/, std::uint64_t end) { return truncate(end); }
+  /// The same, but the zeros are written.
+  virtual StorageStatus write_zeros(std::uint64_t begin, std::uint64_t end) {
+    // One page for each write. Linux keeps the pages of a larger write as one folio. It then counts the whole folio as
+    // written for each small change, and a cgroup or a monitor sees up to 16 times the bytes.
+    static constexpr std::array<char, 4096> zeros{};
+    for (; begin < end; begin += zeros.size()) {
+      const BytesView part(zeros.data(), std::min<std::uint64_t>(zeros.size(), end - begin));
+      if (const StorageStatus status = write_at(begin, {&part, 1}); !status) return status;
+    }
+    return Done{};
+  }
 
-  /// How long the last sync() took; for metrics, never for decisions.
+  /// Lets later writes bypass the page cache. Each may then be padded with zeros to the end of its last block.
+  /// Requires: only zeros lie behind each later write. No read follows, and no write after a truncate().
+  virtual void write_directly() {}
+  /// Call it before reading a file that was written directly. The page cache may have an outdated page of such a file,
+  /// if another process has read it during a write.
+  virtual void drop_cached_pages() {}
+
+  /// How long the last sync() took, with the direct writes before it; for metrics, never for decisions.
   Duration sync_took;
-  /// The same for write_at().
+  /// How long the last write_at() took.
   Duration write_took;
 };
 
