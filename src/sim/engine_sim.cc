@@ -101,7 +101,8 @@ class EngineSim final : public port::Engine {
   }
 
   StorageStatus write(const Checkpoint& checkpoint) override {
-    const BytesView rows = checkpoint.rows.view();
+    const Bytes whole = whole_rows(checkpoint);
+    const BytesView rows = whole.view();
     change(rows);
     const bool has_room = newest_.end + rows.size() < rows_begin + live_bytes_ * 2 + waste_bytes_max;
     const StorageStatus status = file_ != nullptr && has_room ? append(rows) : write_anew();

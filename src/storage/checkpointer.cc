@@ -17,9 +17,10 @@ void Checkpointer::write(Checkpoint checkpoint) {
   if (jobs_.is_failure_reported) return;
   ASSERT(!checkpoint_.has_value());
   const std::size_t bytes = checkpoint.rows.size() - checkpoint.erases_bytes;
-  checkpoint_ = Checkpoint{checkpoint.applied_index, checkpoint.rows.slice(0, bytes)};
+  checkpoint_ =
+      Checkpoint{checkpoint.applied_index, checkpoint.rows.slice(0, bytes), 0, std::move(checkpoint.messages)};
   jobs_.worker.submit(*this);
-  upkeep_.on_checkpoint(bytes, checkpoint.rows.view().substr(bytes));
+  upkeep_.on_checkpoint(checkpoint_->size_bytes(), checkpoint.rows.view().substr(bytes));
 }
 
 void Checkpointer::stage(std::vector<ImageStep> steps) {

@@ -33,7 +33,8 @@ class EnginesMemory final : public port::Engines {
     EngineMemory(EnginesMemory& disk, Tables& tables) : disk_(disk), tables_(tables) {}
 
     port::StorageStatus write(const Checkpoint& checkpoint) override {
-      RowReader rows(checkpoint.rows.view());
+      const Bytes whole = whole_rows(checkpoint);
+      RowReader rows(whole.view());
       while (const std::optional<Row> row = rows.next()) {
         Rows& table = tables_[row->table];
         const auto found = table.find(row->key);

@@ -371,11 +371,11 @@ TEST_CASE("a linearizable range costs few allocations and no log write, and shar
   CHECK(burst.socket_writes == 1);
 }
 
-TEST_CASE("a put of a large value allocates four buffers: request, log entry, record, checkpoint") {
+TEST_CASE("a put of a large value allocates three buffers: request, log entry, record") {
   Guarded guarded;
   constexpr std::size_t value_bytes = 16'384;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, value_bytes); });
-  CHECK(cost.allocated_bytes <= 4.2 * value_bytes);
+  CHECK(cost.allocated_bytes <= 3.2 * value_bytes);
   CHECK(cost.log_bytes <= 1.05 * value_bytes);
   CHECK(burst.log_syncs <= 1.1);
 }

@@ -28,6 +28,11 @@ Record Values::find(RevisionPair revision) const {
   return found == records_.end() ? Record() : found->second.record;
 }
 
+const Bytes& Values::share(Record record) const {
+  ASSERT(!record.is_missing());
+  return records_.find(record.revision())->second.message;
+}
+
 bool Values::can_drop(Revision revision) const {
   return cached_bytes_ > 0 && records_.lower_bound(watermark_)->first.main <= revision;
 }

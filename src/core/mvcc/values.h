@@ -43,6 +43,13 @@ class Values {
   /// None unless the store has a large record with this revision.
   Record find(RevisionPair revision) const;
 
+  /// Whether the record's message is so long that sharing it costs less than a copy.
+  bool is_worth_sharing(Record record) const {
+    return record.is_large() && record.size() / 8 > residence_.small_value_bytes;
+  }
+  /// Requires: the record is large, and not missing.
+  const Bytes& share(Record record) const;
+
   /// These count whole messages.
   std::uint64_t cached_bytes() const { return cached_bytes_; }
   std::uint64_t lent_bytes() const { return lent_bytes_; }

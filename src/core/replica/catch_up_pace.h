@@ -1,7 +1,7 @@
-// Lets a follower catch up no faster than its engine writes. Until its checkpoint is durable, a value is in memory four
-// times: in the log, in the store, in the checkpoint's rows and in the engine's pages. So while too many changes wait,
-// the follower delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks
-// committed entries, which shows that the others form a majority without it.
+// Lets a follower catch up no faster than its engine writes. Until its checkpoint is durable, a large value is in
+// memory three times: in the log, in the store and in the engine's pages. So while too many changes wait, the follower
+// delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks committed
+// entries, which shows that the others form a majority without it.
 #ifndef METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 #define METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 

@@ -189,7 +189,8 @@ struct Driver {
 
   /// Stores the checkpoint that is under way, as the engine does.
   LogIndex write_checkpoint() {
-    RowReader reader(checkpoint->rows.view());
+    const Bytes whole = whole_rows(*checkpoint);
+    RowReader reader(whole.view());
     while (const auto row = reader.next()) {
       const std::pair key(row->table, std::string(row->key));
       if (row->value.has_value()) {

@@ -57,7 +57,7 @@ std::string describe(const Effects& effects) {
   }
   if (effects.checkpoint.has_value()) {
     lines += "checkpoint up to entry " + std::to_string(effects.checkpoint->applied_index.value()) + ", " +
-             std::to_string(effects.checkpoint->rows.size()) + " bytes\n";
+             std::to_string(effects.checkpoint->size_bytes()) + " bytes\n";
   }
   for (const ImageStep& step : effects.image_steps) lines += describe(step) + "\n";
   for (const BackupStep& step : effects.backup_steps) lines += describe(step) + "\n";

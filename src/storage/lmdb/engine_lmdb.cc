@@ -93,14 +93,14 @@ class EngineLmdb final : public port::Engine {
 
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
-    const StorageResult<std::size_t> written = write(checkpoint.rows.view(), UINT64_MAX);
+    const StorageResult<std::size_t> written = write(checkpoint.rows.view(), checkpoint.messages, UINT64_MAX);
     if (!written) return written.error();
-    repeat_in_copy(checkpoint.rows.view());
+    if (copy_ != nullptr) repeat_in_copy(whole_rows(checkpoint).view());
     return Done{};
   }
 
   StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
-    StorageResult<std::size_t> written = write(erases, bytes);
+    StorageResult<std::size_t> written = write(erases, {}, bytes);
     if (written) repeat_in_copy(erases.substr(0, written.value()));
     return written;
   }
@@ -277,14 +277,14 @@ class EngineLmdb final : public port::Engine {
   }
 
   /// One transaction. Returns the size of the rows that it has written.
-  StorageResult<std::size_t> write(BytesView rows, std::uint64_t erased_bytes_max) {
+  StorageResult<std::size_t> write(BytesView rows, std::span<const Bytes> messages, std::uint64_t erased_bytes_max) {
     const StorageResult<Opened> opened = open();
     if (!opened) return opened.error();
     if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
     std::size_t left_bytes = 0;
     const auto attempt = [&] {
       Writer writer(opened.value(), summary_);
-      const int code = writer.write(rows, erased_bytes_max);
+      const int code = writer.write(rows, messages, erased_bytes_max);
       if (code == 0) summary_ = writer.summary();
       left_bytes = writer.left_bytes();
       return code;

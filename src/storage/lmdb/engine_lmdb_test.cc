@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
+#include "core/mvcc/store.h"
 #include "storage/posix/files_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 #include "storage/schema.h"
@@ -83,6 +84,32 @@ std::string record_key(std::uint64_t main) {
 }
 
 }  // namespace
+
+TEST_CASE("a checkpoint shares large values with the store, and the engine stores them like whole rows") {
+  mvcc::Store store;
+  std::vector<mvcc::Record> records;
+  RowWriter whole;
+  for (const std::size_t key_bytes : {3, 5'000}) {
+    mvcc::Transaction transaction(store);
+    for (const std::size_t bytes : {1, 1'024, 1'025, 500, 12'000}) {
+      const LeaseId lease(static_cast<std::int64_t>(bytes % 2));
+      records.push_back(transaction.put(std::string(key_bytes, 'k'), std::string(bytes, 'v'), lease).record);
+      put_record(whole, records.back());
+    }
+    transaction.commit();
+  }
+  const Checkpoint shared = join_rows({}, records, store.values(), {});
+  const Checkpoint copied{{}, whole.take()};
+  REQUIRE(shared.messages.size() == 4);
+  CHECK((shared.messages.back().data() == records.back().encoded().data()));
+  CHECK((whole_rows(shared) == copied.rows));
+  Rig one;
+  Rig other;
+  REQUIRE(one.opened()->write(shared).ok());
+  REQUIRE(other.opened()->write(copied).ok());
+  CHECK((contents_of(*one.opened()) == contents_of(*other.opened())));
+  CHECK((one.bytes() == other.bytes()));
+}
 
 TEST_CASE("rows of any length are read back in key order after opening again") {
   Rig rig;

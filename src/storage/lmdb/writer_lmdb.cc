@@ -5,12 +5,13 @@
 
 namespace metastore::storage {
 
-int Writer::write(BytesView rows, std::uint64_t erased_bytes_max) {
+int Writer::write(BytesView rows, std::span<const Bytes> messages, std::uint64_t erased_bytes_max) {
   if (const int code = transaction_.begin(environment_, 0); code != 0) return code;
   RowReader reader(rows);
   while (const std::optional<Row> row = erased_bytes_ < erased_bytes_max ? reader.next() : std::nullopt) {
     ASSERT(!row->key.empty() && row->key.size() <= row_key_bytes_max);
-    const int code = row->value ? put(row->table, row->key, *row->value) : erase(row->table, row->key);
+    const int code =
+        row->value ? put(row->table, row->key, *row->value, take_message(*row, messages)) : erase(row->table, row->key);
     if (code != 0) return code;
   }
   left_bytes_ = reader.rest().size();
@@ -46,21 +47,22 @@ int Writer::find_last(MDB_dbi table, Last& last) {
   return 0;
 }
 
-int Writer::put(Table table, BytesView key, BytesView value) {
+int Writer::put(Table table, BytesView key, BytesView value, BytesView message) {
   Last& last = last_[static_cast<std::size_t>(table)];
   if (const int code = find_last(handles_.of(table), last); code != 0) return code;
   if (key <= last.key) {
     if (const int code = erase(table, key); code != 0) return code;
   }
-  const std::string outline = table == Table::records ? outline_row(key, value) : std::string();
+  std::string made = table == Table::records && message.empty() ? outline_row(key, value) : std::string();
+  if (!made.empty()) message = std::exchange(value, made).substr(1);
   // With a very long key, the outline does not fit a head.
-  const bool is_outlined = !outline.empty() && part_count(outline.size()) == 0;
-  const BytesView head = is_outlined ? outline : value;
+  const bool is_outlined = !message.empty() && part_count(value.size()) == 0;
+  if (!message.empty() && !is_outlined) value = made.assign(1, '\0').append(message);
   char* out = nullptr;
-  if (const int code = reserve(handles_.of(table), last, key, head_size(head.size()), out); code != 0) return code;
-  summary_.add(write_head(table, key, head, out, is_outlined));
+  if (const int code = reserve(handles_.of(table), last, key, head_size(value.size()), out); code != 0) return code;
+  summary_.add(write_head(table, key, value, out, is_outlined));
   summary_.has_outlines = summary_.has_outlines || is_outlined;
-  return is_outlined ? put_pieces(key, value.substr(1)) : put_parts(table, key, value);
+  return is_outlined ? put_pieces(key, message) : put_parts(table, key, value);
 }
 
 int Writer::put_parts(Table table, BytesView key, BytesView value) {

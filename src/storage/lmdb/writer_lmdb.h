@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include "storage/lmdb/environment_lmdb.h"
@@ -18,8 +19,8 @@ class Writer {
   Writer(const Opened& opened, const Summary& summary)
       : environment_(*opened.environment), handles_(opened.handles), summary_(summary) {}
 
-  /// Writes and commits the rows, but none after it has erased `erased_bytes_max`.
-  int write(BytesView rows, std::uint64_t erased_bytes_max = UINT64_MAX);
+  /// Writes and commits the rows, but none after it has erased `erased_bytes_max`. See Checkpoint::messages.
+  int write(BytesView rows, std::span<const Bytes> messages = {}, std::uint64_t erased_bytes_max = UINT64_MAX);
 
   const Summary& summary() const { return summary_; }
   /// The size of the rows that it has left out.
@@ -35,7 +36,8 @@ class Writer {
   /// Reserves an item of `size` bytes under `key`. If `key` is larger than `last`, it must be new.
   int reserve(MDB_dbi table, Last& last, BytesView key, std::size_t size, char*& out);
   int find_last(MDB_dbi table, Last& last);
-  int put(Table table, BytesView key, BytesView value);
+  /// `value` is an outline unless `message` is empty.
+  int put(Table table, BytesView key, BytesView value, BytesView message);
   int put_parts(Table table, BytesView key, BytesView value);
   int put_pieces(BytesView key, BytesView message);
   int erase(Table table, BytesView key);

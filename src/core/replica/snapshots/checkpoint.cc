@@ -7,6 +7,12 @@
 
 namespace metastore {
 
+std::uint64_t Checkpoint::size_bytes() const {
+  std::uint64_t size = rows.size();
+  for (const Bytes& message : messages) size += message.size();
+  return size;
+}
+
 std::size_t row_size(BytesView key, std::size_t value_size) {
   return 2 + varint_size(key.size()) + key.size() + varint_size(value_size) + value_size;
 }

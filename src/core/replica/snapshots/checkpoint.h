@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
@@ -37,7 +38,12 @@ struct Checkpoint {
   /// So many bytes at the end of the rows erase records that a compaction has freed. With Config::erases_wait, the host
   /// may move them into later checkpoints, in their order.
   std::uint64_t erases_bytes = 0;
+  /// The row of a large record may be its outline (state_rows.h). These are the messages of those rows, in their order.
+  std::vector<Bytes> messages = {};
+
+  std::uint64_t size_bytes() const;
   bool operator==(const Checkpoint&) const = default;
+  // The outlines have the hashes of the messages.
   METASTORE_FIELDS(applied_index, rows, erases_bytes);
 };
 

@@ -75,8 +75,11 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
     kept_erases_.pop_front();
   }
   const Bytes others = rows_.take();
-  return {emitted_, join_rows(others.view().substr(0, before_records), records, others.view().substr(before_records)),
-          others.size() - before_erases};
+  Checkpoint checkpoint = join_rows(others.view().substr(0, before_records), records, applier.store().values(),
+                                    others.view().substr(before_records));
+  checkpoint.applied_index = emitted_;
+  checkpoint.erases_bytes = others.size() - before_erases;
+  return checkpoint;
 }
 
 }  // namespace metastore

@@ -42,6 +42,14 @@ void put_role(RowWriter& rows, const std::string& name, const auth::Role* role) 
   role == nullptr ? rows.erase(Table::state, key) : rows.put(Table::state, key, kv::encode_role(name, *role).view());
 }
 
+std::string begin_outline(const mvcc::Digest& digest) {
+  std::string row(1, outline_mark);
+  Encoder out(row);
+  out.u64(digest.hash);
+  out.u64(digest.size);
+  return row;
+}
+
 }  // namespace
 
 void put_applied(RowWriter& rows, const raft::Mark& applied) {
@@ -75,20 +83,55 @@ void put_record(RowWriter& rows, mvcc::Record record, BytesView message) {
   rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, message);
 }
 
-Bytes join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after) {
+Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, const mvcc::Values& values,
+                     BytesView after) {
+  Checkpoint checkpoint;
+  const auto is_outlined = [](mvcc::Record record) {
+    return record.is_large() && record.value().size() > mvcc::small_value_bytes_max;
+  };
+  std::vector<std::string> outlines;
   const NumberKey any_key{mvcc::RevisionPair()};
   std::size_t size = before.size() + after.size();
-  for (const mvcc::Record record : records) size += row_size(any_key.view(), 1 + record.size());
-  return Bytes::build(size, [&](char* out) {
+  for (const mvcc::Record record : records) {
+    std::size_t value_size = 1 + record.size();
+    if (is_outlined(record)) {
+      const auto [head, lease] = record.around_value();
+      value_size = outlines.emplace_back(begin_outline(record.digest())).append(head).append(lease).size();
+      checkpoint.messages.push_back(values.share(record));
+    }
+    size += row_size(any_key.view(), value_size);
+  }
+  checkpoint.rows = Bytes::build(size, [&](char* out) {
     out += before.copy(out, before.size());
+    auto outline = outlines.begin();
     for (const mvcc::Record record : records) {
-      const BytesView message = record.encoded();
-      out = begin_row(out, Table::records, NumberKey(record.revision()).view(), 1 + message.size());
-      *out++ = record.tombstone() ? 1 : 0;
-      out += message.copy(out, message.size());
+      const bool is_whole = !is_outlined(record);
+      const BytesView rest = is_whole ? record.encoded() : *outline++;
+      out = begin_row(out, Table::records, NumberKey(record.revision()).view(), (is_whole ? 1 : 0) + rest.size());
+      if (is_whole) *out++ = record.tombstone() ? 1 : 0;
+      out += rest.copy(out, rest.size());
     }
     after.copy(out, after.size());
   });
+  return checkpoint;
+}
+
+BytesView take_message(const Row& row, std::span<const Bytes>& messages) {
+  if (messages.empty() || row.table != Table::records || !row.value || !row.value->starts_with(outline_mark)) return {};
+  return std::exchange(messages, messages.subspan(1)).front().view();
+}
+
+Bytes whole_rows(const Checkpoint& checkpoint) {
+  std::span<const Bytes> messages = checkpoint.messages;
+  RowWriter rows;
+  for (RowReader reader(checkpoint.rows.view()); const std::optional<Row> row = reader.next();) {
+    if (const BytesView message = take_message(*row, messages); !message.empty()) {
+      rows.put(row->table, row->key, BytesView("\0", 1), message);
+    } else {
+      row->value ? rows.put(row->table, row->key, *row->value) : rows.erase(row->table, row->key);
+    }
+  }
+  return rows.take();
 }
 
 std::string outline_row(BytesView key, BytesView value) {
@@ -99,11 +142,7 @@ std::string outline_row(BytesView key, BytesView value) {
     return {};
   fields.mod.sub = revision->sub;
   fields = mvcc::outline_of(fields, value.substr(1));
-  std::string row(1, outline_mark);
-  Encoder out(row);
-  out.u64(fields.digest.hash);
-  out.u64(fields.digest.size);
-  return row.append(mvcc::encode(fields).view());
+  return begin_outline(fields.digest).append(mvcc::encode(fields).view());
 }
 
 std::optional<Outline> decode_outline(BytesView row) {

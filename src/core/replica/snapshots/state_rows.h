@@ -65,14 +65,21 @@ std::string outline_row(BytesView key, BytesView value);
 /// None if the row is whole.
 std::optional<Outline> decode_outline(BytesView row);
 
+/// A checkpoint with the rows of the records between other rows. It shares the values that outline_row() would leave
+/// out, and copies the others once.
+Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, const mvcc::Values& values,
+                     BytesView after);
+/// Takes the first of a checkpoint's `messages` if `row` is an outline. Otherwise the result is empty.
+BytesView take_message(const Row& row, std::span<const Bytes>& messages);
+/// Its rows without outlines, for an engine that stores none.
+Bytes whole_rows(const Checkpoint& checkpoint);
+
 /// These write one kind of row each.
 void put_applied(RowWriter& rows, const raft::Mark& applied);
 void put_revisions(RowWriter& rows, const mvcc::Store& store);
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
 void put_record(RowWriter& rows, mvcc::Record record);
 void put_record(RowWriter& rows, mvcc::Record record, BytesView message);
-/// The rows of the records between other rows, with one copy of each.
-Bytes join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after);
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds);
 void erase_lease(RowWriter& rows, LeaseId id);
 void put_alarm(RowWriter& rows, const kv::Alarm& alarm);
