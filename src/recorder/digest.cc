@@ -48,7 +48,10 @@ struct Digest {
   void put(const Chunk* chunk) {
     u64(chunk->id.value());
     u64(chunk->message_bytes);
-    if (!chunk->is_of_backup) write_value(*this, chunk->parts);
+    if (chunk->is_of_backup) return;
+    if (chunk->records_hash == 0) return write_value(*this, chunk->parts);
+    u64(chunk->records_hash);
+    for (std::size_t i = 0; i < chunk->parts.size(); i += 2) bytes(chunk->parts[i].view());
   }
   /// Effects that 7a16fd9 lacks count only if there are some, so that its traces still have their digests.
   void put(const std::vector<mvcc::Fetch>* fetches) {

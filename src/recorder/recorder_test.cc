@@ -168,6 +168,16 @@ TEST_CASE("a trace has only the size of a backup's pages, and their digest does 
   CHECK(digest_of(sending(pages.slice(0, 5))) != turns[0].digest);
 }
 
+TEST_CASE("the digest covers the shared records of a list by their hash, and the other parts by their bytes") {
+  const auto digest = [](BytesView head, BytesView end, std::uint64_t hash) {
+    const std::vector parts = {Bytes::copy_of(head), Bytes::copy_of("record"), Bytes::copy_of(end)};
+    return digest_of({.chunks = {{.id = RequestId(1), .parts = parts, .records_hash = hash}}});
+  };
+  CHECK(digest("a", "b", 1) != digest("a", "b", 2));
+  CHECK(digest("a", "b", 1) != digest("c", "b", 1));
+  CHECK(digest("a", "b", 1) != digest("a", "c", 1));
+}
+
 TEST_CASE("the digest covers the size of a reply and the place of each bit, and not the log lines") {
   const auto replying = [](const std::string& bytes) {
     return Effects{.replies = {{RequestId(1), Bytes::copy_of(bytes)}}};

@@ -65,6 +65,12 @@ class Values(unittest.TestCase):
                        check=True, capture_output=True)
         self.holds(self.enterContext(restored), 1, "--rev=101")
 
+    def test_a_list_in_many_parts_is_converted_to_json(self):
+        member = self.enterContext(Server(METASTORE, [TIGHT]))
+        self.fill(member)
+        found = HttpClient(self, member.endpoint).call("kv/range", key=b64("pods/"), range_end=b64("pods0"))["kvs"]
+        self.assertTrue([b64(value_of(key, 2)) for key in KEYS] == [one["value"] for one in found])
+
     def test_a_trace_with_fetches_replays(self):
         member = self.enterContext(Server(METASTORE, [TIGHT]))
         self.fill(member)

@@ -158,7 +158,7 @@ bool Http2Calls::write_to(Rope& out, std::uint64_t bytes_max) {
   // With room for what surrounds each reply, which is more than a small reply itself, and for a last frame beyond the
   // limit. So the string does not grow again.
   const std::uint64_t around_replies = std::min<std::uint64_t>(2 * waited_bytes, 16'384) + waited_bytes / 64 + 256;
-  out.tail().reserve(std::min(waited_bytes + around_replies, bytes + 32'768));
+  if (waited_bytes > 0) out.tail().reserve(std::min(waited_bytes + around_replies, bytes + 32'768));
   http2_.write_to(out, bytes, events_);
   const bool writes_replies = http2_.waiting_bytes() < waited_bytes;
   handle_events();

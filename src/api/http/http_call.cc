@@ -103,6 +103,13 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
     return;
   }
   if (message_bytes) expected_bytes_ = *message_bytes;
+  // The conversion needs whole fields, but a list has the length of a long record and its bytes in two parts.
+  if (parts.size() > 1 && rpc_.path.starts_with("/etcdserverpb.KV/")) {
+    std::string fields;
+    for (const Bytes& part : parts) fields += part.view();
+    parts = parts.first(1);
+    parts.front() = Bytes::copy_of(fields);
+  }
   for (Bytes& part : parts) {
     if (part.empty() && message_bytes != 0U) continue;
     expected_bytes_ -= part.size();

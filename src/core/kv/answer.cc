@@ -3,6 +3,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -106,7 +107,7 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
   }
   if (portions.empty()) return {};
 
-  Bytes bytes = build_message([&](auto& out) {
+  const auto describe = [&](auto& out, const auto& write_one) {
     const auto write_portions = [&] {
       auto record = slice.records.begin();
       for (const Portion& portion : portions) {
@@ -116,16 +117,49 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
           if (item.of != Of::nothing) out.open(static_cast<std::uint32_t>(item.of), item.size_bytes);
         }
         if (portion.has_start) write_start(out, item);
-        out.sized(portion.records_bytes, [&] {
-          const std::uint32_t field = item.of == Of::delete_range ? 3 : 2;
-          for (std::size_t i = 0; i < portion.records; ++i) write_record(out, field, *record++, item.listing->shown());
-        });
+        const std::uint32_t field = item.of == Of::delete_range ? 3 : 2;
+        for (std::size_t i = 0; i < portion.records; ++i) write_one(field, *record++, item.listing->shown());
+        out.sized(portion.records_bytes, [] {});
         if (portion.has_end) write_end(out, item);
       }
     };
     is_stream_ ? out.message(1, write_portions) : write_portions();
+  };
+  const bool is_whole = is_first && is_finished() && !is_stream_;
+  const auto is_shared = [&](mvcc::Record record, Shown shown) {
+    return !is_whole && shown == Shown::all && store.values().is_worth_sharing(record);
+  };
+  Part part;
+  MessageSizer sizer;
+  describe(sizer, [&](std::uint32_t, mvcc::Record record, Shown shown) {
+    if (is_shared(record, shown)) part.shared_bytes += record.size();
   });
-  return {is_stream_ ? bytes.size() : is_first ? message_bytes() : 0, std::move(bytes)};
+  part.message_bytes = is_stream_ ? sizer.size() : is_first ? message_bytes() : 0;
+  const std::size_t copied_bytes = sizer.size() - part.shared_bytes;
+  part.bytes = Bytes::build(copied_bytes, [&](char* begin) {
+    MessageWriter out(begin, sizer.inner());
+    describe(out, [&](std::uint32_t field, mvcc::Record record, Shown shown) {
+      if (!is_shared(record, shown)) return write_record(out, field, record, shown);
+      out.open(field, record.size());
+      part.shared.emplace_back(out.end() - begin, store.values().share(record));
+      part.shared_hash = std::rotl(part.shared_hash, 1) + record.digest().hash;
+    });
+    ASSERT(out.end() == begin + copied_bytes);
+  });
+  return part;
+}
+
+std::vector<Bytes> Answer::Part::pieces() const {
+  std::vector<Bytes> all;
+  all.reserve(2 * shared.size() + 1);
+  std::size_t at = 0;
+  for (const auto& [before, message] : shared) {
+    all.push_back(bytes.slice(at, before - at));
+    all.push_back(message);
+    at = before;
+  }
+  if (at < bytes.size()) all.push_back(bytes.slice(at, bytes.size() - at));
+  return all;
 }
 
 std::vector<mvcc::Record> Answer::ahead(const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes_max) const {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/base/fields.h"
@@ -53,7 +54,15 @@ class Answer {
   struct Part {
     /// The size of the message that begins here; 0 if this part continues the last one.
     std::uint64_t message_bytes = 0;
-    Bytes bytes;  ///< Empty if `keys` was used up before the next record.
+    Bytes bytes;  ///< All but the shared messages. Empty if `keys` was used up before the next record.
+    /// Long messages of the store, each with the size of the `bytes` before it. A unary answer of one part has none.
+    std::vector<std::pair<std::size_t, Bytes>> shared = {};
+    std::uint64_t shared_bytes = 0;
+    std::uint64_t shared_hash = 0;  ///< Made of the hashes that the store has of these messages.
+
+    std::uint64_t size() const { return bytes.size() + shared_bytes; }
+    /// Slices of `bytes` and shared messages in turn.
+    std::vector<Bytes> pieces() const;
   };
   /// The next part, with at most `bytes_max` bytes of records; a larger record is a part of its own.
   /// Requires: measured, and not finished. None of ahead() is missing.

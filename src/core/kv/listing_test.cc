@@ -67,7 +67,7 @@ class ChangingStore {
     return range;
   }
 
-  /// All parts, each with the announced message size.
+  /// All parts, each with the announced message size. Their bytes include the shared messages.
   std::vector<Answer::Part> parts(Answer listing) {
     const auto allowance = [&] { return prng_.chance(1, 4) ? prng_.below(500) : prng_.below(5); };
     for (std::uint64_t keys = allowance(); !listing.measure(store_, keys); keys = allowance()) {
@@ -79,7 +79,11 @@ class ChangingStore {
     while (!listing.is_finished()) {
       std::uint64_t keys = allowance();
       Answer::Part part = listing.read(store_, keys, prng_.below(300));
-      if (!part.bytes.empty()) parts.push_back(std::move(part));
+      std::string joined;
+      for (const Bytes& piece : part.pieces()) joined += piece.view();
+      CHECK(joined.size() == part.size());
+      part.bytes = Bytes::copy_of(joined);
+      if (!joined.empty()) parts.push_back(std::move(part));
       change_between_slices(listing.pinned());
       if (prng_.chance(1, 2)) listing.pause();
     }
@@ -97,12 +101,13 @@ class ChangingStore {
 
  private:
   Prng prng_;
-  Applier applier_;
+  Applier applier_{{.small_value_bytes = 3}};
   mvcc::Store& store_ = applier_.store();
 };
 
 TEST_CASE("the slices of a listing have the same bytes as the range, for every slice size and during writes") {
   std::uint64_t several = 0;
+  std::uint64_t shared = 0;
   for (std::uint64_t seed = 1; seed <= 3'000; ++seed) {
     CAPTURE(seed);
     ChangingStore changing(seed);
@@ -114,11 +119,13 @@ TEST_CASE("the slices of a listing have the same bytes as the range, for every s
     for (std::size_t i = 0; i < parts.size(); ++i) {
       CHECK(parts[i].message_bytes == (i == 0 ? expected.size() : 0));
       bytes += parts[i].bytes.view();
+      shared += parts[i].shared.size();
     }
     CHECK(bytes == expected);
     several += parts.size() > 2 ? 1 : 0;
   }
   CHECK(several > 500);
+  CHECK(shared > 500);
 }
 
 TEST_CASE("a stream's messages together are the unary answer, and only the last one has a header") {

@@ -362,7 +362,7 @@ class Member {
       std::uint64_t keys = prng_.below(4);
       const Answer::Part part = answer.read(store(), keys, prng_.below(50));
       CHECK(part.message_bytes == (bytes.empty() && !part.bytes.empty() ? answer.message_bytes() : 0));
-      bytes += part.bytes.view();
+      for (const Bytes& piece : part.pieces()) bytes += piece.view();
     }
     CHECK(bytes.size() == answer.message_bytes());
     return Bytes::copy_of(bytes);

@@ -38,8 +38,10 @@ struct Chunk {
   std::uint64_t message_bytes = 0;
   std::vector<Bytes> parts;   ///< To be sent in this order. Streams share the bytes of events and records.
   bool is_of_backup = false;  ///< A trace has only the size of a backup's pages.
+  /// Unless it is 0, every second part is a record of the store, and a trace's digest takes this in their place.
+  std::uint64_t records_hash = 0;
   bool operator==(const Chunk&) const = default;
-  // No decision depends on is_of_backup.
+  // No decision depends on is_of_backup and records_hash.
   METASTORE_FIELDS(id, message_bytes, parts);
 };
 

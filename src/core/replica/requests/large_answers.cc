@@ -135,7 +135,7 @@ bool LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
       part = answer.read(store, left, bytes);
   }
   keys_left_ -= given - left;
-  bytes_left_ -= std::min<std::uint64_t>(bytes_left_, part.bytes.size());
+  bytes_left_ -= std::min<std::uint64_t>(bytes_left_, part.size());
   if (!part.bytes.empty()) {
     const bool is_finished = answer.is_finished();
     send(found, std::move(part), effects);
@@ -165,10 +165,10 @@ void LargeAnswers::send(Found found, kv::Answer::Part part, Effects& effects) {
   }
   if (is_timed(sending)) deadlines_.erase({sending.asker.timeout_at, id});
   sending.has_begun = true;
-  sending.undrained_bytes += part.bytes.size();
-  undrained_bytes_ += part.bytes.size();
-  Chunk& chunk = effects.chunks.emplace_back(Chunk{id, part.message_bytes, {}});
-  chunk.parts.push_back(std::move(part.bytes));
+  sending.undrained_bytes += part.size();
+  undrained_bytes_ += part.size();
+  effects.chunks.push_back(
+      {.id = id, .message_bytes = part.message_bytes, .parts = part.pieces(), .records_hash = part.shared_hash});
   if (is_finished) end(found, std::nullopt, effects);
 }
 
