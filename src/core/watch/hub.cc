@@ -11,7 +11,7 @@ namespace {
 constexpr std::int64_t no_watch = -1;
 /// The number of empty batches kept for reuse. It is limited so that a burst leaves little memory behind.
 constexpr std::size_t spare_batches_max = 1024;
-constexpr std::size_t spare_batch_events = 64;
+constexpr std::size_t spare_batch_events = 256;
 constexpr std::string_view required_revision_compacted = "etcdserver: mvcc: required revision has been compacted";
 constexpr std::string_view range_is_empty = "mvcc: watcher range is empty";
 constexpr std::string_view too_many_watchers =
@@ -241,14 +241,16 @@ Revision Hub::cut_slice(const mvcc::Store& store, Revision begin) {
 
 void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState state) {
   const Revision revision = record.mod_revision();
-  Bytes plain;
-  Bytes with_previous;
+  std::optional<std::uint32_t> plain;
+  std::optional<std::uint32_t> with_previous;
   index_.visit(record.key(), [&](Watcher& watcher) {
     if (watcher.state != state || !watcher.wants(record, revision)) return;
-    Bytes& event = watcher.prev_kv ? with_previous : plain;
-    if (event.empty()) {
-      event = encode_event(record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision()));
-      collected_bytes_ += event.size();
+    std::optional<std::uint32_t>& event = watcher.prev_kv ? with_previous : plain;
+    if (!event.has_value()) {
+      event = static_cast<std::uint32_t>(collected_.size());
+      collected_.push_back(
+          encode_event(record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())));
+      collected_bytes_ += collected_.back().size();
     }
     if (watcher.batch.empty()) {
       touched_.push_back(&watcher);
@@ -258,7 +260,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState stat
       }
       if (watcher.state == WatcherState::live) watcher.next = revision;
     }
-    watcher.batch.push_back(event);
+    watcher.batch.push_back(*event);
   });
 }
 
@@ -279,6 +281,8 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
   if (!is_behind() && !lagging_survey_.has_value()) catch_up(store, header, out);
   if (!is_paused_) send_outboxes(store, out);
   if (!is_behind()) send_progress(store, header, now, out);
+  ASSERT(touched_.empty());
+  collected_.clear();
   collected_bytes_ = 0;
   joined_events_.clear();
   joined_ = Bytes();
@@ -304,24 +308,26 @@ void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header,
                      std::vector<Response>& out) {
   if (watcher.batch.empty()) return;
   watcher.sent_in_interval = true;
-  std::vector<Bytes> events = std::exchange(watcher.batch, {});
+  Batch events = std::exchange(watcher.batch, {});
   Head head{.watch_id = watcher.id};
   if (watcher.fragment) {
     std::size_t begin = 0;
     std::uint64_t size = 0;
     for (std::size_t i = 0; i < events.size(); ++i) {
-      if (i > begin && size + events[i].size() >= fragment_bytes_max(watcher)) {
+      if (i > begin && size + collected_[events[i]].size() >= fragment_bytes_max(watcher)) {
         head.fragment = true;
         send(stream, header, current, head, {events.begin() + begin, events.begin() + i}, out);
         begin = i;
         size = 0;
       }
-      size += events[i].size();
+      size += collected_[events[i]].size();
     }
     head.fragment = false;
     events.erase(events.begin(), events.begin() + begin);
   }
-  send(stream, header, current, head, std::move(events), out);
+  send(stream, header, current, head, events, out);
+  events.clear();
+  if (spare_.size() < spare_batches_max && events.capacity() <= spare_batch_events) spare_.push_back(std::move(events));
 }
 
 std::uint64_t Hub::fragment_bytes_max(const Watcher& watcher) const {
@@ -385,35 +391,35 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
   }
 }
 
-void Hub::send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, std::vector<Bytes> events,
+void Hub::send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, Events events,
                std::vector<Response>& out) {
   if (stream.has_outbox) {
     ASSERT(events.empty());
     return outboxes_.add(stream.id, encode(header, revision, head));
   }
   events_sent_ += events.size();
-  Response response{stream.id, 0, join(encode(header, revision, head), std::move(events))};
+  Response response{stream.id, 0, join(encode(header, revision, head), events)};
   response.message_bytes = response.size_bytes();
   stream.credit -= static_cast<std::int64_t>(response.message_bytes);
   out.push_back(std::move(response));
 }
 
-std::vector<Bytes> Hub::join(Bytes head, std::vector<Bytes> events) {
-  std::uint64_t size = 0;
-  for (const Bytes& event : events) size += event.size();
-  if (events.size() < 2 || size > limits_.watch_response_bytes) {
-    events.insert(events.begin(), std::move(head));
-    return events;
-  }
-  const auto is_same = [](const Bytes& a, const Bytes& b) { return a.data() == b.data(); };
-  if (!std::equal(events.begin(), events.end(), joined_events_.begin(), joined_events_.end(), is_same)) {
+std::vector<Bytes> Hub::join(Bytes head, Events events) {
+  if (events.size() < 2 || !std::ranges::equal(events, joined_events_)) {
+    std::uint64_t size = 0;
+    for (const std::uint32_t event : events) size += collected_[event].size();
+    if (events.size() < 2 || size > limits_.watch_response_bytes) {
+      std::vector<Bytes> parts;
+      parts.reserve(1 + events.size());
+      parts.push_back(std::move(head));
+      for (const std::uint32_t event : events) parts.push_back(collected_[event]);
+      return parts;
+    }
     joined_ = Bytes::build(size, [&](char* out) {
-      for (const Bytes& event : events) out += event.view().copy(out, event.size());
+      for (const std::uint32_t event : events) out += collected_[event].view().copy(out, collected_[event].size());
     });
-    std::swap(joined_events_, events);
+    joined_events_.assign(events.begin(), events.end());
   }
-  events.clear();
-  if (spare_.size() < spare_batches_max && events.capacity() <= spare_batch_events) spare_.push_back(std::move(events));
   return {std::move(head), joined_};
 }
 

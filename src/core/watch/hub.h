@@ -27,6 +27,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -127,6 +128,7 @@ class Hub {
   void check_invariants() const;
 
  private:
+  using Events = std::span<const Batch::value_type>;
   struct Stream {
     RequestId id;
     std::int64_t credit = 0;
@@ -160,7 +162,7 @@ class Hub {
                   std::vector<Response>& out);
   void catch_up(const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out);
   void send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out);
-  void send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, std::vector<Bytes> events,
+  void send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, Events events,
             std::vector<Response>& out);
 
   bool is_free(const Stream& stream) const { return stream.credit > 0 && !stream.has_outbox && !is_paused_; }
@@ -200,7 +202,7 @@ class Hub {
 
   /// Returns the head, then the events. Small events are joined into one block. The next watcher shares that block if
   /// it gets the same events.
-  std::vector<Bytes> join(Bytes head, std::vector<Bytes> events);
+  std::vector<Bytes> join(Bytes head, Events events);
 
   void become_lagging(Watcher& watcher);
   void become_blocked(Stream& stream, Watcher& watcher);
@@ -214,10 +216,11 @@ class Hub {
   absl::btree_map<RequestId, Stream> streams_;
   RangeIndex index_;
   absl::btree_map<std::pair<Revision, std::uint64_t>, Watcher*> lagging_;  ///< By (next, sequence).
-  std::vector<Bytes> joined_events_;                                       ///< The events that were joined last.
+  std::vector<Bytes> collected_;                                           ///< The events of all batches.
+  Batch joined_events_;                                                    ///< The events that were joined last.
   Bytes joined_;                                                           ///< The block made of joined_events_.
   /// Empty batches whose memory is reused.
-  std::vector<std::vector<Bytes>> spare_;
+  std::vector<Batch> spare_;
   std::vector<Watcher*> touched_;    ///< Watchers whose batches are not empty.
   std::vector<Watcher*> compacted_;  ///< Watchers whose cancellation is not sent yet.
   std::vector<RequestId> progress_asked_;
@@ -237,7 +240,7 @@ class Hub {
   bool is_paused_ = false;
   bool awaits_values_ = false;  ///< For live watchers.
   // Rebuilt: index_, lagging_. Of no use between turns: joined_events_, joined_, touched_, compacted_, spare_, slice_,
-  // collected_bytes_.
+  // collected_, collected_bytes_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
                    watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_,
                    is_paused_, awaits_values_);

@@ -18,6 +18,9 @@ namespace metastore::watch {
 
 enum class WatcherState : std::uint8_t { live, lagging, blocked, surveyed };
 
+/// Events, by their places among those that the hub has encoded in this turn.
+using Batch = std::vector<std::uint32_t>;
+
 struct Watcher {
   RequestId stream;
   std::int64_t id = 0;
@@ -35,7 +38,7 @@ struct Watcher {
   /// All earlier events were sent or not wanted. While the watcher is live and has a batch, `next` is the batch's first
   /// revision.
   Revision next;
-  std::vector<Bytes> batch;
+  Batch batch;
   std::size_t surveyed_as = 0;    ///< Its place in the survey under way, counted from 1. 0: none.
   bool is_compacted = false;      ///< It can no longer get all its events; its cancellation is due.
   bool sent_in_interval = false;  ///< It needs no progress notification in this interval.
@@ -43,7 +46,7 @@ struct Watcher {
   mvcc::KeyRange range() const { return {key, range_end}; }
   /// Requires: `record` is in its range, and of this revision.
   bool wants(mvcc::Record record, Revision revision) const {
-    return !is_compacted && next <= revision && !(record.tombstone() ? no_delete : no_put);
+    return !is_compacted && next <= revision && !(no_put && !record.tombstone()) && !(no_delete && record.tombstone());
   }
   /// The approximate memory use. The index also stores the range, and stores the end up to twice.
   std::uint64_t held_bytes() const { return 256 + 2 * key.size() + 3 * range_end.size(); }
