@@ -127,7 +127,7 @@ class Tls(unittest.TestCase):
         with self.assertRaises(ssl.SSLError):
             self.connect(member, old)
         with self.connect(member) as connection:
-            self.assertEqual("TLSv1.3", connection.version())
+            self.assertEqual(("TLS_AES_128_GCM_SHA256", "TLSv1.3"), connection.cipher()[:2])
 
     def test_a_member_makes_its_own_certificate(self):
         port, = free_ports(1)

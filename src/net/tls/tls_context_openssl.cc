@@ -16,7 +16,9 @@ namespace metastore::net {
 namespace {
 
 /// Go's default for TLS 1.2. All have forward secrecy.
-constexpr const char* default_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1";
+constexpr const char* default_ciphers = "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1";
+/// In Go's order. OpenSSL would prefer AES-256, which has 14 rounds instead of 10.
+constexpr const char* tls13_ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 /// ALPN's identifiers, each behind its length. HTTP/2 comes first, because some gRPC clients offer both.
 constexpr std::string_view protocols = "\x02h2\x08http/1.1";
 
@@ -112,6 +114,7 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* size, const 
 SSL_CTX* new_context(const SSL_METHOD* method) {
   SSL_CTX* context = SSL_CTX_new(method);
   ASSERT(context != nullptr);
+  ASSERT(SSL_CTX_set_ciphersuites(context, tls13_ciphers) == 1);
   // A resumed session would not check certificates again.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
