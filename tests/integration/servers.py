@@ -85,8 +85,9 @@ class Server:
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD_", "ETCDCTL_"))}
         environment.update(self.environment)
         with open(self.log_path, "ab") as log:
+            # In a session of its own, Linux's autogroups would cancel its nice value and its scheduling policy.
             self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            env=environment, cwd=self.directory, start_new_session=True)
+                                            env=environment, cwd=self.directory, process_group=0)
         if wait:
             self.wait_ready()
         return self
