@@ -4,7 +4,7 @@ the median of the rounds. Prints a table and writes it as JSON. Where one member
 (floor_server.cc) takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | apiserver | store | recovery | growth | recorder]
-                [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--json=PATH]
+                [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
 the number of puts, and the kernel wrote at least the puts' bytes to disk for this server. Before anything is measured,
@@ -143,8 +143,8 @@ class Bench:
             time.sleep(0.1)
         self.sync_times.append(took)
 
-    def server(self, side, **more):
-        directory = tempfile.mkdtemp(prefix=side + "-", dir=self.scratch)
+    def server(self, side, parent=None, **more):
+        directory = tempfile.mkdtemp(prefix=side + "-", dir=parent or self.scratch)
         if side == FLOOR:
             return FloorServer(os.path.join(os.path.dirname(self.load_client), "floor_server"), directory=directory,
                                **more)

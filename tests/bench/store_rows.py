@@ -5,8 +5,8 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import subprocess
+import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -58,6 +58,9 @@ class StoreRows:
                       "rate": FIXED_RATE, **({"nodes": 50, "types": 4, "list_ms": 200} if settings.smoke else {})}
         self.seconds = 0.5 if settings.smoke else 20
         self.figures: dict[str, float | str] = {}
+        self.peer_disk: str | None = settings.values.get("peer-disk")
+        # The files of all members stay until a product's last step, because removing them would disturb the load.
+        self.directories = contextlib.ExitStack()
 
     def run(self) -> None:
         found = {side: self.measure(side) for side in self.bench.binaries}
@@ -73,7 +76,7 @@ class StoreRows:
 
     def measure(self, side: str) -> dict[str, float | str]:
         self.figures = {}
-        with self.member(side, "m1") as member:
+        with self.directories, self.member(side, "m1") as member:
             member.start()
             with AnonymousPeak(member) as peak:
                 for name, step in (("writing the store", self.fill), ("the load alone", self.run_alone),
@@ -90,19 +93,20 @@ class StoreRows:
         return self.figures
 
     @contextlib.contextmanager
-    def member(self, side: str, name: str) -> Iterator[Server]:
+    def member(self, side: str, name: str, disk: str | None = None) -> Iterator[Server]:
         flags = [f"--quota-backend-bytes={4 * self.bytes + 2**30}"]
         if side == self.bench.sides[0]:
             flags.append(f"--value-cache-bytes={min(self.bytes // CACHE_SHARE, 512 << 20)}")
-        with memory_cap(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN)) as wrapper:
+        parent = self.directories.enter_context(tempfile.TemporaryDirectory(dir=disk or self.bench.scratch))
+        # Another disk may be in memory, and its files would count against the cap.
+        with memory_cap(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN) + (2 * self.bytes if disk else 0)) as wrapper:
             if not wrapper and name == "m1":
                 print(f"  {side}: no cgroup caps the page cache", flush=True)
-            member = self.bench.server(side, arguments=flags, name=name, wrapper=wrapper)
+            member = self.bench.server(side, parent, arguments=flags, name=name, wrapper=wrapper)
             try:
                 yield member
             finally:
                 member.kill()
-                shutil.rmtree(member.directory, ignore_errors=True)
 
     def load(self, member: Server, phase: str, **numbers: int) -> subprocess.Popen[str]:
         words = [f"{name}={number}" for name, number in {**self.sizes, **numbers}.items()]
@@ -185,7 +189,7 @@ class StoreRows:
                 raise Failed("the backup is too short")
 
     def join(self, side: str, member: Server) -> None:
-        with self.member(side, "m2") as learner:
+        with self.member(side, "m2", self.peer_disk) as learner:
             added = self.control(member, "member", "add", learner.name, "--learner", f"--peer-urls={learner.peer_url}",
                                  "-w", "json")
             learner.initial_cluster += "," + member.initial_cluster
@@ -198,9 +202,6 @@ class StoreRows:
                     time.sleep(0.2)
                 self.figures["anonymous memory of the joining member, the most"] = peak.most / 2**20
             self.control(member, "member", "remove", f"{json.loads(added)['member']['ID']:x}")
-            # Removing its files would disturb the load.
-            learner.kill()
-            shutil.move(learner.directory, member.directory)
 
     def has_reached(self, learner: Server, revision: int) -> bool:
         assert learner.process
