@@ -70,7 +70,7 @@ const raft::Mark mark_of_all_kinds{
 
 TEST_CASE("the checksum by instruction and by table is the same for every length, alignment and start value") {
   Prng prng(1, "crc32c");
-  std::string bytes(300, 0);
+  std::string bytes(2'000, 0);
   for (char& byte : bytes) byte = static_cast<char>(prng.below(256));
   for (std::size_t begin = 0; begin < 9; ++begin) {
     for (std::size_t size = 0; begin + size <= bytes.size(); ++size) {

@@ -36,15 +36,50 @@ std::uint32_t little_endian_word(const char* bytes) {
 }
 
 #if defined(__x86_64__)
+/// The instruction takes three cycles, but one can begin in each cycle. So three lanes of this size run side by side.
+constexpr std::size_t lane_bytes = 256;
+
+/// Moves a checksum past a lane of zeros. That is linear, so each of its bytes has a table.
+class LaneShift {
+ public:
+  constexpr LaneShift() {
+    for (std::size_t bit = 0; bit < 32; ++bit) {
+      std::uint32_t crc = 1U << bit;
+      for (std::size_t i = 0; i < lane_bytes; ++i) crc = (crc >> 8) ^ tables[0][crc & 0xff];
+      for (std::size_t byte = 0; byte < 256; ++byte) shifted_[bit / 8][byte] ^= (byte >> bit % 8 & 1) != 0 ? crc : 0;
+    }
+  }
+  std::uint64_t operator()(std::uint64_t crc) const {
+    return shifted_[0][crc & 0xff] ^ shifted_[1][crc >> 8 & 0xff] ^ shifted_[2][crc >> 16 & 0xff] ^
+           shifted_[3][crc >> 24];
+  }
+
+ private:
+  std::array<std::array<std::uint32_t, 256>, 4> shifted_{};
+};
+constexpr LaneShift past_lane;
+
+__attribute__((target("sse4.2"))) std::uint64_t add_word(std::uint64_t crc, const char* at) {
+  std::uint64_t word;
+  std::memcpy(&word, at, sizeof word);
+  return __builtin_ia32_crc32di(crc, word);
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t extend_by_instruction(std::uint32_t crc, BytesView bytes) {
   std::uint64_t wide = ~crc;
   const char* at = bytes.data();
   std::size_t left = bytes.size();
-  for (; left >= 8; left -= 8, at += 8) {
-    std::uint64_t word;
-    std::memcpy(&word, at, sizeof word);
-    wide = __builtin_ia32_crc32di(wide, word);
+  for (; left >= 3 * lane_bytes; left -= 3 * lane_bytes, at += 3 * lane_bytes) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (std::size_t i = 0; i < lane_bytes; i += 8) {
+      wide = add_word(wide, at + i);
+      second = add_word(second, at + lane_bytes + i);
+      third = add_word(third, at + 2 * lane_bytes + i);
+    }
+    wide = past_lane(past_lane(wide) ^ second) ^ third;
   }
+  for (; left >= 8; left -= 8, at += 8) wide = add_word(wide, at);
   auto narrow = static_cast<std::uint32_t>(wide);
   for (; left > 0; --left, ++at) narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
   return ~narrow;
