@@ -28,7 +28,8 @@ api_lib = static_library('api', schema_tables,
   'http/http2_session.cc', 'http/http2_session_grpc.cc', 'http/http2_session_http.cc',
   'http/http2_session_room.cc', 'http/http_access.cc',
   'http/http_call.cc', 'http/http_exchange.cc', 'http/http_message.cc', 'http/request_head.cc', 'http/web_socket.cc',
-  'http2/frame_parser.cc', 'http2/hpack.cc', 'http2/transport.cc', 'http2/transport_input.cc',
+  'http2/frame_parser.cc', 'http2/header_decoder.cc', 'http2/header_encoder.cc', 'http2/huffman.cc',
+  'http2/transport.cc', 'http2/transport_input.cc',
   'json/json_gateway.cc', 'json/json_reader.cc', 'json/json_scanner.cc', 'json/json_writer.cc', 'keys/key_call.cc',
   'keys/key_request.cc', 'locks/lock_recipes.cc', 'locks/lock_service.cc', 'console/console.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep],
@@ -42,6 +43,6 @@ if part == 'all' or part == 'checked'
     'health_test.cc', 'grpc/grpc_test.cc', 'grpc/http2_client_test.cc', 'http/hostile_bytes_test.cc',
     'http/http1_session_test.cc', 'http/http2_exchanges_test.cc', 'http/http2_limits_test.cc',
     'http/http2_session_test.cc', 'http/http_call_test.cc', 'locks/lock_service_test.cc',
-    'accounting/ledger_test.cc', 'http2/transport_test.cc',
+    'accounting/ledger_test.cc', 'http2/header_decoder_test.cc', 'http2/transport_test.cc',
     dependencies: [api_dep, doctest_dep], link_with: api_testing_lib), suite: 'unit', timeout: 120)
 endif

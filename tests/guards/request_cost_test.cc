@@ -347,9 +347,9 @@ std::pair<Cost, BurstCost> cost_of(Guarded& guarded, Ask ask) {
 TEST_CASE("a put costs few allocations and one log frame, and shares its sync and its socket write") {
   Guarded guarded;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, 256); });
-  CHECK(cost.allocations <= 5.5);
+  CHECK(cost.allocations <= 4.2);
   // With the checkpoint's block, and the buffer in which it was collected.
-  CHECK(cost.allocated_bytes <= 1'700);
+  CHECK(cost.allocated_bytes <= 1'500);
   // A frame of some 290 bytes, and its share of the zeros that are written ahead.
   CHECK(cost.log_bytes <= 600);
   CHECK(cost.socket_bytes <= 50);
@@ -363,9 +363,9 @@ TEST_CASE("a linearizable range costs few allocations and no log write, and shar
   for (int i = 0; i < 1'000; ++i) guarded.put(i, 256);
   guarded.answer();
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.range(i * 7 % 1'000); });
-  CHECK(cost.allocations <= 5);
+  CHECK(cost.allocations <= 3.8);
   // 176 of them are its event, which has room for the largest message between members.
-  CHECK(cost.allocated_bytes <= 2'200);
+  CHECK(cost.allocated_bytes <= 2'000);
   CHECK(cost.log_bytes == 0);
   CHECK(cost.socket_bytes <= 350);
   CHECK(burst.socket_writes == 1);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/http2/hpack.h"
+#include "api/http2/header_encoder.h"
 #include "core/base/assert.h"
 
 namespace metastore::api::http2 {
@@ -35,7 +35,7 @@ void append_block(std::string& out, std::int32_t stream, BytesView block, std::u
 Transport::Transport(const Limits& limits, TransportUser& user)
     : limits_(limits),
       user_(user),
-      hpack_(std::make_unique<Hpack>()),
+      encoder_(std::make_unique<HeaderEncoder>()),
       window_{as_window(limits.connection_window_bytes), first_window_bytes},
       stream_window_bytes_(as_window(limits.stream_window_bytes)) {
   add_control(FrameType::settings, 0, 0,
@@ -161,7 +161,7 @@ void Transport::advance(Stream& stream, bool has_turn, Rope& out) {
   if (state.is_reset) return close(stream);
   if (std::exchange(state.owes_head, false)) {
     --heads_owed_;
-    append_block(out.tail(), state.number, hpack_->encode(std::exchange(stream.head_, {}), Hpack::Part::head),
+    append_block(out.tail(), state.number, encoder_->encode(std::exchange(stream.head_, {}), HeaderEncoder::Part::head),
                  state.ending == Ending::head ? flag::end_stream : 0);
   }
   const bool has_ended = has_turn && write_data(stream, out);
@@ -171,7 +171,8 @@ void Transport::advance(Stream& stream, bool has_turn, Rope& out) {
   if (state.ending == Ending::body && !has_ended)
     append_frame(out.tail(), FrameType::data, flag::end_stream, state.number, {});
   if (state.ending == Ending::trailers)
-    append_block(out.tail(), state.number, hpack_->encode(stream.trailers_, Hpack::Part::trailers), flag::end_stream);
+    append_block(out.tail(), state.number, encoder_->encode(stream.trailers_, HeaderEncoder::Part::trailers),
+                 flag::end_stream);
   // After a complete answer, the client need not send the rest of its request (RFC 9113, 8.1).
   if (state.ending == Ending::reset || !state.has_request_ended) {
     append_frame(out.tail(), FrameType::reset, 0, state.number,

@@ -14,13 +14,14 @@
 
 #include "api/http2/frame.h"
 #include "api/http2/frame_parser.h"
+#include "api/http2/header_decoder.h"
 #include "api/http2/stream.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
 namespace metastore::api::http2 {
 
-class Hpack;
+class HeaderEncoder;
 
 /// The transport calls it only within receive(), write_to() and fail().
 class TransportUser {
@@ -125,7 +126,8 @@ class Transport {
 
   const Limits& limits_;
   TransportUser& user_;
-  const std::unique_ptr<Hpack> hpack_;
+  const std::unique_ptr<HeaderEncoder> encoder_;
+  HeaderDecoder decoder_;
   absl::btree_map<std::int32_t, Stream*> streams_;
   Stream* found_ = nullptr;  ///< The last result of find(), because most calls come in runs.
 

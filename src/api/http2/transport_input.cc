@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/http2/hpack.h"
+#include "api/http2/header_encoder.h"
 #include "api/http2/transport.h"
 
 namespace metastore::api::http2 {
@@ -102,7 +102,7 @@ void Transport::on_header_block(const Piece& piece) {
     return fail({Code::enhance_your_calm, "the headers are too large (--limits=header_bytes_max)"});
   const bool is_last = piece.is_last && frame.has(flag::end_headers);
   // A block that is dropped changes the table of headers too.
-  const bool is_valid = hpack_->decode(piece.content, is_last, [this](std::string_view name, std::string_view value) {
+  const bool is_valid = decoder_.decode(piece.content, is_last, [this](std::string_view name, std::string_view value) {
     if (receiving_ != nullptr && is_head_) user_.on_header(*receiving_, name, value);
   });
   if (!is_valid) return fail({Code::compression_error, "a header block cannot be decoded"});
@@ -156,7 +156,7 @@ void Transport::on_settings() {
 }
 
 void Transport::on_setting(Setting setting, std::uint32_t value) {
-  if (setting == Setting::header_table_size) hpack_->limit_table(value);
+  if (setting == Setting::header_table_size) encoder_->limit_table(value);
   if ((setting == Setting::enable_push && value > 1) ||
       (setting == Setting::max_frame_size && (value < frame_bytes_max || value >= 1 << 24))) {
     fail({Code::protocol_error, "a setting has an invalid value"});

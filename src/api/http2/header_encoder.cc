@@ -1,23 +1,17 @@
-#include "api/http2/hpack.h"
+#include "api/http2/header_encoder.h"
 
 #include <vector>
 
+#include "api/http2/header_decoder.h"
 #include "core/base/assert.h"
 
 namespace metastore::api::http2 {
 
-Hpack::Hpack() {
-  constexpr std::size_t first_table_bytes = 4'096;
-  nghttp2_must(nghttp2_hd_deflate_new(&deflater_, first_table_bytes));
-  nghttp2_must(nghttp2_hd_inflate_new(&inflater_));
-}
+HeaderEncoder::HeaderEncoder() { nghttp2_must(nghttp2_hd_deflate_new(&deflater_, header_table_bytes)); }
 
-Hpack::~Hpack() {
-  nghttp2_hd_deflate_del(deflater_);
-  nghttp2_hd_inflate_del(inflater_);
-}
+HeaderEncoder::~HeaderEncoder() { nghttp2_hd_deflate_del(deflater_); }
 
-BytesView Hpack::encode(const Headers& headers, Part part) {
+BytesView HeaderEncoder::encode(const Headers& headers, Part part) {
   if (!headers.empty()) {
     deflate(headers);
     usual_ = {};
@@ -34,7 +28,7 @@ BytesView Hpack::encode(const Headers& headers, Part part) {
   return block_;
 }
 
-void Hpack::deflate(const Headers& headers) {
+void HeaderEncoder::deflate(const Headers& headers) {
   std::vector<nghttp2_nv> fields;
   fields.reserve(headers.size());
   for (const auto& [name, value] : headers) fields.push_back(header(name, value, NGHTTP2_NV_FLAG_NONE));
@@ -46,7 +40,7 @@ void Hpack::deflate(const Headers& headers) {
   block_.swap(block);
 }
 
-void Hpack::limit_table(std::size_t bytes) {
+void HeaderEncoder::limit_table(std::size_t bytes) {
   nghttp2_must(nghttp2_hd_deflate_change_table_size(deflater_, bytes));
   usual_ = {};
 }
