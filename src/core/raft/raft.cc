@@ -112,6 +112,7 @@ void State::set_term_and_vote(Term new_term, MemberId new_vote) {
   if (new_term > term) agreed = leader_commit = LogIndex();
   term = new_term;
   vote = new_vote;
+  quiet_until = Instant();
   vote_write = outbox.next_write();
 }
 

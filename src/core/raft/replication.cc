@@ -68,7 +68,16 @@ void reject(State& state, MemberId from, const AppendRequest& request, Output& o
   reply.hint_term = state.log.term_at(reply.hint_index);
   log_line(out, LogLevel::debug, "append does not fit the log -> reject",
            {{"previous_index", request.previous_index}, {"hint_index", reply.hint_index}});
+  // The leader now probes, and waits for the answer.
+  state.quiet_until = Instant();
   send(state, from, reply, state.vote_write, out);
+}
+
+/// Each write is followed by a message that only raises the commit index. The leader needs no answer to it, unless it
+/// begins a ReadIndex round. But a heartbeat can look the same, so one in each half of an interval is answered.
+bool needs_answer(const State& state, const AppendRequest& request) {
+  return !request.entries.empty() || request.commit <= state.leader_commit ||
+         request.read_round != state.round_answered || state.now >= state.quiet_until;
 }
 
 /// The previous index of an append without entries. A heartbeat may overtake entries that are in flight. So it names
@@ -150,15 +159,19 @@ void on_append_request(State& state, MemberId from, const AppendRequest& request
   }
   const LogIndex last = request.previous_index.plus(request.entries.size());
   state.agreed = std::max(state.agreed, last);
+  const bool is_answered = needs_answer(state, request);
   // The leader's commit index may arrive before the entries that it covers.
   state.leader_commit = std::max(state.leader_commit, request.commit);
   state.commit = std::max(state.commit, std::min(state.leader_commit, state.agreed));
+  if (!is_answered) return;
 
   AppendReply reply{.term = state.term, .accepted = true, .read_round = request.read_round};
   LogWriteId write = state.vote_write;
   if (request.entries.empty()) {
     // The reply to a heartbeat does not wait for the disk. It acknowledges the entries that are durable already.
     reply.match_index = std::min(std::max(state.agreed, state.commit), state.log.persisted());
+    state.round_answered = request.read_round;
+    state.quiet_until = state.now + state.config.heartbeat_interval / 2;
   } else {
     reply.match_index = std::max(last, state.commit);
     write = std::max(write, state.log.write_of(reply.match_index, state.outbox.next_write()));

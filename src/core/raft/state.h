@@ -82,8 +82,11 @@ struct State {
   std::uint64_t marked_bytes = 0;  ///< Log::compacted_bytes() at that mark.
 
   Instant election_deadline;
-  Instant leader_heard;            ///< In a follower: when `leader` last sent a message.
-  std::map<MemberId, bool> votes;  ///< In a candidate or pre-candidate: the votes so far.
+  Instant leader_heard;  ///< In a follower: when `leader` last sent a message.
+  /// In a follower: until then, it need not answer a message that only raises the commit index.
+  Instant quiet_until;
+  std::uint64_t round_answered = 0;  ///< The ReadIndex round in its last answer to a heartbeat.
+  std::map<MemberId, bool> votes;    ///< In a candidate or pre-candidate: the votes so far.
   std::optional<Leadership> leadership;
   ForwardedReads forwarded_reads;
   bool is_installing = false;  ///< The log begins at the mark of a snapshot that is not yet in the store.
@@ -99,8 +102,8 @@ struct State {
   /// The new term and vote become durable with the next write.
   void set_term_and_vote(Term new_term, MemberId new_vote);
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
-                   vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, votes,
-                   leadership, forwarded_reads, is_installing);
+                   vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
+                   round_answered, votes, leadership, forwarded_reads, is_installing);
 };
 
 /// Sends `message` once `write` is durable here.
