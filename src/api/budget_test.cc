@@ -139,6 +139,22 @@ TEST_CASE("a list that finds no room is closed and made again, and its credit an
   CHECK(member.held(Pool::answers) == 0);
 }
 
+TEST_CASE("a watch returns its credit once that is worth a turn of the replica") {
+  SmallMember member;
+  TestClient& client = member.client();
+  client.http2.open(watch, std::nullopt);
+  client.exchange();
+  const auto credit_after = [&](std::size_t bytes) {
+    member.inbox.stream_events.clear();
+    member.gateway.stream({{RequestId(1), bytes, {filler(bytes)}}}, {});
+    client.exchange();
+    return member.inbox.stream_events;
+  };
+  CHECK(credit_after(32'767).empty());
+  CHECK(credit_after(1) == std::vector<Event>{StreamDrained{RequestId(1), 32'768}});
+  CHECK(credit_after(1).empty());
+}
+
 TEST_CASE("a transaction is made again only if it does not write") {
   for (const bool writes : {false, true}) {
     SmallMember member;

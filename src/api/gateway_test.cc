@@ -426,7 +426,7 @@ TEST_CASE("a connection that breaks HTTP/2 is closed and its calls are dropped")
 }
 
 TEST_CASE("a stream's requests reach the replica and its chunks the client, until either ends it") {
-  TestMember member;
+  TestMember member({.limits = {.stream_credit_bytes = 8}});
   TestClient client(member);
   const auto watch = [&] { return client.http2.open("/etcdserverpb.Watch/Watch", std::nullopt); };
   const auto taken = [&] { return std::exchange(member.inbox.stream_events, {}); };

@@ -65,7 +65,7 @@ TEST_CASE("the response to HEAD over HTTP/2 has a length and no body") {
 }
 
 TEST_CASE("a watch whose stream is not read gets no more credit, and delays no other stream") {
-  FrameClient client({}, 0);
+  FrameClient client({.limits = {.stream_credit_bytes = 8}}, 0);
   client.send(client.post(1, "/v3/watch", R"({"create_request":{}})"));
   auto& events = client.member.inbox.stream_events;
   events.clear();

@@ -105,7 +105,7 @@ TEST_CASE("pipelined JSON requests are answered in order") {
 }
 
 TEST_CASE("a JSON watch may be silent for days, gets credit only as its client reads, and ends with the connection") {
-  testing::TestMember member;
+  testing::TestMember member({.limits = {.stream_credit_bytes = 8}});
   testing::FakeSocket& socket = member.connect();
   member.exchange(socket, http_post("/v3/watch", R"({"create_request":{}})"));
   member.loop.advance(Duration::seconds(200'000));
