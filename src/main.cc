@@ -262,12 +262,13 @@ class Server {
                       .process = &process_};
     for (int i = 0; i < crypto_workers; ++i) ports.crypto.workers.push_back(std::make_unique<net::WorkerAsio>(loop_));
     if (directory_ != nullptr) {
+      constexpr auto bulk = net::WorkerAsio::Kind::bulk;
       ports.storage.emplace(StoragePorts{.files = *directory_->files,
                                          .engines = directory_->engines,
                                          .log_worker = std::make_unique<net::WorkerAsio>(loop_),
-                                         .engine_worker = std::make_unique<net::WorkerAsio>(loop_),
+                                         .engine_worker = std::make_unique<net::WorkerAsio>(loop_, bulk),
                                          .light_fetch_worker = std::make_unique<net::WorkerAsio>(loop_),
-                                         .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop_)});
+                                         .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop_, bulk)});
     }
     return ports;
   }

@@ -1,10 +1,42 @@
 #include "net/worker_asio.h"
 
+#include <sched.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
 #include <utility>
 #include <vector>
 
 namespace metastore::net {
+namespace {
+
+/// Linux's struct sched_attr, which Debian 12's C library lacks.
+struct SchedulingAttributes {
+  std::uint32_t size;
+  std::uint32_t policy;
+  std::uint64_t flags;
+  std::int32_t nice;
+  std::uint32_t priority;
+  std::uint64_t runtime_ns;
+  std::uint64_t deadline_ns;
+  std::uint64_t period_ns;
+};
+
+/// A thread with SCHED_BATCH preempts no other when it wakes. From Linux 6.12 on, a thread that wakes can preempt one
+/// with a longer slice; the usual slice is at most 3 ms. If a call is refused, only the latency of requests suffers.
+/// Source: sched(7), sched_setattr(2), and kernel/sched/fair.c.
+void give_way_to_other_threads() {
+  SchedulingAttributes attributes{};
+  // A policy that the operator has chosen stays.
+  if (::syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 || attributes.policy != SCHED_OTHER)
+    return;
+  attributes.policy = SCHED_BATCH;
+  attributes.runtime_ns = 10'000'000;
+  ::syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
+}  // namespace
 
 /// Jobs that have run and whose `done` is still to be called on the loop.
 struct WorkerAsio::Returned {
@@ -24,8 +56,8 @@ struct WorkerAsio::Returned {
   }
 };
 
-WorkerAsio::WorkerAsio(LoopAsio& loop)
-    : loop_(loop), returned_(std::make_shared<Returned>()), thread_([this] { work(); }) {}
+WorkerAsio::WorkerAsio(LoopAsio& loop, Kind kind)
+    : loop_(loop), returned_(std::make_shared<Returned>()), thread_([this, kind] { work(kind); }) {}
 
 WorkerAsio::~WorkerAsio() {
   returned_->open = false;
@@ -45,7 +77,8 @@ void WorkerAsio::submit(port::Job& job) {
   wanted_.notify_one();
 }
 
-void WorkerAsio::work() {
+void WorkerAsio::work(Kind kind) {
+  if (kind == Kind::bulk) give_way_to_other_threads();
   for (;;) {
     port::Job* job = nullptr;
     {

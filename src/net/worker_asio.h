@@ -5,6 +5,7 @@
 #define METASTORE_NET_WORKER_ASIO_H_
 
 #include <condition_variable>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -17,7 +18,10 @@ namespace metastore::net {
 
 class WorkerAsio final : public port::Worker {
  public:
-  explicit WorkerAsio(LoopAsio& loop);
+  /// A bulk worker gets the same share of the CPU, but lets other threads go first when they wake.
+  enum class Kind : std::uint8_t { urgent, bulk };
+
+  explicit WorkerAsio(LoopAsio& loop, Kind kind = Kind::urgent);
   ~WorkerAsio() override;
   WorkerAsio(const WorkerAsio&) = delete;
   WorkerAsio& operator=(const WorkerAsio&) = delete;
@@ -27,7 +31,7 @@ class WorkerAsio final : public port::Worker {
  private:
   struct Returned;
 
-  void work();
+  void work(Kind kind);
 
   LoopAsio& loop_;
   std::shared_ptr<Returned> returned_;  ///< Shared with handlers that may run after the worker's end.

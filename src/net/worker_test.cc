@@ -1,7 +1,10 @@
 // Also built with ThreadSanitizer. The values that jobs and the loop share are deliberately not atomic.
 #include <doctest/doctest.h>
+#include <sched.h>
+#include <sys/resource.h>
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "net/worker_asio.h"
@@ -38,6 +41,24 @@ TEST_CASE("jobs run in order on the worker, and their done() is called in order 
   loop.run();
   REQUIRE(seen.size() == jobs.size());
   for (std::size_t i = 0; i < seen.size(); ++i) CHECK(seen[i] == i * i);
+}
+
+TEST_CASE("only a bulk worker changes the usual scheduling policy, and it keeps its nice value") {
+  struct Look final : port::Job {
+    void run() override { seen = {::sched_getscheduler(0), ::getpriority(PRIO_PROCESS, 0)}; }
+    void done() override { loop.stop(); }
+    LoopAsio loop;
+    std::pair<int, int> seen;
+  } look;
+  look.run();
+  const auto [policy, nice] = look.seen;
+  for (const auto kind : {WorkerAsio::Kind::urgent, WorkerAsio::Kind::bulk}) {
+    WorkerAsio worker(look.loop, kind);
+    worker.submit(look);
+    look.loop.run();
+    const bool changes = kind == WorkerAsio::Kind::bulk && policy == SCHED_OTHER;
+    CHECK(look.seen == std::pair(changes ? SCHED_BATCH : policy, nice));
+  }
 }
 
 TEST_CASE("a worker destroyed under load calls no done() afterwards") {
