@@ -33,7 +33,7 @@ api_lib = static_library('api', schema_tables,
   'json/json_gateway.cc', 'json/json_reader.cc', 'json/json_scanner.cc', 'json/json_writer.cc', 'keys/key_call.cc',
   'keys/key_request.cc', 'locks/lock_recipes.cc', 'locks/lock_service.cc', 'console/console.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep],
-  link_whole: console_files_lib, override_options: 'unity_size=48')
+  link_whole: console_files_lib, override_options: 'unity_size=64')
 api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep, absl_dep, nghttp2_dep, zlib_dep])
 
 if part == 'all' or part == 'checked'
