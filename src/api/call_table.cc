@@ -187,7 +187,8 @@ void CallTable::on_drained(const StreamDrained& event) {
   call.unsent_bytes -= event.bytes;
   call.withheld_bytes += event.bytes;
   if (!budget_.is_half_full(Pool::answers)) {
-    // Returning credit costs the replica a turn, and these streams send many small messages. So they collect some.
+    // Returning credit costs the replica a turn, and these streams send many small messages. So their credit is
+    // returned in larger amounts. The amount must stay below twice Hub::part_bytes(), or an outbox would wait forever.
     const bool is_chatty = call.method == kv::Method::watch || call.method == kv::Method::lease_keep_alive;
     if (is_chatty && call.withheld_bytes < std::min(limits_.stream_credit_bytes, limits_.range_chunk_bytes) / 4) return;
     return inbox_.post(StreamDrained{found->first, std::exchange(call.withheld_bytes, 0)});

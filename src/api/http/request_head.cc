@@ -4,13 +4,12 @@
 #include <utility>
 
 #include "api/grpc/rpc.h"
+#include "api/http2/frame.h"
 #include "core/base/utf8.h"
 
 namespace metastore::api {
 namespace {
 
-/// SETTINGS_MAX_HEADER_LIST_SIZE counts this for each header besides its bytes (RFC 9113, 6.5.2).
-constexpr std::uint64_t header_overhead_bytes = 32;
 /// How much memory a string keeps for the next request. Usual headers fit.
 constexpr std::size_t text_bytes_kept = 256;
 
@@ -48,7 +47,7 @@ void RequestHead::clear() {
 }
 
 void RequestHead::add(std::string_view name, std::string_view value) {
-  facts_.header_bytes += name.size() + value.size() + header_overhead_bytes;
+  facts_.header_bytes += name.size() + value.size() + http2::header_overhead_bytes;
   if (facts_.header_bytes > header_bytes_max_) return;
   if (name.starts_with(':')) return add_pseudo_header(name, value);
   if (is_http()) keep_for_http(name, value);

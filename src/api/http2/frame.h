@@ -20,6 +20,10 @@ inline constexpr std::size_t setting_bytes = 6;
 /// Of the connection and of each stream, until a setting or an update says otherwise.
 inline constexpr std::int64_t first_window_bytes = 65'535;
 inline constexpr std::int64_t window_bytes_max = INT32_MAX;
+/// The size of both header tables of a connection. It is HTTP/2's default, so no setting announces it.
+inline constexpr std::size_t header_table_bytes = 4'096;
+/// A header counts so much besides its name and value: in a table (RFC 7541, 4.1), and in a list (RFC 9113, 6.5.2).
+inline constexpr std::size_t header_overhead_bytes = 32;
 
 enum class FrameType : std::uint8_t {
   data,

@@ -25,8 +25,6 @@ constexpr HeaderDecoder::Field static_table[] = {
     {"www-authenticate", ""}};
 // clang-format on
 
-/// A row counts so much besides its name and value.
-constexpr std::size_t row_overhead_bytes = 32;
 /// It bounds the memory for a field that is cut.
 constexpr std::size_t literal_bytes_max = 65'536;
 /// How much memory a buffer keeps for the next block. Usual headers fit.
@@ -120,7 +118,7 @@ bool HeaderDecoder::look_up(std::size_t index, Field& field) {
 }
 
 void HeaderDecoder::add_row(const Field& field) {
-  const std::size_t bytes = field.name.size() + field.value.size() + row_overhead_bytes;
+  const std::size_t bytes = field.name.size() + field.value.size() + header_overhead_bytes;
   if (bytes > table_bytes_max_) return evict(0);
   evict(table_bytes_max_ - bytes);
   rows_.push_back({row_bytes_.size(), field.name.size(), field.value.size()});
@@ -130,10 +128,10 @@ void HeaderDecoder::add_row(const Field& field) {
 
 void HeaderDecoder::evict(std::size_t bytes_max) {
   for (; table_bytes_ > bytes_max; ++evicted_)
-    table_bytes_ -= rows_[evicted_].name_bytes + rows_[evicted_].value_bytes + row_overhead_bytes;
+    table_bytes_ -= rows_[evicted_].name_bytes + rows_[evicted_].value_bytes + header_overhead_bytes;
   // Evicted rows stay until they outweigh the others, so that a new row does not move all of them.
   const std::size_t bytes = evicted_ < rows_.size() ? rows_[evicted_].offset : row_bytes_.size();
-  if (bytes + evicted_ * row_overhead_bytes <= table_bytes_) return;
+  if (bytes + evicted_ * header_overhead_bytes <= table_bytes_) return;
   rows_.erase(rows_.begin(), rows_.begin() + static_cast<std::ptrdiff_t>(evicted_));
   evicted_ = 0;
   row_bytes_.erase(0, bytes);

@@ -9,12 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "api/http2/frame.h"
 #include "core/base/bytes.h"
 
 namespace metastore::api::http2 {
-
-/// The size of both tables of a connection. It is HTTP/2's default, so no setting announces it.
-inline constexpr std::size_t header_table_bytes = 4'096;
 
 class HeaderDecoder {
  public:

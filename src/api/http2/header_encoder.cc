@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "api/http2/header_decoder.h"
+#include "api/http2/frame.h"
 #include "core/base/assert.h"
 
 namespace metastore::api::http2 {

@@ -48,7 +48,7 @@ struct CanonicalCode {
   std::array<std::uint16_t, end_symbol + 1> symbols{};
   /// By length: the number after the last code.
   std::array<std::uint32_t, code_bits_max + 1> ends{};
-  /// By length: a code less the place of its symbol.
+  /// By length: subtract this from a code to get its index in `symbols`.
   std::array<std::uint32_t, code_bits_max + 1> offsets{};
   /// By the next eight bits: the least length of the next code. For usual characters, it is the length.
   std::array<std::uint8_t, 256> bits_min{};
