@@ -68,6 +68,10 @@ inline void KeyIndex::find_leaf(BytesView key, Position& at) const {
 }
 
 KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
+  // A transaction looks its key up several times, so the last guess is tried again.
+  for (std::size_t i = guesses_.used; i < std::min(guesses_.used + 2, guesses_.size); ++i) {
+    if (newest(guesses_.positions[i], key)) return guesses_.positions[guesses_.used = i];
+  }
   Position at;
   if (size_ == 0) return at;
   find_leaf(key, at);
@@ -90,18 +94,19 @@ void KeyIndex::warm(std::span<const BytesView> keys) const {
   if (size_ == 0) return;
   // Most records are shorter.
   constexpr std::size_t record_bytes = 384;
-  std::array<const Leaf*, warmed_keys_max> leaves{};
-  std::array<const Entry*, warmed_keys_max> entries{};
-  Position at;
+  guesses_.size = keys.size();
+  guesses_.used = 0;
+  const std::span guessed = std::span(guesses_.positions).first(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    find_leaf(keys[i], at);
-    fetch_bytes(leaves[i] = at.leaf, sizeof(Node));
+    find_leaf(keys[i], guessed[i]);
+    fetch_bytes(guessed[i].leaf, sizeof(Node));
   }
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    entries[i] = &leaves[i]->items[std::min(leaves[i]->hints.guess(keys[i]), leaves[i]->size - 1)];
-    __builtin_prefetch(entries[i]);
+    Position& at = guessed[i];
+    at.slot = std::min(at.leaf->hints.guess(keys[i]), at.leaf->size - 1);
+    __builtin_prefetch(&at.leaf->items[at.slot]);
   }
-  for (std::size_t i = 0; i < keys.size(); ++i) fetch_bytes(entries[i]->newest.data(), record_bytes);
+  for (const Position& at : guessed) fetch_bytes(at.leaf->items[at.slot].newest.data(), record_bytes);
 }
 
 Record KeyIndex::newest(const Position& at, BytesView key) {
@@ -135,6 +140,7 @@ inline void KeyIndex::add(const Position& at, Summary change) {
 }
 
 void KeyIndex::insert(Position at, Record record) {
+  guesses_.size = 0;
   if (size_++ == 0) {
     root_->items[0].node.reset(new Leaf());
     root_->size = leaves_ = 1;
@@ -163,6 +169,7 @@ void KeyIndex::recount(const Position& at, Record oldest) {
 }
 
 void KeyIndex::erase(const Position& at) {
+  guesses_.size = 0;
   --size_;
   Entry* const entries = at.leaf->items.data();
   add(at, {.sums = Sums() - sums_of(entries[at.slot].newest)});

@@ -156,7 +156,8 @@ class KeyIndex {
 
   static constexpr std::size_t warmed_keys_max = 16;
   /// Asks the processor for the leaves and newest records of keys that are about to be looked up. It loads them side by
-  /// side, whereas each lookup would wait for three loads in a row.   Requires: at most warmed_keys_max keys.
+  /// side, whereas each lookup would wait for three loads in a row. Lookups of these keys in this order then usually
+  /// need no search.   Requires: at most warmed_keys_max keys.
   void warm(std::span<const BytesView> keys) const;
 
   /// Requires: `at` is the lower bound of the record's key, which is not in the index yet.
@@ -236,7 +237,7 @@ class KeyIndex {
         if (skips(entry.is_tombstone() ? 0 : 1, entry.change)) continue;
         if (at.slot + fetched_ahead < at.leaf->size) at.leaf->items[at.slot + fetched_ahead].fetch();
         const Record newest = entry.newest;
-        if (!range.contains(newest.key()) || !visit(newest, at)) return;
+        if (!range.contains(newest.key()) || !visit(newest, at) || range.is_single()) return;
       }
     }
   }
@@ -297,6 +298,14 @@ class KeyIndex {
   std::size_t size_ = 0;
   std::size_t leaves_ = 0;
   std::size_t branches_ = 1;
+
+  /// The entries that warm() has guessed, in the order of its keys. No result depends on them.
+  struct Guesses {
+    std::array<Position, warmed_keys_max> positions;
+    std::size_t size = 0;  ///< 0 after an insert or an erase.
+    std::size_t used = 0;  ///< The last one that was right.
+  };
+  mutable Guesses guesses_;
 };
 
 }  // namespace metastore::mvcc

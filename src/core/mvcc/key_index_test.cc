@@ -112,6 +112,23 @@ TEST_CASE("a key can be inserted at every position of a full leaf") {
   }
 }
 
+TEST_CASE("a warmed key is found at its new place after leaves have split or gone") {
+  Pair pair;
+  const std::array<BytesView, 1> warmed = {"m"};
+  for (int i = 0; i < 300; ++i) pair.insert("z" + std::to_string(i));
+  for (const bool grows : {true, false}) {
+    for (int i = 0; i < 600; ++i) {
+      pair.insert("m");
+      pair.index().warm(warmed);
+      const std::string other = "a" + std::to_string(i);
+      grows ? pair.insert(other) : pair.erase(other);
+      // With a stale position, this would change the sums of another leaf.
+      pair.erase("m");
+      pair.check_invariants();
+    }
+  }
+}
+
 TEST_CASE("an index with three levels of branches counts ranges, and shrinks to nothing") {
   Pair pair;
   constexpr std::uint64_t keys = 250'000;
