@@ -42,16 +42,16 @@ KeyIndex::Count Store::count_some(const KeyRange& range, Moment moment, std::uin
                       [&](Record newest) { return static_cast<bool>(at(newest, moment)); });
 }
 
-std::size_t Store::first_event(Revision from) const {
-  const auto first = std::partition_point(history_.begin(), history_.end(),
-                                          [&](const Event& event) { return event.record.mod_revision() < from; });
-  return static_cast<std::size_t>(first - history_.begin());
-}
+std::size_t Store::first_event(Revision from) const { return first_event(RevisionPair{from}); }
 
 std::size_t Store::first_event(RevisionPair from) const {
-  const auto first = std::partition_point(history_.begin(), history_.end(),
-                                          [&](const Event& event) { return event.record.revision() < from; });
-  return static_cast<std::size_t>(first - history_.begin());
+  const auto is_earlier = [&](const Event& event) { return event.record.revision() < from; };
+  // Watchers ask for the newest revision after each write, and each older record is a cache miss. So the search begins
+  // at the end, with growing steps.
+  std::ptrdiff_t last = 2;
+  while (last < std::ssize(history_) && !is_earlier(*(history_.end() - last))) last *= 16;
+  const auto begin = history_.end() - std::min(last, std::ssize(history_));
+  return static_cast<std::size_t>(std::partition_point(begin, history_.end(), is_earlier) - history_.begin());
 }
 
 Status<> Store::compact(Revision revision) {
