@@ -53,11 +53,9 @@ void OutgoingBody::add(Bytes part) {
   ASSERT(part.size() <= expected_bytes_);
   if (part.empty() && !has_next_prefix_) return;
   expected_bytes_ -= part.size();
-  Piece piece{.prefix = next_prefix_, .prefix_size = has_next_prefix_ ? message_prefix_bytes : 0, .bytes = {}};
-  has_next_prefix_ = false;
-  unsent_bytes_ += piece.prefix_size + part.size();
-  piece.bytes = QueuedBytes(std::move(part), account_);
-  pieces_.push_back(std::move(piece));
+  const std::size_t prefix_size = std::exchange(has_next_prefix_, false) ? message_prefix_bytes : 0;
+  unsent_bytes_ += prefix_size + part.size();
+  pieces_.emplace_back(next_prefix_, prefix_size, std::move(part), account_);
 }
 
 void OutgoingBody::add_unframed(Bytes part) {

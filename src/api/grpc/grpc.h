@@ -60,6 +60,9 @@ class OutgoingBody {
 
  private:
   struct Piece {
+    Piece(MessagePrefix before, std::size_t before_size, Bytes&& part, Account* account)
+        : prefix(before), prefix_size(before_size), bytes(std::move(part), account) {}
+
     MessagePrefix prefix;
     std::size_t prefix_size = 0;  ///< 0 for a part that continues a message.
     QueuedBytes bytes;

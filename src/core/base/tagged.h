@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <type_traits>
 
 namespace metastore {
 
@@ -12,6 +13,8 @@ template <typename Tag, typename Int = std::uint64_t>
 class Tagged {
  public:
   using Integer = Int;
+  /// Abseil's B-trees then search a node as they do for plain integers, with fewer mispredicted branches.
+  using absl_btree_prefer_linear_node_search = std::true_type;
 
   constexpr Tagged() = default;
   explicit constexpr Tagged(Int value) : value_(value) {}

@@ -292,6 +292,7 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
 }
 
 void Hub::send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out) {
+  if (out.empty()) out.reserve(touched_.size());
   for (Watcher* watcher : std::exchange(touched_, {})) {
     Stream& stream = streams_.find(watcher->stream)->second;
     if (!is_free(stream)) {

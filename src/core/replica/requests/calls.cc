@@ -57,6 +57,7 @@ void Calls::expire_canceled(Instant now, Effects& effects) {
 }
 
 void Calls::send(std::vector<watch::Response> responses, Effects& effects) {
+  if (effects.chunks.empty()) effects.chunks.reserve(responses.size());
   for (watch::Response& response : responses) {
     effects.chunks.push_back({response.stream, response.message_bytes, std::move(response.parts)});
   }

@@ -36,6 +36,9 @@ void KeepAlives::end_requests(RequestId stream) { existing(streams_, stream).is_
 const KeepAlives::Asked& KeepAlives::front(RequestId stream) const { return existing(streams_, stream).asked.front(); }
 
 KeepAlives::Asked& KeepAlives::find(Stream& stream, Waiting::Key key) {
+  // Keep-alives that arrive together have consecutive keys.
+  const std::size_t guess = stream.asked.empty() ? 0 : key - stream.asked.front().key;
+  if (guess < stream.asked.size() && stream.asked[guess].key == key) return stream.asked[guess];
   const auto asked =
       std::lower_bound(stream.asked.begin(), stream.asked.end(), key,
                        [](const Asked& candidate, Waiting::Key sought) { return candidate.key < sought; });
