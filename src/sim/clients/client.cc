@@ -16,6 +16,8 @@ namespace {
 constexpr Duration grace = Duration::seconds(1);
 /// The surveyor is patient, because it must get an answer.
 constexpr Duration surveyor_patience = Duration::seconds(10);
+/// After so many errors in a row it backs off. Otherwise a stuck run would consist of a million of its attempts.
+constexpr std::uint64_t surveyor_errors_max = 1'000;
 /// The longest pause before a client tries again to reach a member that is down.
 constexpr Duration reconnect_max = Duration::milliseconds(200);
 /// The same for a client that was told which member to ask.
@@ -65,7 +67,8 @@ void Client::pause() {
   // A fast surveyor would take too much time from the other clients. At the end it is the only one left, until it has
   // read everything.
   Duration longest = stage_.plan.think_max;
-  if (role_ == Role::surveyor) longest = Duration::milliseconds(stage_.is_final && !has_concluded_ ? 1 : 500);
+  const bool hurries = stage_.is_final && !has_concluded_ && final_errors_ < surveyor_errors_max;
+  if (role_ == Role::surveyor) longest = Duration::milliseconds(hurries ? 1 : 500);
   if (role_ == Role::auditor) longest = Duration::milliseconds(500);
   if (role_ == Role::writer) longest = stage_.writes_on ? Duration::milliseconds(1) : writer_pause;
   pause_for(longest);
@@ -149,7 +152,9 @@ void Client::finish(Answer answer) {
     } else {
       stage_.judge.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});
     }
+    final_errors_ = 0;
   } else {
+    final_errors_ += stage_.is_final;
     stage_.history.end_failed(operation, std::move(answer.error), now);
   }
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client " + std::to_string(id_), describe(operation));

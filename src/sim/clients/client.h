@@ -122,6 +122,7 @@ class Client {
   bool has_concluded_ = false;
   std::size_t audited_ = 0;
   std::uint64_t written_ = 0;
+  std::uint64_t final_errors_ = 0;  ///< In a row, since the final phase began.
   bool has_been_silent_ = false;
 };
 
