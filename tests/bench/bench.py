@@ -12,6 +12,7 @@ strace shows once that each acknowledged put had its own fdatasync.
 """
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -28,6 +29,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
 from apiserver_rows import ApiserverRows
+from calibration import requests_for
 from cluster_rows import ClusterRows
 from floor import FLOOR, FloorServer
 from growth_rows import GrowthRows
@@ -289,8 +291,7 @@ class Bench:
         requests = {}
         for side, server in servers.items():
             try:
-                seen = load(server, 20 if self.settings.smoke else 200)
-                requests[side] = max(20, int(self.settings.seconds * seen["calls"] / seen["seconds"]))
+                requests[side] = requests_for(self.settings.seconds, functools.partial(load, server))
             except (Invalid, OSError, subprocess.SubprocessError) as reason:
                 reasons[side] = str(reason)
         for number in range(self.settings.rounds):
@@ -308,16 +309,14 @@ class Bench:
 
     def calls(self, servers, workload, in_flight, writes=False, **numbers):
         def load(server, requests):
-            seen = self.measured(server, requests if writes else 0, lambda: self.client(
+            return self.measured(server, requests if writes else 0, lambda: self.client(
                 server, workload, requests=requests, in_flight=in_flight, seed=time.monotonic_ns(), **numbers))
-            return {**seen, "calls": requests}
         return self.rounds(workload, servers, load, [*COSTS, "p50_us", "p99_us"])
 
     def one_key(self, servers, kind, in_flight):
         def load(server, requests):
-            seen = self.measured(server, requests if kind == "Put" else 0, lambda: self.revision_rise(
+            return self.measured(server, requests if kind == "Put" else 0, lambda: self.revision_rise(
                 server, lambda: self.h2load(server, kind, in_flight, requests)))
-            return {**seen, "calls": requests}
         return self.rounds("h2load " + kind, servers, load, COSTS)
 
     def unary_rows(self, servers):
@@ -367,13 +366,12 @@ class Bench:
             name = f"watch fan-out to {watchers}"
 
             def load(server, events, watchers=watchers):
-                events = max(10, events // (1 if watchers == 100 else 4))
                 seen = self.measured(server, events, lambda: self.client(
                     server, "watch", watchers=watchers, connections=10, requests=events,
                     in_flight=64 if watchers == 100 else 16))
                 if seen["done"] != events * watchers:
                     raise Invalid(f"{seen['done']} events of {events * watchers}")
-                return {**seen, "calls": events}
+                return seen
             found = self.rounds(name, servers, load, [*COSTS, "p99_us"])
             self.add_rate_and_cpu(name + ", events", found, 8, 0.1)
             self.add(name + ": p99", found["p99_us"], "µs", 0.3, smaller_is_better=True)

@@ -61,11 +61,11 @@ class Workload {
   Call next() {
     std::string_view kind = options_.workload;
     if (kind == "mixed") kind = prng_.chance(1, 2) ? "put" : "range";
-    const std::uint64_t key = prng_.below(options_["keys"]);
+    const std::uint64_t key = prng_.below(keys_);
     if (kind == "put") return {"/etcdserverpb.KV/Put", put_request(key, value_)};
     if (kind == "range") return {"/etcdserverpb.KV/Range", bytes_field(1, key_name(key))};
     if (kind == "list") {
-      const std::uint64_t from = prng_.below(options_["keys"] - list_limit);
+      const std::uint64_t from = prng_.below(keys_ - list_limit);
       return {"/etcdserverpb.KV/Range",
               bytes_field(1, key_name(from)) + bytes_field(2, "/bench0") + number_field(3, list_limit)};
     }
@@ -80,7 +80,7 @@ class Workload {
     if (kind == "grant") return {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)};
     if (kind == "fill") {
       std::string txn;
-      const std::uint64_t end = std::min(filled_ + fill_puts, options_["keys"]);
+      const std::uint64_t end = std::min(filled_ + fill_puts, keys_);
       for (; filled_ < end; ++filled_) txn += bytes_field(2, bytes_field(2, put_request(filled_, value_)));
       return {"/etcdserverpb.KV/Txn", txn};
     }
@@ -88,14 +88,14 @@ class Workload {
   }
 
   std::uint64_t requests() const {
-    if (options_.workload == "fill") return (options_["keys"] + fill_puts - 1) / fill_puts;
+    if (options_.workload == "fill") return (keys_ + fill_puts - 1) / fill_puts;
     return options_["requests"];
   }
 
   std::size_t answer_bytes_min() const {
     if (options_.workload == "range" || options_.workload == "txn_read") return options_["value"];
     if (options_.workload == "list") return list_limit * options_["value"];
-    if (options_.workload == "list_all") return options_["keys"] * options_["value"];
+    if (options_.workload == "list_all") return keys_ * options_["value"];
     return 4;
   }
 
@@ -103,6 +103,7 @@ class Workload {
   static constexpr std::uint64_t fill_puts = 100;
   static constexpr std::uint64_t list_limit = 500;
   const Options& options_;
+  const std::uint64_t keys_ = options_["keys"];
   Prng prng_;
   std::string value_;
   std::uint64_t filled_ = 0;
@@ -261,25 +262,26 @@ Report run_bursts(LeanLinks& links, const Options& options, const std::string& k
 
 Report run_keep_alive(Links links, const Options& options) {
   Link& link = *links[0];
-  std::vector<std::uint64_t> leases;
+  const std::uint64_t requests = options["requests"];
+  std::vector<Bytes> renewals;
   for (std::uint64_t i = 0; i < options["in_flight"]; ++i) {
     const api::CallResult granted = call_once(links, {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)});
     if (granted.code != StatusCode::ok) die("cannot grant a lease: " + granted.text);
-    leases.push_back(number_in(granted.message.view(), 2));
+    renewals.push_back(Bytes::copy_of(number_field(1, number_in(granted.message.view(), 2))));
   }
   Report report;
   const api::StreamId stream = link.client.open("/etcdserverpb.Lease/LeaseKeepAlive", std::nullopt);
   std::uint64_t asked = 0;
-  const auto ask = [&] { link.client.send(stream, Bytes::copy_of(number_field(1, leases[asked++ % leases.size()]))); };
+  const auto ask = [&] { link.client.send(stream, renewals[asked++ % renewals.size()]); };
   const Clock::time_point begin = Clock::now();
-  while (asked < std::min<std::uint64_t>(leases.size(), options["requests"])) ask();
-  while (report.done < options["requests"]) {
+  while (asked < std::min<std::uint64_t>(renewals.size(), requests)) ask();
+  while (report.done < requests) {
     turn(links);
     if (!link.results.empty()) die("the stream ended: " + link.results[0].text);
     for (const api::StreamMessage& message : link.client.take_received()) {
       ++report.done;
       if (number_in(message.message.view(), 3) == 0) report.error("a lease without time to live");
-      if (asked < options["requests"]) ask();
+      if (asked < requests) ask();
     }
   }
   report.seconds = seconds_since(begin);
@@ -304,6 +306,7 @@ class FanOut {
       links_[link]->client.send(streams_[link], Bytes::copy_of(bytes_field(1, bytes_field(1, "/watched"))));
     }
     while (created_ < watchers) step();
+    report_.microseconds.reserve(watchers * options_["requests"]);
 
     const Clock::time_point begin = Clock::now();
     while (report_.done < watchers * options_["requests"]) {
@@ -326,44 +329,60 @@ class FanOut {
 
   void step() {
     turn(links_);
+    const Clock::time_point now = Clock::now();
     for (const api::CallResult& result : std::exchange(writer_->results, {})) {
       ++answered_;
       if (result.code != StatusCode::ok) die("a put failed: " + result.text);
     }
     for (std::size_t i = 0; i < streams_.size(); ++i) {
       if (!links_[i]->results.empty()) die("a watch ended: " + links_[i]->results[0].text);
-      for (const api::StreamMessage& message : links_[i]->client.take_received()) take(i, message.message.view());
+      for (const api::StreamMessage& message : links_[i]->client.take_received()) take(i, message.message.view(), now);
     }
   }
 
-  void take(std::size_t link, std::string_view response) {
-    const Clock::time_point now = Clock::now();
+  void take(std::size_t link, std::string_view response, Clock::time_point now) {
+    // The events are the last field.
+    constexpr char events_tag = 11 << 3 | 2;
     std::uint64_t watch = 0;
-    std::uint64_t* last = nullptr;
-    each_field(response, [&](int number, std::uint64_t value, std::string_view bytes) {
-      if (number == 2) watch = value;
-      if (number == 3) ++created_;
-      if (number == 4) die("a watch was canceled");
-      if (number != 11) return;
-      std::uint64_t revision = 0;
-      std::uint64_t put = 0;
-      each_field(bytes_in(bytes, 2), [&](int part, std::uint64_t mod_revision, std::string_view text) {
-        if (part == 3) revision = mod_revision;
-        if (part == 5) std::memcpy(&put, text.data(), sizeof put);
-      });
-      if (last == nullptr) last = &seen_[link][watch];
-      if (revision <= *last) report_.error("an event again, or out of order");
-      *last = revision;
-      report_.latency(now - sent_.at(put));
-      ++report_.done;
+    while (!response.empty() && response.front() != events_tag) {
+      const Field field = take_field(response);
+      if (field.number == 2) watch = field.value;
+      if (field.number == 3) ++created_;
+      if (field.number == 4) die("a watch was canceled");
+    }
+    // Most responses have the same events as the one before. Comparing them is cheaper than reading them again.
+    if (response != events_bytes_) read_events(response);
+    std::uint64_t& last = seen_[link][watch];
+    for (const Event& event : events_) {
+      if (event.revision <= std::exchange(last, event.revision)) report_.error("an event again, or out of order");
+      report_.latency(now - event.sent_at);
+    }
+    report_.done += events_.size();
+  }
+
+  void read_events(std::string_view bytes) {
+    events_bytes_ = bytes;
+    events_.clear();
+    each_field(bytes, [this](int, std::uint64_t, std::string_view event) {
+      const std::string_view record = bytes_in(event, 2);
+      std::uint64_t put = UINT64_MAX;
+      bytes_in(record, 5).copy(reinterpret_cast<char*>(&put), sizeof put);
+      events_.push_back({number_in(record, 3), sent_.at(put)});
     });
   }
+
+  struct Event {
+    std::uint64_t revision;
+    Clock::time_point sent_at;
+  };
 
   Links links_;
   const Options& options_;
   Link* writer_ = nullptr;
   std::vector<api::StreamId> streams_;
   std::vector<std::map<std::uint64_t, std::uint64_t>> seen_;  ///< The last revision, by connection and watcher.
+  std::string events_bytes_;                                  ///< Of the last response.
+  std::vector<Event> events_;
   std::uint64_t created_ = 0;
   std::vector<Clock::time_point> sent_;
   std::uint64_t answered_ = 0;

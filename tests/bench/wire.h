@@ -2,7 +2,6 @@
 #ifndef METASTORE_TESTS_BENCH_WIRE_H_
 #define METASTORE_TESTS_BENCH_WIRE_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -39,16 +38,27 @@ inline std::uint64_t take_varint(std::string_view& in) {
   return value;
 }
 
-/// Calls visit(number, value, bytes) for each field. `value` is 0 for bytes, and `bytes` is empty for a varint.
+struct Field {
+  int number;
+  std::uint64_t value;     ///< 0 for bytes.
+  std::string_view bytes;  ///< Empty for a varint.
+};
+
+inline Field take_field(std::string_view& message) {
+  const std::uint64_t tag = take_varint(message);
+  const std::uint64_t value = take_varint(message);
+  const bool is_bytes = (tag & 7) == 2;
+  const std::string_view bytes = message.substr(0, is_bytes ? value : 0);
+  message.remove_prefix(bytes.size());
+  return {static_cast<int>(tag >> 3), is_bytes ? 0 : value, bytes};
+}
+
+/// Calls visit(number, value, bytes) for each field.
 template <typename Visit>
 void each_field(std::string_view message, Visit visit) {
   while (!message.empty()) {
-    const std::uint64_t tag = take_varint(message);
-    const std::uint64_t value = take_varint(message);
-    const bool is_bytes = (tag & 7) == 2;
-    const std::size_t size = is_bytes ? std::min<std::size_t>(value, message.size()) : 0;
-    visit(static_cast<int>(tag >> 3), is_bytes ? 0 : value, message.substr(0, size));
-    message.remove_prefix(size);
+    const Field field = take_field(message);
+    visit(field.number, field.value, field.bytes);
   }
 }
 

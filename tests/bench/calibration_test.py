@@ -1,0 +1,17 @@
+"""The length of the benchmark's rounds, against servers that only compute their times."""
+
+import unittest
+
+from calibration import requests_for
+
+
+class Rounds(unittest.TestCase):
+    def test_a_slow_start_does_not_shorten_the_round_of_a_fast_server(self):
+        for rate in 100, 10_000, 500_000:
+            def load(requests, rate=rate):
+                return {"seconds": 0.01 + requests / rate}
+            self.assertAlmostEqual(1, load(requests_for(1, load))["seconds"], delta=0.05)
+
+
+if __name__ == "__main__":
+    unittest.main()
