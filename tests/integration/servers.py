@@ -1,6 +1,7 @@
 """Starts real servers for the integration tests: MetaStore and Debian's etcd, on ports chosen by the kernel, each in
 its own directory. No server outlives its `with` block."""
 
+import atexit
 import contextlib
 import json
 import os
@@ -56,6 +57,9 @@ class Server:
         self.environment = environment or {}
         self.owns_directory = directory is None
         self.directory = directory or tempfile.mkdtemp(prefix="metastore-test-")
+        if self.owns_directory:
+            # __exit__ does not run for a server whose start has failed.
+            atexit.register(shutil.rmtree, self.directory, ignore_errors=True)
         self.data_directory = os.path.join(self.directory, "data")
         self.log_path = os.path.join(self.directory, "log")
         self.client_port, self.peer_port = ports or free_ports(2)

@@ -10,6 +10,7 @@ import os
 import select
 import shutil
 import subprocess
+import tempfile
 import time
 
 PATIENCE_SECONDS = 60
@@ -33,8 +34,11 @@ class Browser:
                    "--remote-debugging-pipe", f"--user-data-dir={profile}", *flags, "about:blank"]
         if os.geteuid() == 0:  # Chromium's sandbox refuses root.
             command.append("--no-sandbox")
+        # A killed Chromium leaves its socket in the temporary directory.
+        self._scratch = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self._process = subprocess.Popen(
             ["bash", "-c", f'exec "$@" 3<&{read_asked} 4>&{write_told}', "browser", *command],
+            env={**os.environ, "TMPDIR": self._scratch.name},
             pass_fds=(read_asked, write_told), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(read_asked)
         os.close(write_told)
@@ -56,6 +60,7 @@ class Browser:
     def close(self):
         self._process.kill()
         self._process.wait()
+        self._scratch.cleanup()
         os.close(self._asked)
         os.close(self._told)
 
