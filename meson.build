@@ -55,10 +55,15 @@ xxhash_dep = declare_dependency(compile_args: '-DXXH_INLINE_ALL')
 protoc = find_program('protoc')
 python = find_program('python3')
 
+# The fuzzer's probes would slow down the code that no fuzz target tests.
+unfuzzed_args = part == 'checked' ? ['-fno-sanitize=fuzzer-no-link'] : []
 # -Og compiles in about half the time of -O2, and even faster than -O0. It is for code that no request waits for.
-cold_dep = declare_dependency(compile_args: {'pure': [], 'checked': [], 'threads': []}.get(part, ['-Og', '-g0']))
+cold_dep = declare_dependency(compile_args: part in ['all', 'product'] ? ['-Og', '-g0'] : unfuzzed_args)
+# For the code that runs and judges each event of a seed.
+seeds_dep = declare_dependency(compile_args: part in ['all', 'product'] ? ['-O1', '-g0'] : unfuzzed_args)
 doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]
-doctest_dep = declare_dependency(compile_args: doctest_args, dependencies: cold_dep,
+# With sanitizers, optimising a test takes longer than running it.
+doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []], dependencies: cold_dep,
   link_with: static_library('doctest_main', 'tests/doctest_main.cc', cpp_args: doctest_args, dependencies: cold_dep,
     build_by_default: false))
 script_dep = declare_dependency(include_directories: include_directories('.'))

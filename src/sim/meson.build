@@ -6,7 +6,7 @@ sim_checkers_lib = static_library('sim_checkers',
   'checkers/replies.cc', 'checkers/retention.cc', 'checkers/service.cc', 'checkers/streams.cc', 'history/durability.cc',
   'history/form.cc', 'history/hashes.cc', 'history/history.cc', 'history/leases.cc', 'history/locks.cc',
   'history/model.cc', 'history/operation.cc', 'history/serializability.cc', 'history/watches.cc',
-  include_directories: root_inc, dependencies: cold_dep)
+  include_directories: root_inc, dependencies: seeds_dep)
 sim_checkers_dep = declare_dependency(link_with: sim_checkers_lib, dependencies: [sim_world_dep, base_dep])
 checker_test_sources = files(
   'checkers/backlog_test.cc', 'checkers/changes_test.cc', 'checkers/checkers_test.cc', 'checkers/commits_test.cc',
@@ -40,7 +40,7 @@ if part != 'threads'
     'recordings/dialogue.cc', 'recordings/texts.cc', 'recordings/turn_text.cc',
     'recordings/twin.cc', 'tools/options.cc', 'tools/recovery_table.cc', 'tools/report_page.cc', 'tools/simpler_run.cc',
     'tools/swarm_table.cc',
-    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, cold_dep],
+    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
     override_options: 'unity_size=64')
   sim_oracles_lib = static_library('sim_oracles',
     'judging/countdown.cc', 'recordings/cluster_judge.cc', 'recordings/ledger.cc', 'recordings/recording_judge.cc',

@@ -147,8 +147,8 @@ std::optional<WallTime> parse_wall_time(std::string_view text) {
   // Takes a number, and one of the characters that may follow it.
   const auto take = [&](std::size_t digits, std::uint64_t first, std::uint64_t last, std::string_view then = "") {
     const std::size_t size = digits + (then.empty() ? 0 : 1);
-    const auto number = text.size() < size ? std::nullopt : parse_count(text.substr(0, digits));
-    is_valid = is_valid && number && *number >= first && *number <= last &&
+    const auto number = parse_count(text.substr(0, digits));
+    is_valid = is_valid && text.size() >= size && number && *number >= first && *number <= last &&
                (then.empty() || then.find(text[digits]) != std::string_view::npos);
     if (is_valid) text.remove_prefix(size);
     return static_cast<std::int64_t>(is_valid ? *number : first);
