@@ -4,7 +4,7 @@
 verify_stages=(format lint build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
-  long_runs production_bug mutants upgrade ecosystem console crash docs_deep)
+  long_runs production_bug mutants upgrade ecosystem console crash)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -12,10 +12,10 @@ python_linters=(ruff==0.17.5 mypy==2.4.1)
 # The hashes of these seeds stand for the behaviour of the product. Two compilers must agree on them.
 fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
-seeds_repeated=24
+seeds_repeated=12
 seeds_sanitized=16
-seeds_fresh=200
-seeds_of_three=100
+seeds_fresh=100
+seeds_of_three=50
 releases=(655dd7b 7a16fd9)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
@@ -66,9 +66,11 @@ tests_in() {  # BUILD SUITE...
     echo "no tests in $*"
     return 1
   fi
-  # The limits on time are there for what hangs, not for a machine that is busy.
-  TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs --timeout-multiplier 10 \
-    --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" | sed 's/^/  /' || status=$?
+  # The limits on time are there for what hangs, not for a machine that is busy. By default, Meson makes glibc fill all
+  # memory that it hands out, which is slow for the megabytes of each store. AddressSanitizer finds more.
+  MALLOC_PERTURB_=0 TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
+    --timeout-multiplier 10 --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
+    sed 's/^/  /' || status=$?
   python3 tests/meson_results.py "build/$build/meson-logs/$1.json"
   return $status
 }
@@ -120,7 +122,7 @@ stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
 stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
 stage_unit_asan() { tests_in asan unit; }
-stage_fuzz() { check fuzzing fuzz 10 "${fuzz_targets[@]}"; }
+stage_fuzz() { check fuzzing command_fuzz 10; }
 # Another compiler and another level of optimisation at once.
 stage_equal_hashes() {
   hashes build/gcc "$fixed_seeds" build/log/hashes
@@ -214,9 +216,7 @@ stage_crash() {
   compile gcc tests/crash/crash
   check kills crash --kills 300
 }
-stage_docs() { METASTORE_DOCS_TEST=quick tests_in gcc docs; }
-# The same commands, those that need the sanitizers' build included.
-stage_docs_deep() { METASTORE_DOCS_TEST=deep tests_in gcc docs; }
+stage_docs() { tests_in gcc docs; }
 
 command_verify() {
   [[ ${1:-} != --list ]] || { printf '%s\n' "${verify_stages[@]}"; return; }

@@ -107,7 +107,7 @@ def run(root, document):
     address = places[DOCUMENTED_ADDRESS]
     environment = dict(
         os.environ, DOCUMENT=document, ETCDCTL_ENDPOINTS=address,
-        METASTORE_DOCS_TEST=os.environ.get("METASTORE_DOCS_TEST", "quick"),
+        METASTORE_DOCS_TEST="yes",
         ETCD_LISTEN_CLIENT_URLS=f"http://{address}", ETCD_ADVERTISE_CLIENT_URLS=f"http://{address}",
         ETCD_LISTEN_PEER_URLS=f"http://{peers}", ETCD_INITIAL_ADVERTISE_PEER_URLS=f"http://{peers}",
         ETCD_INITIAL_CLUSTER=f"default=http://{peers}")

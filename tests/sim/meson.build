@@ -5,11 +5,9 @@ runs = executable('runs_test', checker_test_sources, message_faults_test_source,
   'swap_test.cc', 'verdicts_test.cc',
   dependencies: [sim_dep, script_dep, doctest_dep])
 foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_judge', 'scenarios',
-  'snapshot_crash', 'verdicts']
+  'snapshot_crash', 'swap', 'verdicts']
   test(name, runs, args: '--source-file=*/@0@_test.cc'.format(name), suite: 'unit', timeout: 300)
 endforeach
-# It makes thousands of stores, whose memory Meson would have glibc fill first.
-test('swap', runs, args: '--source-file=*/swap_test.cc', env: ['MALLOC_PERTURB_=0'], suite: 'unit', timeout: 300)
 test('world and checkers', runs, args: '--source-file=*/sim/checkers/*,*/sim/history/*,*/sim/world/*', suite: 'unit',
   timeout: 120)
 test('power loss, 20 seeds', runs, args: '--source-file=*power_loss_test.cc',
@@ -21,6 +19,6 @@ test('simulator runs', python_test, args: [files('runs_test.py'), metastore_sim.
 test('300 seeds reach every row', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'ManySeeds'],
   depends: metastore_sim, suite: 'deep', timeout: 300)
 test('simulator tools', python_test, args: [files('tools_test.py'), metastore_sim.full_path()],
-  depends: metastore_sim, suite: 'unit', timeout: 300)
+  depends: metastore_sim, suite: 'unit', timeout: 300, priority: 1)
 test('hunt', python_test, args: [files('hunt_test.py'), metastore_sim.full_path()],
   depends: metastore_sim, suite: 'seeds', timeout: 300)

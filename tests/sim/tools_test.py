@@ -12,6 +12,8 @@ import unittest
 import browser
 
 BINARY = sys.argv.pop(1)
+# Some tools work on each event, and seeds differ a hundredfold in their number.
+SHORT_SEED = "4"
 
 # A member that accepts no pending reads never answers the surveyor.
 STUCK = """cluster keys=3 value_bytes_max=7
@@ -48,12 +50,12 @@ class Tools(unittest.TestCase):
 
     def test_a_seed_that_was_written_down_has_its_hash_when_it_is_told(self):
         plan = self.folder / "plan.txt"
-        written = run("run", "--seed", "5", "--print-plan")
+        written = run("run", "--seed", SHORT_SEED, "--print-plan")
         self.assertEqual(written.returncode, 0)
         plan.write_text(written.stdout)
         told = run("run", "--plan", plan)
         self.assertEqual(told.returncode, 0, told.stdout)
-        drawn = run("run", "--seed", "5")
+        drawn = run("run", "--seed", SHORT_SEED)
         wanted = re.search(r"hash=\w+", drawn.stdout)[0]
         self.assertIn(wanted, told.stdout.splitlines()[-1])
 
@@ -76,7 +78,7 @@ class Tools(unittest.TestCase):
         self.assertIn("oracle=O8", told.stdout)
 
     def test_two_runs_are_compared_event_by_event(self):
-        same = run("compare", "--seed", "5", "--with", BINARY)
+        same = run("compare", "--seed", SHORT_SEED, "--with", BINARY)
         self.assertEqual(same.returncode, 0, same.stdout)
         self.assertRegex(same.stdout, r"^EQUAL \d+ [0-9a-f]{32} PASS$")
         one, other = self.folder / "one.txt", self.folder / "other.txt"
@@ -90,14 +92,15 @@ class Tools(unittest.TestCase):
     def test_a_seed_is_compared_with_a_file(self):
         plan = self.folder / "plan.txt"
         plan.write_text(STUCK)
-        differs = run("compare", "--seed", "5", "--calm", "--and-plan", plan)
+        differs = run("compare", "--seed", SHORT_SEED, "--calm", "--and-plan", plan)
         self.assertEqual(differs.returncode, 1)
         self.assertEqual(differs.stderr, "")
         self.assertRegex(differs.stdout, r"^DIVERGED at event \d+, equal up to ")
-        self.assertRegex(differs.stdout, r"\none: .*--seed 5 --calm(.*\n)+other: .*plan.txt.*\n.*member 1 > ")
+        self.assertRegex(differs.stdout,
+                         rf"\none: .*--seed {SHORT_SEED} --calm(.*\n)+other: .*plan.txt.*\n.*member 1 > ")
 
     def test_what_does_not_fail_is_not_shrunk(self):
-        result = run("shrink", "--seed", "5", "-o", self.folder / "small.txt")
+        result = run("shrink", "--seed", SHORT_SEED, "-o", self.folder / "small.txt")
         self.assertEqual(result.returncode, 2)
         self.assertIn("it does not fail", result.stderr)
 
@@ -110,7 +113,7 @@ class Page(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(cls.folder.cleanup)
         cls.path = pathlib.Path(cls.folder.name) / "report.html"
-        cls.words = ["--seed", "8", "--members", "3"]
+        cls.words = ["--seed", "1", "--members", "3"]
         result = run("report", *cls.words, "-o", cls.path)
         assert result.returncode == 0, result.stderr
         cls.page = cls.path.read_text()
