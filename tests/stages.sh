@@ -66,8 +66,8 @@ tests_in() {  # BUILD SUITE...
     echo "no tests in $*"
     return 1
   fi
-  # The limits on time are there for what hangs, not for a machine that is busy. By default, Meson makes glibc fill all
-  # memory that it hands out, which is slow for the megabytes of each store. AddressSanitizer finds more.
+  # The limits on time are there for what hangs, not for a machine that is busy. Without MALLOC_PERTURB_=0, Meson
+  # makes glibc fill each allocation. That is slow, because each store allocates megabytes.
   MALLOC_PERTURB_=0 TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
     --timeout-multiplier 10 --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
     sed 's/^/  /' || status=$?

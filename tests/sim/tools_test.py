@@ -12,7 +12,7 @@ import unittest
 import browser
 
 BINARY = sys.argv.pop(1)
-# Some tools work on each event, and seeds differ a hundredfold in their number.
+# This seed has few events. Others have a hundred times as many, which makes the tools slow.
 SHORT_SEED = "4"
 
 # A member that accepts no pending reads never answers the surveyor.

@@ -68,7 +68,7 @@ inline void KeyIndex::find_leaf(BytesView key, Position& at) const {
 }
 
 KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
-  // A transaction looks its key up several times, so the last guess is tried again.
+  // Try the last right guess before the next one, because a transaction looks its key up several times.
   for (std::size_t i = guesses_.used; i < std::min(guesses_.used + 2, guesses_.size); ++i) {
     if (newest(guesses_.positions[i], key)) return guesses_.positions[guesses_.used = i];
   }

@@ -16,7 +16,7 @@ namespace {
 constexpr Duration grace = Duration::seconds(1);
 /// The surveyor is patient, because it must get an answer.
 constexpr Duration surveyor_patience = Duration::seconds(10);
-/// After so many errors in a row it backs off. Otherwise a stuck run would consist of a million of its attempts.
+/// The surveyor backs off after so many errors in a row. Otherwise it would retry a million times in a stuck run.
 constexpr std::uint64_t surveyor_errors_max = 1'000;
 /// The longest pause before a client tries again to reach a member that is down.
 constexpr Duration reconnect_max = Duration::milliseconds(200);
