@@ -31,6 +31,8 @@ if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
   # not fit, as has happened to one with the attribute `flatten`.
   add_project_arguments('-fprofile-partial-training', '-Wno-missing-profile', '-Wno-error=coverage-mismatch',
     language: 'cpp')
+  # With a profile, g++ would copy and clear with `rep movs` and `rep stos`, which start slowly.
+  add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall', '-fno-plt'), language: 'cpp')
   # Across files, GCC 12 warns about the writes in Bytes::build, whose size it cannot know.
   add_project_link_arguments('-Wno-stringop-overflow', language: 'cpp')
 endif

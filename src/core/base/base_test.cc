@@ -25,6 +25,16 @@ TEST_CASE("bytes are shared, sliced and compared by content") {
   CHECK(Bytes::copy_of("") == Bytes());
 }
 
+TEST_CASE("a copy in pieces writes all bytes, and no others") {
+  std::string letters;
+  for (int i = 0; i < 5'000; ++i) letters += static_cast<char>('a' + i % 23);
+  for (const std::size_t size : {0, 1, 2'047, 2'048, 2'049, 4'096, 5'000}) {
+    std::string out(size + 2, '-');
+    CHECK(copy_bytes(&out[1], BytesView(letters).substr(0, size)) - out.data() == 1 + size);
+    CHECK(out == "-" + letters.substr(0, size) + "-");
+  }
+}
+
 TEST_CASE("the generator gives the same numbers on every machine, and different ones in each stream") {
   Prng one(1, "disk");
   const std::vector<std::uint64_t> drawn = {one.next(), one.next(), one.next()};
@@ -81,6 +91,17 @@ TEST_CASE("a decoder reads what an encoder wrote, and refuses everything else") 
     short_one.i64();
     short_one.instant();
     CHECK_FALSE(short_one.ok());
+  }
+}
+
+TEST_CASE("varints of every length keep each of their bits") {
+  Prng prng(1, "varints");
+  for (int i = 0; i < 6'400; ++i) {
+    const std::uint64_t value = prng.next() >> i % 64;
+    std::string bytes;
+    append_varint(bytes, value);
+    REQUIRE(bytes.size() == varint_size(value));
+    REQUIRE(Decoder(bytes).u64() == value);
   }
 }
 

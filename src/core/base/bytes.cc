@@ -1,11 +1,21 @@
 #include "core/base/bytes.h"
 
-#include <cstring>
 #include <new>
 
 #include "core/base/assert.h"
 
 namespace metastore {
+
+char* copy_bytes(char* out, BytesView bytes) {
+  // If g++ knew this bound, it would replace memcpy with `rep movs`.
+  const volatile std::size_t piece_bytes = 2'048;
+  while (!bytes.empty()) {
+    const std::size_t size = bytes.copy(out, piece_bytes);
+    bytes.remove_prefix(size);
+    out += size;
+  }
+  return out;
+}
 
 Bytes Bytes::allocate(std::size_t size) {
   Bytes bytes;
@@ -23,9 +33,7 @@ void Bytes::release(Block* block) {
 }
 
 Bytes Bytes::copy_of(BytesView view) {
-  return build(view.size(), [view](char* out) {
-    if (!view.empty()) std::memcpy(out, view.data(), view.size());
-  });
+  return build(view.size(), [view](char* out) { copy_bytes(out, view); });
 }
 
 Bytes Bytes::slice(std::size_t offset, std::size_t size) const {

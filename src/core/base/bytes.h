@@ -13,6 +13,11 @@ namespace metastore {
 
 using BytesView = std::string_view;
 
+/// Copies `bytes` to `out`, and returns their end there. Use it where a value moves behind a longer header.
+/// Above 2 KiB, Debian 12's memcpy uses `rep movsb`. On AMD's Zen 3, that is 20 times slower if the target lies a few
+/// bytes further into its page than the source. So it copies in pieces.
+char* copy_bytes(char* out, BytesView bytes);
+
 class Bytes {
  public:
   Bytes() = default;

@@ -6,6 +6,7 @@
 
 #include <bit>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,15 @@ constexpr std::size_t varint_size(std::uint64_t value) {
 }
 /// Writes `value` at `out` and returns the position after it. Requires: room for varint_size(value).
 inline char* write_varint(char* out, std::uint64_t value) {
+  // Each response has two ids of this size. Their first eight groups of seven bits are spread at once.
+  if (value >> 56 != 0 && std::endian::native == std::endian::little) {
+    std::uint64_t groups = (value & 0x0fff'ffff) | (value << 4 & 0x0fff'ffff'0000'0000);
+    groups = (groups & 0x0000'3fff'0000'3fff) | (groups << 2 & 0x3fff'0000'3fff'0000);
+    groups = (groups & 0x007f'007f'007f'007f) | (groups << 1 & 0x7f00'7f00'7f00'7f00) | 0x8080'8080'8080'8080;
+    std::memcpy(out, &groups, sizeof groups);
+    out += sizeof groups;
+    value >>= 56;
+  }
   for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>(value | 0x80);
   *out++ = static_cast<char>(value);
   return out;

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
@@ -113,10 +112,7 @@ class WireWriter {
     message_field(field, value.size());
     raw(value);
   }
-  void raw(BytesView bytes) {
-    if (!bytes.empty()) std::memcpy(out_, bytes.data(), bytes.size());
-    out_ += bytes.size();
-  }
+  void raw(BytesView bytes) { out_ = copy_bytes(out_, bytes); }
   const char* end() const { return out_; }
 
  private:

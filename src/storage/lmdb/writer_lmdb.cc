@@ -83,7 +83,7 @@ int Writer::put_pieces(BytesView key, BytesView message) {
     char* out = nullptr;
     const int code = reserve(handles_.parts, last_part_, part_key(Table::records, key, number), piece.size(), out);
     if (code != 0) return code;
-    piece.copy(out, piece.size());
+    copy_bytes(out, piece);
   }
   return 0;
 }
