@@ -136,6 +136,7 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
   });
   part.message_bytes = is_stream_ ? sizer.size() : is_first ? message_bytes() : 0;
   const std::size_t copied_bytes = sizer.size() - part.shared_bytes;
+  if (part.shared_bytes > 0) part.shared.reserve(slice.records.size());
   part.bytes = Bytes::build(copied_bytes, [&](char* begin) {
     MessageWriter out(begin, sizer.inner());
     describe(out, [&](std::uint32_t field, mvcc::Record record, Shown shown) {

@@ -5,7 +5,9 @@
 namespace metastore::mvcc {
 
 std::uint64_t hash_of(Record record) {
-  return record.is_large() ? record.digest().hash : hash_of(record.encoded(), record.revision(), record.tombstone());
+  if (record.is_large()) return record.digest().hash;
+  // The message has the main revision.
+  return hash_of(record.encoded(), {.sub = record.sub()}, record.tombstone());
 }
 
 std::uint64_t hash_of(BytesView message, RevisionPair revision, bool is_tombstone) {

@@ -57,14 +57,10 @@ std::size_t KeyIndex::NodeOf<Item>::search(BytesView key, const IsBefore& is_bef
   return static_cast<std::size_t>(found - items.data());
 }
 
-inline void KeyIndex::find_leaf(BytesView key, Position& at) const {
-  Node* node = root_.get();
-  for (std::size_t level = levels_; level-- > 0;) {
-    auto* const branch = static_cast<Branch*>(node);
-    at.steps[level] = {branch, branch->search(key, [key](BytesView bound) { return bound <= key; }) - 1};
-    node = at.steps[level].child().node.get();
-  }
-  at.leaf = static_cast<Leaf*>(node);
+inline KeyIndex::Node* KeyIndex::descend(Node* node, BytesView key, Position::Step& step) {
+  auto* const branch = static_cast<Branch*>(node);
+  step = {branch, branch->search(key, [key](BytesView bound) { return bound <= key; }) - 1};
+  return step.child().node.get();
 }
 
 KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
@@ -74,7 +70,9 @@ KeyIndex::Position KeyIndex::lower_bound(BytesView key) const {
   }
   Position at;
   if (size_ == 0) return at;
-  find_leaf(key, at);
+  Node* node = root_.get();
+  for (std::size_t level = levels_; level-- > 0;) node = descend(node, key, at.steps[level]);
+  at.leaf = static_cast<Leaf*>(node);
   at.slot = at.leaf->search(key, [key](BytesView other) { return other < key; });
   return at;
 }
@@ -98,7 +96,14 @@ void KeyIndex::warm(std::span<const BytesView> keys) const {
   guesses_.used = 0;
   const std::span guessed = std::span(guesses_.positions).first(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    find_leaf(keys[i], guessed[i]);
+    Node* node = root_.get();
+    for (std::size_t level = levels_; level-- > 1;) node = descend(node, keys[i], guessed[i].steps[level]);
+    Branch* const lowest = guessed[i].steps[0].branch = static_cast<Branch*>(node);
+    fetch_bytes(&lowest->items[lowest->hints.guess(keys[i])], 2 * sizeof(Child));
+  }
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    Position::Step& step = guessed[i].steps[0];
+    guessed[i].leaf = static_cast<Leaf*>(descend(step.branch, keys[i], step));
     fetch_bytes(guessed[i].leaf, sizeof(Node));
   }
   for (std::size_t i = 0; i < keys.size(); ++i) {

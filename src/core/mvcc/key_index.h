@@ -275,8 +275,8 @@ class KeyIndex {
   static std::int64_t change_of(const Entry& entry) { return entry.change; }
   static std::int64_t change_of(const Child& child) { return child.summary.newest_change; }
 
-  /// Without the slot.   Requires: the index is not empty.
-  void find_leaf(BytesView key, Position& at) const;
+  /// Returns the child of a branch in which `key` belongs.
+  static Node* descend(Node* node, BytesView key, Position::Step& step);
   /// Adds to the summaries on the way to `at`.
   void add(const Position& at, Summary change);
   void to_next_leaf(Position& at, const Skip& skips) const;

@@ -75,9 +75,7 @@ char* write_field(char* out, Tag tag, std::int64_t value) {
 char* write_field(char* out, Tag tag, BytesView value) {
   if (value.empty()) return out;
   *out++ = tag;
-  out = write_varint(out, value.size());
-  std::memcpy(out, value.data(), value.size());
-  return out + value.size();
+  return copy_bytes(write_varint(out, value.size()), value);
 }
 
 std::size_t message_size(const RecordFields& fields) {
@@ -258,7 +256,7 @@ std::int64_t Record::integer(int field) const {
   return static_cast<std::int64_t>(read_varint(in));
 }
 
-RevisionPair Record::revision() const { return {mod_revision(), static_cast<std::int64_t>(Header(data_).sub)}; }
+std::int64_t Record::sub() const { return static_cast<std::int64_t>(Header(data_).sub); }
 
 Record Record::previous() const {
   if (!(*data_ & chained_flag)) return Record();

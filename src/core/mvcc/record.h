@@ -73,7 +73,9 @@ class Record {
   BytesView value() const;
   LeaseId lease() const { return LeaseId(integer(6)); }
   bool tombstone() const;
-  RevisionPair revision() const;
+  /// Its place among the changes of its revision.
+  std::int64_t sub() const;
+  RevisionPair revision() const { return {mod_revision(), sub()}; }
   /// The mvccpb.KeyValue message.   Requires: !is_missing().
   BytesView encoded() const;
   /// The part of that message before the value, and the part after it.

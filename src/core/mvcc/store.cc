@@ -42,8 +42,6 @@ KeyIndex::Count Store::count_some(const KeyRange& range, Moment moment, std::uin
                       [&](Record newest) { return static_cast<bool>(at(newest, moment)); });
 }
 
-std::size_t Store::first_event(Revision from) const { return first_event(RevisionPair{from}); }
-
 std::size_t Store::first_event(RevisionPair from) const {
   const auto is_earlier = [&](const Event& event) { return event.record.revision() < from; };
   // Watchers ask for the newest revision after each write, and each older record is a cache miss. So the search begins
@@ -64,7 +62,7 @@ Status<> Store::compact(Revision revision) {
 }
 
 void Store::count_released() {
-  const std::size_t behind = first_event(compacted_.next());
+  const std::size_t behind = first_event({compacted_.next()});
   if (behind > 0) released_bytes_ = history_[behind - 1].released_bytes;
 }
 

@@ -135,7 +135,7 @@ class Store {
   template <typename Visit>
   void history(Revision from, Visit&& visit, std::int64_t sub = 0) const {
     ASSERT(from >= compacted_);
-    for (std::size_t i = first_event(from) + static_cast<std::size_t>(sub); i < history_.size(); ++i) {
+    for (std::size_t i = first_event({from}) + static_cast<std::size_t>(sub); i < history_.size(); ++i) {
       if (history_[i].record.mod_revision() > current_ || !visit(history_[i].record)) return;
     }
   }
@@ -241,7 +241,6 @@ class Store {
     const Record record = newest_at(newest, moment);
     return record && record.tombstone() ? Record() : record;
   }
-  std::size_t first_event(Revision from) const;
   std::size_t first_event(RevisionPair from) const;
   /// Makes a record. The caller puts it into the index.
   Record allocate(RecordFields fields, Record previous);

@@ -58,7 +58,7 @@ Record Transaction::append(RecordFields fields, Record previous) {
   if (record.tombstone()) {
     released_later_bytes_ += bytes;
   } else {
-    live_hash_ += record.is_large() ? record.digest().hash : hash_of(record.encoded(), fields.mod, false);
+    live_hash_ += hash_of(record);
     ++live_keys_;
   }
   store_.history_.push_back({record, released_bytes_});

@@ -124,6 +124,8 @@ void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits) {
     compacted_term_ = entries_.front().term;
     compacted_index_ = compacted_index_.next();
     entries_.pop_front();
+    // Freeing an old entry waits for memory.
+    if (entries_.size() > 8) __builtin_prefetch(entries_[8].data.data());
   }
 }
 

@@ -293,7 +293,7 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
 
 void Hub::send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out) {
   if (out.empty()) out.reserve(touched_.size());
-  for (Watcher* watcher : std::exchange(touched_, {})) {
+  for (Watcher* watcher : touched_) {
     Stream& stream = streams_.find(watcher->stream)->second;
     if (!is_free(stream)) {
       watcher->batch.clear();
@@ -303,6 +303,7 @@ void Hub::send_batches(Revision end, const kv::Header& header, Revision current,
     send_batch(stream, *watcher, header, current, out);
     if (watcher->state == WatcherState::live) watcher->next = end.next();
   }
+  touched_.clear();
 }
 
 void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
