@@ -66,8 +66,8 @@ void ClientConnection::on_bytes(BytesView bytes) {
   heard_at_ = loop_.now();
   if (is_closing_ || is_gone_) return;
   const bool has_asked = visit([](const auto& protocol) { return protocol.has_asked(); }, protocol_);
-  if (!has_unread() && gateway_.admits(*this, has_asked, bytes.size())) {
-    receive(bytes);
+  if (!has_unread() && gateway_.admits(*this, has_asked, bytes.size(), heard_at_)) {
+    receive(bytes, heard_at_);
     if (has_unread()) gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
   } else {
     unread_.append(bytes);
@@ -76,7 +76,7 @@ void ClientConnection::on_bytes(BytesView bytes) {
   flush_soon();
 }
 
-void ClientConnection::receive(BytesView bytes) {
+void ClientConnection::receive(BytesView bytes, Instant now) {
   sending_.on_moved(bytes.size());
   if (auto* opening = get_if<Opening>(&protocol_)) {
     opening->bytes.append(bytes);
@@ -85,9 +85,9 @@ void ClientConnection::receive(BytesView bytes) {
     if (may_be_http2 && compared < http2_preface.size()) return;
     begin_protocol(std::exchange(opening->bytes, {}));
   } else if (auto* http2 = get_if<Http2Calls>(&protocol_)) {
-    http2->receive(bytes, loop_.now());
+    http2->receive(bytes, now);
   } else {
-    get_as<Http1Exchanges>(protocol_).receive(bytes, loop_.now());
+    get_as<Http1Exchanges>(protocol_).receive(bytes, now);
   }
 }
 
@@ -122,7 +122,7 @@ std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
       !visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
     const BytesView share = unread_.front(bytes_max);
     bytes = share.size();
-    receive(share);
+    receive(share, loop_.now());
     unread_.remove(bytes);
   }
   flush_soon();
@@ -185,7 +185,8 @@ bool ClientConnection::is_bulky() const {
 std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (is_gone_ || is_closing_) return 0;
   std::uint64_t written_bytes = 0;
-  visit([this](auto& protocol) { protocol.begin_turn(loop_.now()); }, protocol_);
+  const Instant now = loop_.now();
+  visit([now](auto& protocol) { protocol.begin_turn(now); }, protocol_);
   if (!account_.has_room(Pool::writes) && is_bulky() && !is_probe(admission_)) {
     account_.wait_for(Pool::writes);
   } else if (!is_writing_) {
@@ -202,7 +203,7 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
     }
   }
   update_reading();
-  update_account();
+  update_account(now);
   return written_bytes;
 }
 
@@ -214,8 +215,7 @@ void ClientConnection::begin_closing() {
   connection_->shut_down();
 }
 
-void ClientConnection::update_account() {
-  const Instant now = loop_.now();
+void ClientConnection::update_account(Instant now) {
   if (!account_.budget().allows_spare_buffers()) unread_.free_if_empty();
   visit(
       [&](const auto& protocol) {

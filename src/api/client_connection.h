@@ -141,7 +141,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   /// The earliest timeout: of closing, of a slow client or of a silent one.
   void run() override;
 
-  void receive(BytesView bytes);
+  void receive(BytesView bytes, Instant now);
   void begin_protocol(std::string bytes);
   void begin_closing();
   /// Since when this connection waits for its client, without progress. Never, if it does not wait.
@@ -149,7 +149,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool is_backed_up() const;
   void update_reading();
   /// Tells the budget what this connection holds, and notes whether the client makes progress.
-  void update_account();
+  void update_account(Instant now);
   /// When a request has been unfinished for too long, as far as is known now.
   Instant too_slow_at() const;
   /// When a silent client is pinged, or has not answered the ping in time.

@@ -14,7 +14,7 @@ namespace metastore::api {
 class ClientVersion {
  public:
   /// etcd's label for a client that reports none.
-  ClientVersion() : ClientVersion("unknown") {}
+  ClientVersion() : text_{"unknown"}, size_(sizeof "unknown" - 1) {}
   /// Text that does not fit is not a version, and counts as "other".
   explicit ClientVersion(std::string_view text) {
     if (text.size() > text_.size()) text = "other";

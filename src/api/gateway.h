@@ -80,9 +80,9 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   // For connections.
 
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise they wait, and read_soon() is due.
-  bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
+  bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes, Instant now) {
     return !must_wait(connection, bytes) && bytes <= piece_bytes_max(connection) &&
-           reads_.admits(connection.number(), has_asked, bytes, loop_.now());
+           reads_.admits(connection.number(), has_asked, bytes, now);
   }
   bool must_rest(const ClientConnection& connection) const {
     const Instant now = loop_.now();

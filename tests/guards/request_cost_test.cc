@@ -347,9 +347,9 @@ std::pair<Cost, BurstCost> cost_of(Guarded& guarded, Ask ask) {
 TEST_CASE("a put costs few allocations and one log frame, and shares its sync and its socket write") {
   Guarded guarded;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, 256); });
-  CHECK(cost.allocations <= 4.2);
+  CHECK(cost.allocations <= 4.1);
   // With the checkpoint's block, and the buffer in which it was collected.
-  CHECK(cost.allocated_bytes <= 1'500);
+  CHECK(cost.allocated_bytes <= 1'450);
   // A frame of some 290 bytes, and its share of the zeros that are written ahead.
   CHECK(cost.log_bytes <= 600);
   CHECK(cost.socket_bytes <= 50);
@@ -375,18 +375,18 @@ TEST_CASE("a put of a large value allocates three buffers: request, log entry, r
   Guarded guarded;
   constexpr std::size_t value_bytes = 16'384;
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.put(i, value_bytes); });
-  CHECK(cost.allocated_bytes <= 3.2 * value_bytes);
+  CHECK(cost.allocated_bytes <= 3.1 * value_bytes);
   CHECK(cost.log_bytes <= 1.05 * value_bytes);
   CHECK(burst.log_syncs <= 1.1);
 }
 
-TEST_CASE("a read of a large value allocates one buffer for the reply, and one that grows for the socket") {
+TEST_CASE("a read of a large value allocates one buffer, from which the socket takes the reply") {
   Guarded guarded;
   constexpr std::size_t value_bytes = 16'384;
   for (int i = 0; i < 100; ++i) guarded.put(i, value_bytes);
   guarded.answer();
   const auto [cost, burst] = cost_of(guarded, [&](int i) { guarded.range(i * 7 % 100); });
-  CHECK(cost.allocated_bytes <= 2.3 * value_bytes);
+  CHECK(cost.allocated_bytes <= 1.4 * value_bytes);
   // 64 replies are 1 MiB, and a write is 256 KiB.
   CHECK(burst.socket_writes <= 5);
 }

@@ -158,8 +158,11 @@ bool Http2Calls::write_to(Rope& out, std::uint64_t bytes_max) {
   // With room for what surrounds each reply, which is more than a small reply itself, and for a last frame beyond the
   // limit. So the string does not grow again.
   const std::uint64_t around_replies = std::min<std::uint64_t>(2 * waited_bytes, 16'384) + waited_bytes / 64 + 256;
-  if (waited_bytes > 0) out.tail().reserve(std::min(waited_bytes + around_replies, bytes + 32'768));
+  // Shared parts need no room. If the last write consisted of them, this one probably does too.
+  const std::uint64_t copied_bytes_max = is_sharing_ ? 8'000 : bytes + 32'768;
+  if (waited_bytes > 0) out.tail().reserve(std::min(waited_bytes + around_replies, copied_bytes_max));
   http2_.write_to(out, bytes, events_);
+  if (waited_bytes > 0) is_sharing_ = out.tail().size() < out.size() / 8;
   const bool writes_replies = http2_.waiting_bytes() < waited_bytes;
   handle_events();
   release_held();

@@ -94,6 +94,7 @@ class Http2Calls final : public port::CallSink {
   std::uint64_t held_request_bytes_ = 0;  ///< Of both.
   std::uint64_t requests_taken_ = 0;      ///< In this turn.
   bool has_asked_ = false;
+  bool is_sharing_ = false;
   bool is_closed_ = false;
 };
 

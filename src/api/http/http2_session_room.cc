@@ -97,7 +97,7 @@ void Http2Session::reset_stalled(Instant stalled_by) {
 
 void Http2Session::release(Stream& stream) {
   account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
-  without_room_.erase(stream.number());
+  if (!without_room_.empty()) without_room_.erase(stream.number());
 }
 
 }  // namespace metastore::api

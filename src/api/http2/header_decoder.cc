@@ -94,14 +94,19 @@ bool HeaderDecoder::read_field(BytesView& in, bool is_added, Field& field) {
   if ((index == 0 && !expand(name, name_, field.name)) || !expand(value, value_, field.value)) return false;
   if (!is_added) return true;
   // A new row moves the others, and may evict the one that has its name.
-  if (index > std::size(static_table)) field.name = name_.assign(field.name);
+  if (index > std::size(static_table)) {
+    name_.coded.clear();
+    field.name = name_.text.assign(field.name);
+  }
   add_row(field);
   return true;
 }
 
-bool HeaderDecoder::expand(const Literal& literal, std::string& buffer, BytesView& text) {
-  if (literal.is_huffman && !require(decode_huffman(literal.bytes, buffer))) return false;
-  text = literal.is_huffman ? buffer : literal.bytes;
+bool HeaderDecoder::expand(const Literal& literal, Expansion& last, BytesView& text) {
+  text = literal.bytes;
+  if (!literal.is_huffman || text.empty()) return true;
+  if (text != last.coded && !require(decode_huffman(last.coded.assign(text), last.text))) return false;
+  text = last.text;
   return true;
 }
 
@@ -147,8 +152,11 @@ bool HeaderDecoder::end_piece(bool is_last) {
   if (!is_last) return is_valid_;
   has_field_ = false;
   require(cut_.empty());
-  for (std::string* buffer : {&cut_, &name_, &value_}) {
-    if (buffer->capacity() > buffer_bytes_kept) std::string().swap(*buffer);
+  if (cut_.capacity() > buffer_bytes_kept) std::string().swap(cut_);
+  for (Expansion* last : {&name_, &value_}) {
+    if (last->text.capacity() <= buffer_bytes_kept) continue;
+    std::string().swap(last->coded);
+    std::string().swap(last->text);
   }
   return is_valid_;
 }

@@ -36,6 +36,11 @@ class HeaderDecoder {
     BytesView bytes;
     bool is_huffman = false;
   };
+  /// The last string that was expanded. Clients with nghttp2 never index a path, and send it with each call.
+  struct Expansion {
+    std::string coded;
+    std::string text;
+  };
   /// A row of the dynamic table.
   struct Row {
     std::size_t offset;  ///< In row_bytes_.
@@ -48,7 +53,7 @@ class HeaderDecoder {
   bool read_number(BytesView& in, int prefix_bits, std::size_t& number);
   bool read_literal(BytesView& in, Literal& literal);
   bool read_field(BytesView& in, bool is_added, Field& field);
-  bool expand(const Literal& literal, std::string& buffer, BytesView& text);
+  bool expand(const Literal& literal, Expansion& last, BytesView& text);
   bool look_up(std::size_t index, Field& field);
   /// Returns `holds`.
   bool require(bool holds) {
@@ -64,8 +69,8 @@ class HeaderDecoder {
   std::string cut_;  ///< The start of a field whose end is still to come.
   bool is_valid_ = true;
   bool has_field_ = false;  ///< In this block.
-  std::string name_;
-  std::string value_;
+  Expansion name_;
+  Expansion value_;
 
   std::vector<Row> rows_;  ///< The newest is last.
   std::size_t evicted_ = 0;
