@@ -1,10 +1,11 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/write.hpp>
+#include <cerrno>
 #include <cstring>
 #include <span>
 #include <string>
@@ -48,7 +49,7 @@ void set_options(int socket) {
 }
 
 /// Returns how many bytes the socket has taken. After an error that is 0, and the caller's next attempt reports the
-/// error. It does not use Asio, which passes only 64 parts to one call.
+/// error.
 std::size_t write_at_once(int socket, const Rope& bytes) {
   std::array<iovec, 256> parts;
   msghdr message{};
@@ -86,47 +87,47 @@ std::string describe(const tcp::endpoint& endpoint) {
   return address_text(address.to_string(), endpoint.port());
 }
 
-/// The socket and its pending operations. Once `user_` is null, no callback is called.
-class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>, private port::Task {
+/// The socket and its unsent bytes. Once `user_` is null, no callback is called.
+class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>,
+                                     private port::Task,
+                                     private Poller::User {
  public:
-  Stream(LoopAsio& loop, AnyStream::socket socket)
-      : loop_(loop), socket_(std::move(socket)), remote_address_(address_of(socket_)) {
-    if (remote_address_ != unix_socket_address) set_options(socket_.native_handle());
+  Stream(LoopAsio& loop, AnyStream::socket socket) : loop_(loop), remote_address_(address_of(socket)) {
     error_code ignored;  // A broken connection fails at its first read.
-    socket_.non_blocking(true, ignored);
+    socket.non_blocking(true, ignored);
+    socket_ = socket.release(ignored);
+    if (remote_address_ != unix_socket_address) set_options(socket_);
   }
 
   const std::string& remote_address() const { return remote_address_; }
 
   void set_user(port::ConnectionUser& user) {
     user_ = &user;
-    read();
+    await();
   }
 
   void silence_and_close() {
     user_ = nullptr;
     loop_.cancel(*this);
-    error_code ignored;  // The connection has no user any more.
-    socket_.close(ignored);
+    ASSERT(loop_.poller().await(socket_, *this, 0));
+    if (socket_ >= 0) ::close(std::exchange(socket_, -1));
   }
 
   void write(Rope bytes) {
     ASSERT(!writing_ && !ending_);
     writing_ = true;
-    // Usually the socket takes everything at once. Asio would report that only after another look at all sockets.
-    const std::size_t taken = write_at_once(socket_.native_handle(), bytes);
+    const std::size_t taken = write_at_once(socket_, bytes);
     if (taken == bytes.size()) return loop_.run_soon(*this);
     // A slow reader must not keep shared blocks in memory, so the unsent bytes are copied. A plain string is moved.
     const std::size_t dropped = bytes.has_shared_parts() ? taken : 0;
     outgoing_ = std::move(bytes).join(dropped);
-    boost::asio::async_write(
-        socket_, boost::asio::buffer(outgoing_) + (taken - dropped),
-        [self = shared_from_this()](const error_code& error, std::size_t) { self->on_written(error); });
+    unsent_ = BytesView(outgoing_).substr(taken - dropped);
+    await();
   }
 
   void pause_reading(bool paused) {
     paused_ = paused;
-    read();
+    await();
   }
 
   void shut_down() {
@@ -135,61 +136,73 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   }
 
  private:
-  /// The user may destroy its connection meanwhile.
-  void run() override { shared_from_this()->on_written({}); }
+  bool is_reading() const { return !paused_ && user_ != nullptr; }
+
+  void await() {
+    const std::uint32_t events = (is_reading() ? EPOLLIN : 0U) | (unsent_.empty() ? 0U : EPOLLOUT);
+    if (loop_.poller().await(socket_, *this, events)) return;
+    has_failed_ = true;
+    loop_.run_soon(*this);
+  }
+
+  void run() override { has_failed_ ? on_ended() : on_written(); }
+
+  void on_ready(std::uint32_t events) override {
+    const auto alive = shared_from_this();
+    if ((events & EPOLLIN) != 0) read();
+    if ((events & EPOLLOUT) != 0) write_rest();
+  }
 
   void read() {
-    if (reading_ || paused_ || user_ == nullptr) return;
-    reading_ = true;
-    // Waiting needs no buffer: idle connections hold none, and busy ones share one large buffer.
-    socket_.async_wait(AnyStream::socket::wait_read, [self = shared_from_this()](const error_code& error) {
-      self->reading_ = false;
-      self->on_readable(error);
-    });
-  }
-
-  void on_readable(error_code error) {
-    if (paused_ || user_ == nullptr) return;
+    // Idle connections hold no buffer, and busy ones share a large one.
     const std::span<char> buffer = loop_.read_buffer();
-    std::size_t size = 0;
-    if (!error) size = socket_.read_some(boost::asio::buffer(buffer.data(), buffer.size()), error);
-    if (error && error != boost::asio::error::would_block) return on_ended();
-    if (size > 0) user_->on_bytes(BytesView(buffer.data(), size));
-    read();
+    std::size_t room = buffer.size();
+    do {
+      const ssize_t size = ::recv(socket_, buffer.data(), room, 0);
+      if (size < 0 && errno == EAGAIN) return;
+      if (size <= 0) return on_ended();
+      room -= static_cast<std::size_t>(size);
+      user_->on_bytes(BytesView(buffer.data(), size));
+    } while (room > 0 && is_reading() && user_->expects_more());
   }
 
-  void on_written(const error_code& error) {
-    writing_ = false;
+  void write_rest() {
+    const ssize_t taken = ::send(socket_, unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
+    if (taken < 0 && errno == EAGAIN) return;
     // What was written is lost if the connection broke. Reading would report that too, unless it is paused.
-    if (error) return on_ended();
-    // An idle connection keeps no buffer.
+    if (taken < 0) return on_ended();
+    unsent_.remove_prefix(taken);
+    if (!unsent_.empty()) return;
     std::string().swap(outgoing_);
+    await();
+    on_written();
+  }
+
+  void on_written() {
+    writing_ = false;
     if (ending_) end();
     if (user_ != nullptr) user_->on_drained();
   }
 
-  void end() {
-    error_code ignored;  // A broken connection ends by its read.
-    socket_.shutdown(AnyStream::socket::shutdown_send, ignored);
-  }
+  /// If this fails, the connection is broken, and ends by its read.
+  void end() { ::shutdown(socket_, SHUT_WR); }
 
   void on_ended() {
-    if (port::ConnectionUser* user = std::exchange(user_, nullptr)) {
-      error_code ignored;  // It is already broken.
-      socket_.close(ignored);
-      user->on_closed();
-    }
+    port::ConnectionUser* const user = user_;
+    silence_and_close();
+    if (user != nullptr) user->on_closed();
   }
 
   LoopAsio& loop_;
-  AnyStream::socket socket_;
   std::string remote_address_;
+  int socket_;  ///< -1 once it is closed, so that all calls fail.
   port::ConnectionUser* user_ = nullptr;
   std::string outgoing_;
-  bool reading_ = false;
+  BytesView unsent_;  ///< The end of `outgoing_`.
   bool writing_ = false;
   bool paused_ = false;
   bool ending_ = false;
+  bool has_failed_ = false;
 };
 
 ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket)

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/host/port/loop.h"
+#include "net/poller_asio.h"
 
 namespace metastore::net {
 
@@ -36,6 +37,7 @@ class LoopAsio final : public port::Loop {
   void cancel(port::Task& task) override;
 
   boost::asio::io_context& context() { return context_; }
+  Poller& poller() { return poller_; }
   /// All connections read into this buffer, one after the other. It is large enough for the requests that arrive in one
   /// turn, so that they share one sync, and no larger than what one turn should step.
   std::span<char> read_buffer() { return read_buffer_; }
@@ -48,6 +50,7 @@ class LoopAsio final : public port::Loop {
 
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
+  Poller poller_{context_};
   boost::asio::steady_timer timer_;
   std::vector<port::Task*> soon_;  ///< In order; a canceled task leaves a null. Task::Place::soon is its index + 1.
   std::uint64_t batches_ = 0;

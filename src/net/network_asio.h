@@ -75,7 +75,7 @@ class ConnectionAsio final : public port::Connection {
 
  private:
   class Stream;
-  std::shared_ptr<Stream> stream_;  ///< Shared with pending operations of Asio.
+  std::shared_ptr<Stream> stream_;  ///< It outlives a callback in which the user destroys the connection.
 };
 
 }  // namespace metastore::net

@@ -7,8 +7,11 @@
 
 #include <array>
 #include <boost/asio/connect.hpp>
+#include <boost/asio/local/connect_pair.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -31,12 +34,14 @@ struct Server final : port::Acceptor, port::ConnectionUser {
     received += bytes;
     if (act_on_bytes) act_on_bytes();
   }
+  bool expects_more() const override { return is_expecting; }
   void on_drained() override { ++drained; }
   void on_closed() override { ++closed; }
 
   std::unique_ptr<port::Connection> connection;
   std::string received;
   std::function<void()> act_on_bytes;
+  bool is_expecting = false;
   int connections = 0;
   int drained = 0;
   int closed = 0;
@@ -215,6 +220,80 @@ TEST_CASE_FIXTURE(Fixture, "a connection may be destroyed from within its own ca
   CHECK(error);
   loop.context().poll();
   CHECK(server.closed == 0);
+}
+
+/// A connection on a pair of unix sockets, on which bytes arrive within the call that sends them.
+struct Pair {
+  explicit Pair(LoopAsio& loop) : client(loop.context()) {
+    boost::asio::local::stream_protocol::socket accepted(loop.context());
+    boost::asio::local::connect_pair(client, accepted);
+    server.on_accepted(std::make_unique<ConnectionAsio>(loop, std::move(accepted)));
+  }
+  void say(const std::string& bytes) { boost::asio::write(client, boost::asio::buffer(bytes)); }
+
+  boost::asio::local::stream_protocol::socket client;
+  Server server;
+};
+
+TEST_CASE_FIXTURE(Fixture, "a ready connection gets no bytes once another one's callback has destroyed or paused it") {
+  for (const bool destroys : {true, false}) {
+    Pair one(loop), other(loop);
+    const auto stop = [destroys](Pair& pair) {
+      destroys ? pair.server.connection.reset() : pair.server.connection->pause_reading(true);
+    };
+    one.server.act_on_bytes = [&] { stop(other); };
+    other.server.act_on_bytes = [&] { stop(one); };
+    one.say("x");
+    other.say("x");
+    loop.context().poll();
+    CHECK(one.server.received + other.server.received == "x");
+  }
+}
+
+TEST_CASE_FIXTURE(Fixture, "a paused connection whose peer has gone leaves the loop idle, and ends after its bytes") {
+  Pair pair(loop);
+  pair.server.connection->pause_reading(true);
+  pair.say("last");
+  pair.client.close();
+  CHECK(loop.context().poll_one() == 0);
+  pair.server.connection->pause_reading(false);
+  run_until([&] { return pair.server.closed == 1; });
+  CHECK(pair.server.received == "last");
+}
+
+TEST_CASE_FIXTURE(Fixture, "a write that waits ends a paused connection when the peer goes") {
+  Pair pair(loop);
+  pair.server.connection->pause_reading(true);
+  pair.server.connection->write(std::string(16 << 20, 'x'));
+  pair.client.close();
+  run_until([&] { return pair.server.closed == 1; });
+  CHECK(pair.server.drained == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "connections that are always ready take turns, also if one poll cannot report all") {
+  std::deque<Pair> pairs;
+  int reads = 0;
+  for (int i = 0; i < 200; ++i) {
+    Pair& pair = pairs.emplace_back(loop);
+    pair.server.act_on_bytes = [&pair, &reads] {
+      ++reads;
+      pair.say("x");
+    };
+    pair.say("x");
+  }
+  run_until([&] { return reads >= 1'000; });
+  for (const Pair& pair : pairs) CHECK(pair.server.received.size() >= 5);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a user that expects more gets it in the same turn, up to the size of one read") {
+  for (const bool is_expecting : {false, true}) {
+    Pair pair(loop);
+    pair.server.is_expecting = is_expecting;
+    pair.server.act_on_bytes = [&] { pair.say(std::string(10'000, 'x')); };
+    pair.say("x");
+    run_until([&] { return !pair.server.received.empty(); });
+    CHECK(pair.server.received.size() == (is_expecting ? loop.read_buffer().size() : 1));
+  }
 }
 
 TEST_CASE_FIXTURE(Fixture, "a destroyed listener accepts no connection") {

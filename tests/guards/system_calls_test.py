@@ -24,8 +24,9 @@ BURSTS = 50
 
 # A call on a descriptor, with its target: "17 fdatasync(9</data/member/wal/0-0.wal>) = 0". Writes of entries cannot be
 # told apart from writes of the zeros ahead of them; both end with a sync.
-CALL = re.compile(r"^\d+ +(\w+)\(\d+<([^>]*)>", re.M)
-NAMES = ("read", "readv", "recvfrom", "recvmsg", "write", "writev", "sendto", "sendmsg", "fsync", "fdatasync")
+CALL = re.compile(r"^\d+ +(\w+)\((?:\S+ EPOLL_CTL_\w+, )?\d+<([^>]*)>", re.M)
+NAMES = ("read", "readv", "recvfrom", "recvmsg", "write", "writev", "sendto", "sendmsg", "fsync", "fdatasync",
+         "epoll_ctl")
 
 
 def counted(target):
@@ -64,10 +65,10 @@ class SystemCalls(unittest.TestCase):
             self.assertLessEqual(count, bounds.get(name, 0.2), name)
 
     def test_puts_that_arrive_together_share_one_read_one_sync_and_one_write(self):
-        self.check_bounds("put_bursts", {"recvfrom": 1.5, "sendto": 1.5, "fdatasync": 1.5})
+        self.check_bounds("put_bursts", {"recvfrom": 1.2, "sendto": 1.2, "fdatasync": 1.3})
 
     def test_ranges_that_arrive_together_share_one_read_and_one_write_without_a_sync(self):
-        self.check_bounds("range_bursts", {"recvfrom": 1.5, "sendto": 1.5})
+        self.check_bounds("range_bursts", {"recvfrom": 1.2, "sendto": 1.2})
 
 
 if __name__ == "__main__":

@@ -101,6 +101,7 @@ void TlsConnection::read() {
     std::size_t count = 0;
     status = SSL_read_ex(ssl_.get(), buffer.data() + size, buffer.size() - size, &count);
     size += count;
+    was_record_full_ = count == SSL3_RT_MAX_PLAIN_LENGTH;
   }
   if (size == buffer.size()) {
     loop_.run_soon(*this);  // There may be more.

@@ -35,6 +35,8 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   ssl_st* ssl() const { return ssl_.get(); }
   /// Its user gets on_closed soon.
   void cut_off();
+  /// A client may send each record by itself. The requests of one write should still share one sync.
+  bool expects_more() const override { return was_record_full_; }
 
  private:
   void on_bytes(BytesView bytes) override;
@@ -53,6 +55,7 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   const std::function<void(TlsConnection&)> on_end_;
   port::ConnectionUser* user_ = nullptr;
   bool is_paused_ = false;
+  bool was_record_full_ = false;
   bool is_writing_ = false;  ///< The user waits for on_drained.
   bool is_sending_ = false;  ///< `raw_` has a write under way.
   bool is_shut_down_ = false;

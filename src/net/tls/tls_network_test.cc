@@ -129,6 +129,17 @@ bool names_certificate(const std::string& error, const std::string& reason) {
   return reason.empty() ? error.empty() : error.find(reason + " (subject \"") != std::string::npos;
 }
 
+TEST_CASE("a connection expects more bytes only after a full record") {
+  for (const std::size_t size : {100, 16'384, 20'000}) {
+    Fixture test;
+    test.client.greeting = std::string(size, 'c');
+    test.listen(test.encrypt({.generated = test.server_pem}));
+    test.connect(test.encrypt({.authorities_file = test.file("ca", test.server_pem)}));
+    test.run(Duration::seconds(2));
+    CHECK(dynamic_cast<TlsConnection&>(*test.server.connection).expects_more() == (size == 16'384));
+  }
+}
+
 TEST_CASE("bytes of every size arrive unchanged both ways, however the network splits them") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Fixture test(seed);

@@ -21,6 +21,8 @@ class ConnectionUser {
  public:
   /// `bytes` is valid during the call only.
   virtual void on_bytes(BytesView bytes) = 0;
+  /// Asked after on_bytes(). If more bytes are probably there already, they may be read in the same turn.
+  virtual bool expects_more() const { return false; }
   /// All written bytes were handed to the operating system.
   virtual void on_drained() = 0;
   /// The other side closed the connection, or it failed.
