@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster_rows import end
+from floor import FLOOR
 from kubernetes_rows import FIXED_RATE, KubernetesRows
 from process_figures import cpu_seconds
 from servers import HOST, free_ports
@@ -23,6 +24,7 @@ from servers import HOST, free_ports
 RATE = FIXED_RATE // 5
 CLIENTS = 10
 OBJECTS_A_CLIENT = 20
+MEAN_VALUE_BYTES = 2_500
 READY_SECONDS = 120
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 PODS = "/api/v1/namespaces/default/pods"
@@ -51,9 +53,10 @@ class ApiserverRows(KubernetesRows):
         if not shutil.which("kube-apiserver"):
             raise SystemExit("bench: kube-apiserver is not on the path")
         found = {side: self.measure(side) for side in self.bench.binaries}
-        for name, unit, target in (("CPU of all members", "cores", 0.2), ("writes: p50", "ms", None)):
-            self.bench.add(f"kube-apiserver, {RATE} writes/s: {name}", {side: found[side][name] for side in found},
-                           unit, target, smaller_is_better=True)
+        cores = {side: found[side]["cores"] for side in found} | {FLOOR: found[self.bench.sides[0]][FLOOR]}
+        name = f"kube-apiserver, {RATE} writes/s"
+        self.bench.add(f"{name}: CPU of all members", cores, "cores", 0.2, smaller_is_better=True)
+        self.bench.add(f"{name}: writes: p50", {side: found[side]["p50"] for side in found}, "ms")
 
     def measure(self, side: str) -> dict[str, float]:
         cluster, endpoints = self.cluster(side)
@@ -66,9 +69,30 @@ class ApiserverRows(KubernetesRows):
                 began, before = time.monotonic(), sum(map(cpu_seconds, pids))
                 times = [one for some in pool.map(self.write, range(CLIENTS)) for one in some]
                 cores = (sum(map(cpu_seconds, pids)) - before) / (time.monotonic() - began)
-            return {"CPU of all members": cores, "writes: p50": statistics.median(times) * 1e3}
+                figures = {"cores": cores, "p50": statistics.median(times) * 1e3}
+                if side == self.bench.sides[0]:
+                    figures[FLOOR] = self.floor_cores(pool)
+            return figures
         finally:
             end(cluster)
+
+    def floor_cores(self, pool: concurrent.futures.Executor) -> float:
+        """Each member must receive, sync and acknowledge each write. Three floors do only that, over TLS. The
+        apiserver's load runs again beside them, so that they share the CPUs' caches with it, as the members do."""
+        self.say(f"{FLOOR}: the same again")
+        writes = int(RATE * self.fixed_seconds)
+        with contextlib.ExitStack() as stack:
+            floors = [self.bench.server(FLOOR, arguments=self.authority.flags("member", "--")) for _ in range(3)]
+            for floor in floors:
+                floor.client_scheme = "https"
+                self.bench.encrypted[stack.enter_context(floor)] = f"https://{floor.endpoint}"
+            before = sum(cpu_seconds(floor.process.pid) for floor in floors)
+            loads = [self.bench.load(floor, "put", f"requests={writes}", "in_flight=1", f"value={MEAN_VALUE_BYTES}",
+                                     f"interval_ms={1_000 // RATE}") for floor in floors]
+            list(pool.map(self.write, range(CLIENTS)))
+            for load in loads:
+                self.bench.seen_by(load)
+            return (sum(cpu_seconds(floor.process.pid) for floor in floors) - before) / self.fixed_seconds
 
     @contextlib.contextmanager
     def apiserver(self, endpoints: str) -> Iterator[None]:
@@ -128,9 +152,9 @@ class ApiserverRows(KubernetesRows):
                 time.sleep(max(0, due - time.monotonic()))
                 path = MIX[number % len(MIX)]
                 if path == EVENTS:
-                    self.ask(connection, "POST", path, new_object(path, f"event-{number}"))
+                    self.ask(connection, "POST", path, new_object(path, f"event-{client}-{time.monotonic_ns()}"))
                 else:
                     self.ask(connection, "PATCH", f"{path}/object-{client}-{number // CLIENTS % OBJECTS_A_CLIENT}",
-                             {"metadata": {"labels": {"write": str(number)}}})
+                             {"metadata": {"labels": {"write": str(due)}}})
                 times.append(time.monotonic() - due)
         return times

@@ -435,7 +435,7 @@ class Bench:
         syncs = {side: self.see_fsync(side) for side in self.binaries}
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
-        print_head(self.columns, has_floor=not self.settings.part)
+        print_head(self.columns, has_floor=self.settings.part in (None, "apiserver"))
         if self.settings.part:
             PARTS[self.settings.part](self)
             return

@@ -16,6 +16,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from calibration import requests_for
 from servers import Server
 
 LOADS = ("put", "range", "txn_read", "txn_write", "list", "watch", "grant", "keep_alive")
@@ -54,7 +55,7 @@ def record(metastore: str, load_client: str, directory: str, load: str, numbers:
     with Server(metastore, [f"--quota-backend-bytes={64 << 30}"], directory=directory) as server:
         print("profile: filling the store", file=sys.stderr)
         run("fill", "in_flight=2", "connections=1")
-        requests = int(SECONDS * 2_000 / run(load, "requests=2000")["seconds"])
+        requests = requests_for(SECONDS, lambda count: run(load, f"requests={count}"))
         print(f"profile: sampling {requests:,} requests", file=sys.stderr)
         with subprocess.Popen(["perf", "record", "--quiet", "-F", "999", "--call-graph=dwarf", "-o", samples, "-p",
                                str(server.process.pid)]) as perf:

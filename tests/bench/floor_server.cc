@@ -3,6 +3,8 @@
 // It knows only the calls of the load client, and trusts them.
 //
 // Usage: floor_server --data-dir=DIRECTORY --listen-client-urls=URL,... [--cert-file=PATH --key-file=PATH]
+//                     [--keeps-values]
+// With --keeps-values, its log grows, and it keeps each write as a member does: in memory and in a second file.
 // Other flags are ignored, so it starts like a member.
 #include <fcntl.h>
 
@@ -111,9 +113,42 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
   bool is_writing_ = false;
 };
 
+/// Keeps writes in memory, and appends them to a file in the size of checkpoints. It has no index and no checksums.
+class Keeper final : private port::Job {
+ public:
+  Keeper(net::LoopAsio& loop, const std::string& path)
+      : file_(path, ::open(path.c_str(), O_RDWR | O_CREAT, 0600), true), worker_(loop, net::WorkerAsio::Kind::bulk) {}
+
+  void keep(BytesView message) {
+    unsaved_.push_back(kept_.emplace_back(Bytes::copy_of(message)).view());
+    unsaved_bytes_ += message.size();
+    if (!saving_.empty() || unsaved_bytes_ < Limits().checkpoint_bytes) return;
+    saving_.swap(unsaved_);
+    unsaved_bytes_ = 0;
+    worker_.submit(*this);
+  }
+
+ private:
+  void run() override {
+    ASSERT(file_.write_at(file_.size().value(), saving_).ok());
+    ASSERT(file_.sync().ok());
+  }
+  void done() override { saving_.clear(); }
+
+  std::deque<Bytes> kept_;
+  std::vector<BytesView> unsaved_;
+  std::vector<BytesView> saving_;
+  std::size_t unsaved_bytes_ = 0;
+  storage::PosixFile file_;
+  net::WorkerAsio worker_;
+};
+
 class Floor final : public port::Acceptor, public port::Logger, private port::Task {
  public:
-  Floor(net::LoopAsio& loop, const std::string& log_path) : loop_(loop), sync_(*this, log_path), worker_(loop) {}
+  Floor(net::LoopAsio& loop, const std::string& directory, bool keeps_values)
+      : loop_(loop), sync_(*this, directory + "/log"), worker_(loop) {
+    if (keeps_values) keeper_.emplace(loop, directory + "/values");
+  }
 
   void on_message(Stream& stream, BytesView message) {
     if (stream.method == "LeaseKeepAlive") return stream.client->send(stream, header_, time_to_live_);
@@ -129,6 +164,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
       return stream.client->send(stream, header_, records(std::max<std::uint64_t>(limit, 1)));
     }
     gathered_.bytes.append(message);
+    if (keeper_) keeper_->keep(message);
     gathered_.streams.push_back(&stream);
     if (!put.empty()) on_put(put);
     loop_.run_soon(*this);
@@ -158,7 +194,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
     }
     void run() override {
       const BytesView bytes = batch.bytes;
-      if (end + bytes.size() > file_bytes) end = 0;
+      if (end + bytes.size() > file_bytes && !floor.keeper_) end = 0;
       ASSERT(file.write_at(std::exchange(end, end + bytes.size()), {&bytes, 1}).ok());
       ASSERT(file.sync().ok());
     }
@@ -220,6 +256,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
   static Bytes header_at(std::uint64_t revision) { return Bytes::copy_of(bytes_field(1, number_field(3, revision))); }
 
   net::LoopAsio& loop_;
+  std::optional<Keeper> keeper_;
   Sync sync_;
   net::WorkerAsio worker_;
   std::list<Client> clients_;
@@ -236,15 +273,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
 void Client::on_body(api::http2::Stream& opened, BytesView bytes) {
   auto& stream = static_cast<Stream&>(opened);
   transport_.open_window(stream);
-  BytesView rest = stream.request.empty() ? bytes : stream.request.append(bytes);
-  while (rest.size() >= 5) {
-    std::size_t length = 0;
-    for (const char byte : rest.substr(1, 4)) length = length << 8 | static_cast<unsigned char>(byte);
-    if (rest.size() < 5 + length) break;
-    floor_.on_message(stream, rest.substr(5, length));
-    rest.remove_prefix(5 + length);
-  }
-  if (rest.data() != stream.request.data()) stream.request = rest;
+  each_message(stream.request, bytes, [&](BytesView message) { floor_.on_message(stream, message); });
 }
 
 void Client::on_closed() {
@@ -255,7 +284,7 @@ void Client::on_closed() {
 int serve(std::map<std::string, std::string> flags) {
   net::LoopAsio loop;
   std::filesystem::create_directories(flags["--data-dir"]);
-  Floor floor(loop, flags["--data-dir"] + "/log");
+  Floor floor(loop, flags["--data-dir"], flags.contains("--keeps-values"));
   net::NetworkAsio plain(loop);
   std::optional<net::TlsNetwork> encrypted;
   if (flags.contains("--cert-file")) {

@@ -1,6 +1,6 @@
-// An HTTP/2 client for unary calls that costs a fraction of a full one, so that it does not limit a server's rate. It
-// sends the bytes that nghttp2 would send. Of an answer it checks the status and counts the bytes, which it never
-// copies. It expects a server that neither pads nor continues frames.
+// An HTTP/2 client that costs a fraction of a full one, so that it does not limit a server's rate. It sends the bytes
+// that nghttp2 would send. Of a unary answer it checks the status and counts the bytes, which it never copies. It
+// expects a server that neither pads nor continues frames.
 // Source: RFC 9113.
 #ifndef METASTORE_TESTS_BENCH_LEAN_CLIENT_H_
 #define METASTORE_TESTS_BENCH_LEAN_CLIENT_H_
@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include "api/grpc/grpc.h"
 #include "api/http/http2_header.h"
 #include "tests/bench/link.h"
+#include "tests/bench/wire.h"
 
 namespace metastore::bench {
 
@@ -43,13 +45,22 @@ class LeanClient {
   LeanClient& operator=(const LeanClient&) = delete;
 
   std::size_t call(std::string_view path, std::string_view message) {
-    const std::size_t number = first_ + calls_.size();
-    Call& call = calls_.emplace_back(Call{.result = {number}});
-    call.body.reserve(api::message_prefix_bytes + message.size());
-    call.body.append(big_endian(message.size(), api::message_prefix_bytes)).append(message);
-    frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, stream_of(number), headers_for(path));
-    if (!send_body(call)) blocked_.push_back(number);
+    const std::size_t number = open(path, nullptr);
+    append_message(calls_.back(), message);
+    if (!send_body(calls_.back())) blocked_.push_back(number);
     return number;
+  }
+  /// Begins a streaming call. A message is valid only during `on_message`.
+  std::size_t open(std::string_view path, std::function<void(BytesView)> on_message) {
+    const std::size_t number = first_ + calls_.size();
+    calls_.emplace_back(Call{.result = {number}, .on_message = std::move(on_message)});
+    frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, stream_of(number), headers_for(path));
+    return number;
+  }
+  void send(std::size_t number, std::string_view message) {
+    Call& call = calls_.at(number - first_);
+    if (call.body.empty()) blocked_.push_back(number);
+    append_message(call, message);
   }
 
   void write_to(std::string& out, std::size_t, std::vector<Result>&) {
@@ -71,15 +82,21 @@ class LeanClient {
       if (head_.size() < api::http2_frame_head_bytes) return;
       const std::size_t size = number_of(BytesView(head_).substr(0, 3));
       const BytesView part = take(size - payload_bytes_);
-      if (head_[3] != NGHTTP2_DATA) payload_.append(part);
+      const std::size_t stream = number_of(BytesView(head_).substr(5));
+      if (head_[3] != NGHTTP2_DATA) {
+        payload_.append(part);
+      } else if (Call* const call = find(stream); call != nullptr && call->on_message) {
+        each_message(call->unfinished, part, call->on_message);
+      }
       if ((payload_bytes_ += part.size()) < size) return;
-      on_frame(head_[3], head_[4], number_of(BytesView(head_).substr(5)), results);
+      on_frame(head_[3], head_[4], stream, results);
       head_.clear();
       payload_.clear();
       payload_bytes_ = 0;
     }
   }
 
+  bool has_settings() const { return has_settings_; }
   std::string_view goaway_reason() const { return goaway_reason_; }
 
  private:
@@ -88,9 +105,11 @@ class LeanClient {
 
   struct Call {
     Result result;
+    std::function<void(BytesView)> on_message;  ///< Null for a unary call.
+    std::string unfinished;
     std::string body;
-    std::int64_t sent_bytes = 0;
-    std::int64_t granted_bytes = 0;  ///< Beyond the first window.
+    std::int64_t sent_bytes = 0;  ///< Of `body`.
+    std::int64_t credit = 0;      ///< The stream's window, less the first one.
     bool has_ended = false;
   };
 
@@ -100,10 +119,10 @@ class LeanClient {
     for (; size > 0; number >>= 8) bytes[--size] = static_cast<char>(number);
     return bytes;
   }
-  static std::size_t number_of(BytesView bytes) {
-    std::size_t number = 0;
-    for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
-    return number;
+
+  static void append_message(Call& call, BytesView message) {
+    call.body.append(big_endian(message.size(), api::message_prefix_bytes));
+    append_bytes(call.body, message);
   }
 
   Call* find(std::size_t stream) {
@@ -113,7 +132,7 @@ class LeanClient {
   }
   void frame(int type, int flags, std::size_t stream, BytesView payload) {
     out_.append(big_endian(payload.size() << 16 | static_cast<std::size_t>(type << 8 | flags), 5));
-    out_.append(big_endian(stream)).append(payload);
+    append_bytes(out_.append(big_endian(stream)), payload);
   }
 
   /// nghttp2 never adds a path to its table, so only the first block changes the table. Later ones can be repeated.
@@ -136,14 +155,16 @@ class LeanClient {
   bool send_body(Call& call) {
     while (call.sent_bytes < std::ssize(call.body)) {
       const std::int64_t left = std::ssize(call.body) - call.sent_bytes;
-      const std::int64_t size =
-          std::min({left, frame_bytes_max, window_, stream_window_ + call.granted_bytes - call.sent_bytes});
+      const std::int64_t size = std::min({left, frame_bytes_max, window_, stream_window_ + call.credit});
       if (size <= 0) return false;
-      frame(NGHTTP2_DATA, size == left ? NGHTTP2_FLAG_END_STREAM : 0, stream_of(call.result.call),
+      frame(NGHTTP2_DATA, size == left && !call.on_message ? NGHTTP2_FLAG_END_STREAM : 0, stream_of(call.result.call),
             BytesView(call.body).substr(call.sent_bytes, size));
       call.sent_bytes += size;
+      call.credit -= size;
       window_ -= size;
     }
+    call.body.clear();
+    call.sent_bytes = 0;
     return true;
   }
 
@@ -154,7 +175,7 @@ class LeanClient {
     if (type == NGHTTP2_PING && is_asking) return frame(NGHTTP2_PING, NGHTTP2_FLAG_ACK, 0, payload_);
     if (type == NGHTTP2_GOAWAY) goaway_reason_ = payload_.substr(8);
     if (type == NGHTTP2_WINDOW_UPDATE && (stream == 0 || call != nullptr)) {
-      (stream == 0 ? window_ : call->granted_bytes) += static_cast<std::int64_t>(number_of(payload_));
+      (stream == 0 ? window_ : call->credit) += static_cast<std::int64_t>(number_of(payload_));
     }
     if (type == NGHTTP2_DATA && (received_bytes_ += payload_bytes_) > own_window / 2) {
       frame(NGHTTP2_WINDOW_UPDATE, 0, 0, big_endian(std::exchange(received_bytes_, 0)));
@@ -162,6 +183,9 @@ class LeanClient {
     if (type == NGHTTP2_HEADERS && (flags & ~NGHTTP2_FLAG_END_STREAM) != NGHTTP2_FLAG_END_HEADERS) die("odd headers");
     if (call == nullptr) return;
     if (type == NGHTTP2_DATA) call->result.body_bytes += payload_bytes_;
+    if (call->on_message && call->result.body_bytes > own_window / 2) {
+      frame(NGHTTP2_WINDOW_UPDATE, 0, stream, big_endian(std::exchange(call->result.body_bytes, 0)));
+    }
     if (type == NGHTTP2_HEADERS) on_headers(call->result);
     if (type == NGHTTP2_RST_STREAM) call->result.text = "the stream was reset";
     if (type != NGHTTP2_RST_STREAM && (type > NGHTTP2_HEADERS || (flags & NGHTTP2_FLAG_END_STREAM) == 0)) return;
@@ -171,6 +195,7 @@ class LeanClient {
   }
 
   void on_settings() {
+    has_settings_ = true;
     for (BytesView rest = payload_; !rest.empty(); rest.remove_prefix(6)) {
       if (number_of(rest.substr(0, 2)) == NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
         stream_window_ = static_cast<std::int64_t>(number_of(rest.substr(2, 4)));
@@ -200,6 +225,7 @@ class LeanClient {
   std::vector<std::size_t> blocked_;
 
   std::string out_ = NGHTTP2_CLIENT_MAGIC;
+  bool has_settings_ = false;
   std::int64_t window_ = 65'535;
   std::int64_t stream_window_ = 65'535;
   nghttp2_hd_deflater* deflater_ = nullptr;
@@ -215,7 +241,8 @@ class LeanClient {
   std::string goaway_reason_;
 };
 
-using LeanLinks = std::vector<std::unique_ptr<BasicLink<LeanClient, LeanClient::Result>>>;
+using LeanLink = BasicLink<LeanClient, LeanClient::Result>;
+using LeanLinks = std::vector<std::unique_ptr<LeanLink>>;
 
 }  // namespace metastore::bench
 

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -159,6 +161,46 @@ void turn(AnyLinks& links, int wait_ms = -1) {
     if (links[i]->hung_up) die("the server hung up " + std::string(links[i]->client.goaway_reason()));
   }
 }
+
+/// Like turn(), for a fixed set of links. Its system call does not cost more with their number.
+template <typename AnyLinks>
+class LinkSet {
+ public:
+  explicit LinkSet(AnyLinks& links) : links_(links), events_(links.size()) {}
+  ~LinkSet() { close(epoll_); }
+  LinkSet(const LinkSet&) = delete;
+  LinkSet& operator=(const LinkSet&) = delete;
+
+  /// Call it after each change of a link's client.
+  void send(std::size_t link) {
+    links_[link]->send();
+    if (links_[link]->hung_up) die("the server hung up " + std::string(links_[link]->client.goaway_reason()));
+    const pollfd wanted = links_[link]->wanted();
+    const short former = std::exchange(events_[link], wanted.events);
+    if (former == wanted.events) return;
+    epoll_event event{static_cast<std::uint32_t>(wanted.events), {.u64 = link}};
+    if (epoll_ctl(epoll_, former == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, wanted.fd, &event) != 0) die("epoll_ctl failed");
+  }
+  /// Waits for links. Each receives, is passed to `visit` by its number, and sends.
+  template <typename Visit>
+  void turn(const Visit& visit) {
+    std::array<epoll_event, 128> ready;
+    const int count = epoll_wait(epoll_, ready.data(), ready.size(), 60'000);
+    if (count < 0 && errno == EINTR) return;
+    if (count <= 0) die("no answer for 60 seconds");
+    for (const epoll_event& event : std::span(ready.data(), count)) {
+      const std::size_t link = event.data.u64;
+      links_[link]->receive();
+      visit(link);
+      send(link);
+    }
+  }
+
+ private:
+  AnyLinks& links_;
+  std::vector<short> events_;
+  const int epoll_ = epoll_create1(0);
+};
 
 }  // namespace metastore::bench
 

@@ -38,7 +38,9 @@ std::string key_name(std::uint64_t key) {
 }
 
 std::string put_request(std::uint64_t key, const std::string& value) {
-  return bytes_field(1, key_name(key)) + bytes_field(2, value);
+  std::string request = bytes_field(1, key_name(key));
+  append_bytes(request, bytes_field(2, value));
+  return request;
 }
 
 /// A transaction that executes `operation` if the key exists (its version is greater than 0).
@@ -114,22 +116,23 @@ struct Report {
   std::uint64_t errors = 0;
   std::string first_error;
   double seconds = 0;
-  std::vector<std::uint32_t> microseconds;
-  std::uint64_t pause_us = 0;  ///< The longest time without a successful answer.
-  std::uint64_t lost = 0;      ///< Acknowledged puts that are missing afterwards.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> latencies;  ///< Microseconds, and how often.
+  std::uint64_t pause_us = 0;                                      ///< The longest time without a successful answer.
+  std::uint64_t lost = 0;                                          ///< Acknowledged puts that are missing afterwards.
 
   void error(const std::string& text) {
     if (errors++ == 0) first_error = text;
   }
-  void latency(Clock::duration taken) {
-    microseconds.push_back(
-        static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::microseconds>(taken).count()));
+  void latency(Clock::duration taken, std::uint32_t times = 1) {
+    latencies.emplace_back(std::chrono::duration_cast<std::chrono::microseconds>(taken).count(), times);
   }
   std::uint32_t percentile(std::size_t per_mille) {
-    if (microseconds.empty()) return 0;
-    const std::size_t at = std::min(microseconds.size() - 1, microseconds.size() * per_mille / 1000);
-    std::nth_element(microseconds.begin(), microseconds.begin() + static_cast<std::ptrdiff_t>(at), microseconds.end());
-    return microseconds[at];
+    if (!std::ranges::is_sorted(latencies)) std::ranges::sort(latencies);
+    std::uint64_t counted = 0;
+    for (const auto& [microseconds, times] : latencies) {
+      if ((counted += times) > std::min(done - 1, done * per_mille / 1000)) return microseconds;
+    }
+    return 0;
   }
 };
 
@@ -160,20 +163,21 @@ Report run_calls(LeanLinks& links, const Options& options) {
   std::uint64_t asked = 0;
   std::vector<std::vector<Clock::time_point>> began(links.size());  // By connection and call.
   const auto ask = [&](std::size_t i) {
+    if (interval_ms > 0) poll(nullptr, 0, static_cast<int>(interval_ms));
     const Call call = workload.next();
     began[i].resize(links[i]->client.call(call.path, call.message) + 1);
     began[i].back() = Clock::now();
     ++asked;
   };
 
+  LinkSet set(links);
   const Clock::time_point begin = Clock::now();
   for (std::size_t i = 0; i < links.size(); ++i) {
     for (std::uint64_t n = 0; n < at_once && asked < requests; ++n) ask(i);
+    set.send(i);
   }
   while (report.done < requests) {
-    if (interval_ms > 0) poll(nullptr, 0, static_cast<int>(interval_ms));
-    turn(links);
-    for (std::size_t i = 0; i < links.size(); ++i) {
+    set.turn([&](std::size_t i) {
       for (const LeanClient::Result& result : std::exchange(links[i]->results, {})) {
         ++report.done;
         report.latency(Clock::now() - began[i][result.call]);
@@ -184,7 +188,7 @@ Report run_calls(LeanLinks& links, const Options& options) {
         }
         if (asked < requests) ask(i);
       }
-    }
+    });
   }
   report.seconds = seconds_since(begin);
   return report;
@@ -260,29 +264,26 @@ Report run_bursts(LeanLinks& links, const Options& options, const std::string& k
   return report;
 }
 
-Report run_keep_alive(Links links, const Options& options) {
-  Link& link = *links[0];
+Report run_keep_alive(Links granting, LeanLinks links, const Options& options) {
+  LeanLink& link = *links[0];
   const std::uint64_t requests = options["requests"];
-  std::vector<Bytes> renewals;
+  std::vector<std::string> renewals;
   for (std::uint64_t i = 0; i < options["in_flight"]; ++i) {
-    const api::CallResult granted = call_once(links, {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)});
+    const api::CallResult granted = call_once(granting, {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)});
     if (granted.code != StatusCode::ok) die("cannot grant a lease: " + granted.text);
-    renewals.push_back(Bytes::copy_of(number_field(1, number_in(granted.message.view(), 2))));
+    renewals.push_back(number_field(1, number_in(granted.message.view(), 2)));
   }
   Report report;
-  const api::StreamId stream = link.client.open("/etcdserverpb.Lease/LeaseKeepAlive", std::nullopt);
-  std::uint64_t asked = 0;
-  const auto ask = [&] { link.client.send(stream, renewals[asked++ % renewals.size()]); };
+  const std::size_t stream = link.client.open("/etcdserverpb.Lease/LeaseKeepAlive", [&](BytesView message) {
+    ++report.done;
+    if (number_in(message, 3) == 0) report.error("a lease without time to live");
+  });
   const Clock::time_point begin = Clock::now();
-  while (asked < std::min<std::uint64_t>(renewals.size(), requests)) ask();
-  while (report.done < requests) {
+  for (std::uint64_t asked = 0; report.done < requests;) {
+    while (asked < std::min(report.done + renewals.size(), requests))
+      link.client.send(stream, renewals[asked++ % renewals.size()]);
     turn(links);
     if (!link.results.empty()) die("the stream ended: " + link.results[0].text);
-    for (const api::StreamMessage& message : link.client.take_received()) {
-      ++report.done;
-      if (number_in(message.message.view(), 3) == 0) report.error("a lease without time to live");
-      if (asked < requests) ask();
-    }
   }
   report.seconds = seconds_since(begin);
   return report;
@@ -292,21 +293,21 @@ Report run_keep_alive(Links links, const Options& options) {
 /// and in order. Latency is measured from the sending of the put.
 class FanOut {
  public:
-  FanOut(Links links, const Options& options) : links_(std::move(links)), options_(options) {}
+  FanOut(LeanLinks links, const Options& options) : links_(std::move(links)), options_(options) {}
 
   Report run() {
     writer_ = links_.back().get();
     const std::uint64_t watchers = options_["watchers"];
     for (std::size_t i = 0; i + 1 < links_.size(); ++i) {
-      streams_.push_back(links_[i]->client.open("/etcdserverpb.Watch/Watch", std::nullopt));
+      streams_.push_back(
+          links_[i]->client.open("/etcdserverpb.Watch/Watch", [this, i](BytesView response) { take(i, response); }));
       seen_.emplace_back();
     }
     for (std::uint64_t i = 0; i < watchers; ++i) {
       const std::size_t link = i % streams_.size();
-      links_[link]->client.send(streams_[link], Bytes::copy_of(bytes_field(1, bytes_field(1, "/watched"))));
+      links_[link]->client.send(streams_[link], bytes_field(1, bytes_field(1, "/watched")));
     }
     while (created_ < watchers) step();
-    report_.microseconds.reserve(watchers * options_["requests"]);
 
     const Clock::time_point begin = Clock::now();
     while (report_.done < watchers * options_["requests"]) {
@@ -323,24 +324,22 @@ class FanOut {
     const std::uint64_t number = sent_.size();
     std::memcpy(value.data(), &number, sizeof number);
     sent_.push_back(Clock::now());
-    writer_->client.call("/etcdserverpb.KV/Put", Bytes::copy_of(bytes_field(1, "/watched") + bytes_field(2, value)),
-                         std::nullopt);
+    writer_->client.call("/etcdserverpb.KV/Put", bytes_field(1, "/watched") + bytes_field(2, value));
   }
 
   void step() {
     turn(links_);
-    const Clock::time_point now = Clock::now();
-    for (const api::CallResult& result : std::exchange(writer_->results, {})) {
+    count_events();
+    for (const LeanClient::Result& result : std::exchange(writer_->results, {})) {
       ++answered_;
-      if (result.code != StatusCode::ok) die("a put failed: " + result.text);
+      if (!result.is_ok) die("a put failed: " + result.text);
     }
     for (std::size_t i = 0; i < streams_.size(); ++i) {
       if (!links_[i]->results.empty()) die("a watch ended: " + links_[i]->results[0].text);
-      for (const api::StreamMessage& message : links_[i]->client.take_received()) take(i, message.message.view(), now);
     }
   }
 
-  void take(std::size_t link, std::string_view response, Clock::time_point now) {
+  void take(std::size_t link, std::string_view response) {
     // The events are the last field.
     constexpr char events_tag = 11 << 3 | 2;
     std::uint64_t watch = 0;
@@ -352,22 +351,33 @@ class FanOut {
     }
     // Most responses have the same events as the one before. Comparing them is cheaper than reading them again.
     if (response != events_bytes_) read_events(response);
-    std::uint64_t& last = seen_[link][watch];
-    for (const Event& event : events_) {
-      if (event.revision <= std::exchange(last, event.revision)) report_.error("an event again, or out of order");
-      report_.latency(now - event.sent_at);
-    }
-    report_.done += events_.size();
+    if (events_.empty()) return;
+    check_order(std::exchange(seen_[link][watch], events_.back().revision), events_.front().revision);
+    ++responses_;
+  }
+
+  void check_order(std::uint64_t earlier, std::uint64_t later) {
+    if (later <= earlier) report_.error("an event again, or out of order");
+  }
+
+  void count_events() {
+    if (responses_ == 0) return;
+    const Clock::time_point now = Clock::now();
+    for (const Event& event : events_) report_.latency(now - event.sent_at, responses_);
+    report_.done += events_.size() * std::exchange(responses_, 0);
   }
 
   void read_events(std::string_view bytes) {
+    count_events();
     events_bytes_ = bytes;
     events_.clear();
     each_field(bytes, [this](int, std::uint64_t, std::string_view event) {
       const std::string_view record = bytes_in(event, 2);
       std::uint64_t put = UINT64_MAX;
       bytes_in(record, 5).copy(reinterpret_cast<char*>(&put), sizeof put);
-      events_.push_back({number_in(record, 3), sent_.at(put)});
+      const std::uint64_t revision = number_in(record, 3);
+      if (!events_.empty()) check_order(events_.back().revision, revision);
+      events_.push_back({revision, sent_.at(put)});
     });
   }
 
@@ -376,13 +386,14 @@ class FanOut {
     Clock::time_point sent_at;
   };
 
-  Links links_;
+  LeanLinks links_;
   const Options& options_;
-  Link* writer_ = nullptr;
-  std::vector<api::StreamId> streams_;
+  LeanLink* writer_ = nullptr;
+  std::vector<std::size_t> streams_;
   std::vector<std::map<std::uint64_t, std::uint64_t>> seen_;  ///< The last revision, by connection and watcher.
   std::string events_bytes_;                                  ///< Of the last response.
   std::vector<Event> events_;
+  std::uint32_t responses_ = 0;  ///< With those events, and not counted yet.
   std::uint64_t created_ = 0;
   std::vector<Clock::time_point> sent_;
   std::uint64_t answered_ = 0;
@@ -399,10 +410,12 @@ AnyLinks connect(const Options& options, std::uint64_t count) {
 Report run(const Options& options) {
   const std::string& workload = options.workload;
   const std::uint64_t connections = options["connections"];
-  if (workload == "watch") return FanOut(connect<Links>(options, connections + 1), options).run();
-  if (workload == "keep_alive") return run_keep_alive(connect<Links>(options, connections), options);
   if (workload == "pauses") return run_pauses(connect<Links>(options, connections), options);
-  auto links = connect<LeanLinks>(options, connections);
+  auto links = connect<LeanLinks>(options, connections + (workload == "watch" ? 1 : 0));
+  // The time in the server's accept queue must not count toward a rate.
+  while (!std::ranges::all_of(links, [](const auto& link) { return link->client.has_settings(); })) turn(links);
+  if (workload == "watch") return FanOut(std::move(links), options).run();
+  if (workload == "keep_alive") return run_keep_alive(connect<Links>(options, 1), std::move(links), options);
   if (workload == "put_bursts") return run_bursts(links, options, "put");
   if (workload == "range_bursts") return run_bursts(links, options, "range");
   return run_calls(links, options);

@@ -10,6 +10,35 @@
 
 namespace metastore::bench {
 
+inline void append_bytes(std::string& out, std::string_view bytes) {
+  out.resize(out.size() + bytes.size());
+  copy_bytes(out.data() + out.size() - bytes.size(), bytes);
+}
+
+/// `bytes` are big-endian.
+inline std::size_t number_of(std::string_view bytes) {
+  std::size_t number = 0;
+  for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
+  return number;
+}
+
+/// Visits the gRPC messages that `bytes` complete. Only a message that arrives in parts is copied, into `unfinished`.
+template <typename Visit>
+void each_message(std::string& unfinished, std::string_view bytes, const Visit& visit) {
+  constexpr std::size_t prefix_bytes = 5;
+  const auto size_of = [](std::string_view start) {
+    return prefix_bytes + (start.size() < prefix_bytes ? 0 : number_of(start.substr(1, 4)));
+  };
+  while (!bytes.empty()) {
+    std::string_view message = bytes.substr(0, size_of(unfinished.empty() ? bytes : unfinished) - unfinished.size());
+    bytes.remove_prefix(message.size());
+    if (!unfinished.empty() || message.size() < size_of(message)) message = unfinished.append(message);
+    if (message.size() < size_of(message)) continue;
+    visit(message.substr(prefix_bytes));
+    unfinished.clear();
+  }
+}
+
 inline std::string number_field(int number, std::uint64_t value) {
   std::string bytes;
   append_varint(bytes, static_cast<std::uint64_t>(number) << 3);
@@ -22,7 +51,7 @@ inline std::string bytes_field(int number, std::string_view value) {
   bytes.reserve(value.size() + 16);
   append_varint(bytes, static_cast<std::uint64_t>(number) << 3 | 2);
   append_varint(bytes, value.size());
-  bytes += value;
+  append_bytes(bytes, value);
   return bytes;
 }
 
