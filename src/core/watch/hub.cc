@@ -9,9 +9,6 @@ namespace metastore::watch {
 namespace {
 
 constexpr std::int64_t no_watch = -1;
-/// The number of empty batches kept for reuse. It is limited so that a burst leaves little memory behind.
-constexpr std::size_t spare_batches_max = 1024;
-constexpr std::size_t spare_batch_events = 256;
 constexpr std::string_view required_revision_compacted = "etcdserver: mvcc: required revision has been compacted";
 constexpr std::string_view range_is_empty = "mvcc: watcher range is empty";
 constexpr std::string_view too_many_watchers =
@@ -86,8 +83,7 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
       [&](const CancelRequest& asked) {
         const auto watcher = stream.watchers.find(asked.watch_id);
         if (watcher == stream.watchers.end()) return;
-        // Collected events are sent before the cancellation.
-        if (!stream.has_outbox) send_batch(stream, *watcher->second, header, store.current_revision(), out);
+        ASSERT(watcher->second->batch == Batch::empty);
         erase(stream, *watcher->second);
         send(stream, header, store.current_revision(), {.watch_id = asked.watch_id, .canceled = true}, {}, out);
       },
@@ -158,7 +154,7 @@ void Hub::erase(Stream& stream, Watcher& watcher) {
   if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
   if (watcher.state == WatcherState::blocked) std::erase(stream.blocked, &watcher);
   if (watcher.is_compacted) std::erase(compacted_, &watcher);
-  if (!watcher.batch.empty()) std::erase(touched_, &watcher);
+  if (watcher.batch != Batch::empty) std::erase(touched_, &watcher);
   index_.erase(watcher.range(), watcher);
   --watcher_count_;
   watchers_bytes_ -= watcher.held_bytes();
@@ -241,26 +237,20 @@ Revision Hub::cut_slice(const mvcc::Store& store, Revision begin) {
 
 void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState state) {
   const Revision revision = record.mod_revision();
-  std::optional<std::uint32_t> plain;
-  std::optional<std::uint32_t> with_previous;
+  std::optional<Batches::Offer> plain;
+  std::optional<Batches::Offer> with_previous;
   index_.visit(record.key(), [&](Watcher& watcher) {
     if (watcher.state != state || !watcher.wants(record, revision)) return;
-    std::optional<std::uint32_t>& event = watcher.prev_kv ? with_previous : plain;
+    std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
-      event = static_cast<std::uint32_t>(collected_.size());
-      collected_.push_back(
+      event = batches_.offer(
           encode_event(record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())));
-      collected_bytes_ += collected_.back().size();
     }
-    if (watcher.batch.empty()) {
+    if (watcher.batch == Batch::empty) {
       touched_.push_back(&watcher);
-      if (!spare_.empty()) {
-        watcher.batch = std::move(spare_.back());
-        spare_.pop_back();
-      }
       if (watcher.state == WatcherState::live) watcher.next = revision;
     }
-    watcher.batch.push_back(*event);
+    batches_.add(*event, watcher.batch);
   });
 }
 
@@ -282,10 +272,7 @@ bool Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
   if (!is_paused_) send_outboxes(store, out);
   if (!is_behind()) send_progress(store, header, now, out);
   ASSERT(touched_.empty());
-  collected_.clear();
-  collected_bytes_ = 0;
-  joined_events_.clear();
-  joined_ = Bytes();
+  batches_.clear();
   const bool can_catch_up = !lagging_.empty() && !awaits_values_ && !holds_.is_waiting(lagging_holder);
   return live_survey_.has_value() || lagging_survey_.has_value() || can_catch_up ||
          (outboxes_.has_ready() && !is_paused_);
@@ -296,7 +283,7 @@ void Hub::send_batches(Revision end, const kv::Header& header, Revision current,
   for (Watcher* watcher : touched_) {
     Stream& stream = streams_.find(watcher->stream)->second;
     if (!is_free(stream)) {
-      watcher->batch.clear();
+      watcher->batch = Batch::empty;
       become_blocked(stream, *watcher);
       continue;
     }
@@ -308,28 +295,25 @@ void Hub::send_batches(Revision end, const kv::Header& header, Revision current,
 
 void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
                      std::vector<Response>& out) {
-  if (watcher.batch.empty()) return;
   watcher.sent_in_interval = true;
-  Batch events = std::exchange(watcher.batch, {});
+  Events events = batches_.events_of(std::exchange(watcher.batch, Batch::empty));
   Head head{.watch_id = watcher.id};
   if (watcher.fragment) {
     std::size_t begin = 0;
     std::uint64_t size = 0;
     for (std::size_t i = 0; i < events.size(); ++i) {
-      if (i > begin && size + collected_[events[i]].size() >= fragment_bytes_max(watcher)) {
+      if (i > begin && size + batches_.size_of(events[i]) >= fragment_bytes_max(watcher)) {
         head.fragment = true;
-        send(stream, header, current, head, {events.begin() + begin, events.begin() + i}, out);
+        send(stream, header, current, head, events.subspan(begin, i - begin), out);
         begin = i;
         size = 0;
       }
-      size += collected_[events[i]].size();
+      size += batches_.size_of(events[i]);
     }
     head.fragment = false;
-    events.erase(events.begin(), events.begin() + begin);
+    events = events.subspan(begin);
   }
   send(stream, header, current, head, events, out);
-  events.clear();
-  if (spare_.size() < spare_batches_max && events.capacity() <= spare_batch_events) spare_.push_back(std::move(events));
 }
 
 std::uint64_t Hub::fragment_bytes_max(const Watcher& watcher) const {
@@ -400,29 +384,10 @@ void Hub::send(Stream& stream, const kv::Header& header, Revision revision, cons
     return outboxes_.add(stream.id, encode(header, revision, head));
   }
   events_sent_ += events.size();
-  Response response{stream.id, 0, join(encode(header, revision, head), events)};
+  Response response{stream.id, 0, batches_.join(encode(header, revision, head), events, limits_.watch_response_bytes)};
   response.message_bytes = response.size_bytes();
   stream.credit -= static_cast<std::int64_t>(response.message_bytes);
   out.push_back(std::move(response));
-}
-
-std::vector<Bytes> Hub::join(Bytes head, Events events) {
-  if (events.size() < 2 || !std::ranges::equal(events, joined_events_)) {
-    std::uint64_t size = 0;
-    for (const std::uint32_t event : events) size += collected_[event].size();
-    if (events.size() < 2 || size > limits_.watch_response_bytes) {
-      std::vector<Bytes> parts;
-      parts.reserve(1 + events.size());
-      parts.push_back(std::move(head));
-      for (const std::uint32_t event : events) parts.push_back(collected_[event]);
-      return parts;
-    }
-    joined_ = Bytes::build(size, [&](char* out) {
-      for (const std::uint32_t event : events) out += collected_[event].view().copy(out, collected_[event].size());
-    });
-    joined_events_.assign(events.begin(), events.end());
-  }
-  return {std::move(head), joined_};
 }
 
 void Hub::become_lagging(Watcher& watcher) {
@@ -474,7 +439,7 @@ void Hub::check_invariants() const {
     for (const auto& [watch_id, watcher] : stream.watchers) {
       ++count;
       bytes += watcher->held_bytes();
-      ASSERT(watcher->batch.empty() || watcher->state != WatcherState::blocked);
+      ASSERT(watcher->batch == Batch::empty || watcher->state != WatcherState::blocked);
       if (watcher->state == WatcherState::blocked) ++blocked;
       if (watcher->state != WatcherState::lagging) continue;
       ++lagging;

@@ -27,7 +27,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -63,6 +62,7 @@ class Hub {
   void drained(RequestId stream, std::uint64_t bytes);
   /// While paused, no stream gets events, as if none had credit.
   void pause(bool is_on);
+  /// Requires: a watcher that it cancels has collected nothing since the last flush.
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
   /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
@@ -73,7 +73,7 @@ class Hub {
   /// called after each applied command. Requires: the hub was not busy before that command.
   void on_applied(const mvcc::Store& store);
   /// Whether the next command must wait for flush(): many events are collected, or the newest revision is surveyed.
-  bool is_busy() const { return is_behind() || collected_bytes_ >= limits_.apply_bytes_a_step; }
+  bool is_busy() const { return is_behind() || batches_.bytes() >= limits_.apply_bytes_a_step; }
   /// Whether the next command waits for a fetch, and flush() cannot change that.
   bool awaits_values() const { return awaits_values_; }
   /// Gives the newest revision's events to live watchers, if their values have come.
@@ -128,7 +128,7 @@ class Hub {
   void check_invariants() const;
 
  private:
-  using Events = std::span<const Batch::value_type>;
+  using Events = Batches::Events;
   struct Stream {
     RequestId id;
     std::int64_t credit = 0;
@@ -200,10 +200,6 @@ class Hub {
   void send_outboxes(const mvcc::Store& store, std::vector<Response>& out);
   std::uint64_t part_bytes() const { return std::min(limits_.range_chunk_bytes, limits_.stream_credit_bytes); }
 
-  /// Returns the head, then the events. Small events are joined into one block. The next watcher shares that block if
-  /// it gets the same events.
-  std::vector<Bytes> join(Bytes head, Events events);
-
   void become_lagging(Watcher& watcher);
   void become_blocked(Stream& stream, Watcher& watcher);
   static bool is_synced(const Watcher& watcher, Revision current);
@@ -216,11 +212,7 @@ class Hub {
   absl::btree_map<RequestId, Stream> streams_;
   RangeIndex index_;
   absl::btree_map<std::pair<Revision, std::uint64_t>, Watcher*> lagging_;  ///< By (next, sequence).
-  std::vector<Bytes> collected_;                                           ///< The events of all batches.
-  Batch joined_events_;                                                    ///< The events that were joined last.
-  Bytes joined_;                                                           ///< The block made of joined_events_.
-  /// Empty batches whose memory is reused.
-  std::vector<Batch> spare_;
+  Batches batches_;
   std::vector<Watcher*> touched_;    ///< Watchers whose batches are not empty.
   std::vector<Watcher*> compacted_;  ///< Watchers whose cancellation is not sent yet.
   std::vector<RequestId> progress_asked_;
@@ -233,14 +225,12 @@ class Hub {
   std::uint64_t events_sent_ = 0;
   std::uint64_t refusals_ = 0;
   std::vector<mvcc::Record> slice_;
-  std::uint64_t collected_bytes_ = 0;  ///< Of the events that were encoded since the last flush.
   std::optional<Survey> live_survey_;
   std::optional<Survey> lagging_survey_;
   Outboxes outboxes_;
   bool is_paused_ = false;
   bool awaits_values_ = false;  ///< For live watchers.
-  // Rebuilt: index_, lagging_. Of no use between turns: joined_events_, joined_, touched_, compacted_, spare_, slice_,
-  // collected_, collected_bytes_.
+  // Rebuilt: index_, lagging_. Of no use between turns: batches_, touched_, compacted_, slice_.
   METASTORE_FIELDS(jitter_, streams_, progress_asked_, progress_, live_revision_, compact_revision_, last_sequence_,
                    watcher_count_, watchers_bytes_, events_sent_, refusals_, live_survey_, lagging_survey_, outboxes_,
                    is_paused_, awaits_values_);

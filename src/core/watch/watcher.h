@@ -13,13 +13,11 @@
 #include "core/kv/response.h"
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/store.h"
+#include "core/watch/batches.h"
 
 namespace metastore::watch {
 
 enum class WatcherState : std::uint8_t { live, lagging, blocked, surveyed };
-
-/// Events, by their places among those that the hub has encoded in this turn.
-using Batch = std::vector<std::uint32_t>;
 
 struct Watcher {
   RequestId stream;
@@ -27,21 +25,22 @@ struct Watcher {
   std::uint64_t sequence = 0;  ///< Greater than the sequence of every earlier watcher.
   std::string key;
   std::string range_end;
-  bool no_put = false;
-  bool no_delete = false;
-  bool prev_kv = false;
   bool fragment = false;
   bool progress_notify = false;
+  bool sent_in_interval = false;  ///< It needs no progress notification in this interval.
+  std::uint64_t blocked_as = 0;   ///< Greater than that of the watchers of its stream that were blocked before it.
+  std::size_t surveyed_as = 0;    ///< Its place in the survey under way, counted from 1. 0: none.
 
-  WatcherState state = WatcherState::live;
-  std::uint64_t blocked_as = 0;  ///< Greater than that of the watchers of its stream that were blocked before it.
+  // Each event reads the following fields, so they lie together.
   /// All earlier events were sent or not wanted. While the watcher is live and has a batch, `next` is the batch's first
   /// revision.
   Revision next;
-  Batch batch;
-  std::size_t surveyed_as = 0;    ///< Its place in the survey under way, counted from 1. 0: none.
-  bool is_compacted = false;      ///< It can no longer get all its events; its cancellation is due.
-  bool sent_in_interval = false;  ///< It needs no progress notification in this interval.
+  Batch batch = Batch::empty;
+  WatcherState state = WatcherState::live;
+  bool is_compacted = false;  ///< It can no longer get all its events; its cancellation is due.
+  bool no_put = false;
+  bool no_delete = false;
+  bool prev_kv = false;
 
   mvcc::KeyRange range() const { return {key, range_end}; }
   /// Requires: `record` is in its range, and of this revision.

@@ -1,0 +1,66 @@
+// The encoded events of one turn, and which of them each watcher gets. A batch is a list that is linked from its last
+// event to its first. Watchers that get the same events one after another share a batch. So an event costs each of them
+// only the change of one number, and their responses share one block.
+#ifndef METASTORE_CORE_WATCH_BATCHES_H_
+#define METASTORE_CORE_WATCH_BATCHES_H_
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "core/base/bytes.h"
+
+namespace metastore::watch {
+
+enum class Batch : std::uint32_t { empty };
+
+class Batches {
+ public:
+  /// A place among the events of this turn.
+  using Event = std::uint32_t;
+  using Events = std::span<const Event>;
+
+  /// An event while it is added to batches. It remembers the last of them.
+  struct Offer {
+    Event event = 0;
+    Batch before = Batch::empty;
+    Batch after = Batch::empty;
+  };
+  Offer offer(Bytes event);
+  void add(Offer& offer, Batch& batch) {
+    if (offer.after == Batch::empty || offer.before != batch) offer = {offer.event, batch, link(batch, offer.event)};
+    batch = offer.after;
+  }
+
+  /// In the order in which they were added. The result is valid until the next call.
+  Events events_of(Batch batch);
+  std::uint64_t size_of(Event event) const { return events_[event].size(); }
+  /// The size of all events.
+  std::uint64_t bytes() const { return bytes_; }
+
+  /// Returns the head, then the events. They are joined into one block if they fit. The next call shares that block if
+  /// it has the same events.
+  std::vector<Bytes> join(Bytes head, Events events, std::uint64_t block_bytes_max);
+
+  /// Ends all batches.
+  void clear();
+
+ private:
+  struct Link {
+    Batch before;
+    Event event;
+  };
+  Batch link(Batch before, Event event);
+
+  std::vector<Bytes> events_;
+  std::uint64_t bytes_ = 0;
+  std::vector<Link> links_;  ///< Batch n ends with link n - 1.
+  Batch listed_ = Batch::empty;
+  std::vector<Event> listed_events_;
+  std::vector<Event> joined_events_;
+  Bytes joined_;
+};
+
+}  // namespace metastore::watch
+
+#endif  // METASTORE_CORE_WATCH_BATCHES_H_
