@@ -132,7 +132,11 @@ class Server:
         return self.process.wait(timeout=seconds)
 
     def __enter__(self):
-        return self.start()
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self)
+            self.start()
+            on_failure.pop_all()
+        return self
 
     def __exit__(self, *_):
         self.kill()
