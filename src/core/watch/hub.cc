@@ -168,6 +168,8 @@ void Hub::on_applied(const mvcc::Store& store) {
     ASSERT(current == live_revision_.next());
     if (cut_slice(store, current) < current) live_survey_ = survey_of(store, current);
     awaits_values_ = cut_at_missing(store, current, WatcherState::live) < current;
+    // Only previous values can be missing, so watchers without prev_kv get the revision at once.
+    if (awaits_values_) cut_slice(store, current);
     for (const mvcc::Record record : slice_) offer(store, record, WatcherState::live);
   }
   if (!is_behind()) live_revision_ = current;
@@ -241,6 +243,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState stat
   std::optional<Batches::Offer> with_previous;
   index_.visit(record.key(), [&](Watcher& watcher) {
     if (watcher.state != state || !watcher.wants(record, revision)) return;
+    if (watcher.prev_kv && awaits_values_) return;
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
       event = batches_.offer(
@@ -288,7 +291,8 @@ void Hub::send_batches(Revision end, const kv::Header& header, Revision current,
       continue;
     }
     send_batch(stream, *watcher, header, current, out);
-    if (watcher->state == WatcherState::live) watcher->next = end.next();
+    const bool has_newest = awaits_values_ && !watcher->prev_kv;
+    if (watcher->state == WatcherState::live) watcher->next = (has_newest ? current : end).next();
   }
   touched_.clear();
 }

@@ -11,8 +11,8 @@
 // A revision is large if it does not fit into a slice. A survey reads it over several steps and notes which events each
 // watcher gets. They are then sent from the stream's outbox, as fast as the client reads them.
 //
-// If the newest revision needs a missing value, live watchers and the next command wait for it. Lagging watchers wait
-// for theirs alone.
+// If the newest revision needs a missing previous value, live watchers with prev_kv and the next command wait for it.
+// Lagging watchers wait for their values alone.
 //
 // Any other event is encoded once for all watchers, and a second time with the previous value for watchers that want
 // it. The behaviour is etcd's (etcd: Watch).

@@ -118,6 +118,28 @@ TEST_CASE("a watch with a compacted start is created, then canceled with the com
   CHECK(described(driver.flush()) == "1: created header@7\n1: delete a@7 header@7\n");
 }
 
+TEST_CASE("a previous value on disk delays only the watchers that want it") {
+  Driver driver;
+  const std::string large(2'000, 'x');
+  driver.put("a", large);
+  const mvcc::Record former = driver.store.get("a", Revision(2));
+  const Bytes on_disk = driver.store.values().share(former);
+  driver.store.values().drop_oldest(driver.holds);
+  driver.hub.open(first_stream);
+  driver.watch({.key = "a", .range_end = "c", .prev_kv = true});
+  driver.watch({.key = "a", .range_end = "c"});
+  driver.flush();
+  driver.put("b");
+  driver.erase("a");
+  CHECK(described(driver.flush()) == "0: put b@3 header@4\n1: put b@3 delete a@4 header@4\n");
+  CHECK(driver.hub.is_busy());
+
+  driver.store.values().lend(former, on_disk);
+  driver.holds.release({mvcc::Holder::Kind::live_watchers});
+  driver.hub.go_on(driver.store);
+  CHECK(described(driver.flush()) == "0: delete a@4 was " + large + " header@4\n");
+}
+
 TEST_CASE("invalid watches are created and canceled at once, and the stream continues") {
   Driver driver;
   driver.hub.open(stream);
