@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/deadlines.h"
 #include "core/base/fields.h"
 #include "core/base/histogram.h"
 #include "core/base/result.h"
@@ -195,9 +196,9 @@ class Lessor {
   absl::btree_map<LeaseId, std::unique_ptr<Lease>> leases_;
   absl::btree_set<LeaseId> changed_;
   /// All leases that have a deadline and were not returned by take_expired().
-  absl::btree_set<std::pair<Instant, LeaseId>> deadlines_;
+  Deadlines<LeaseId> deadlines_;
   /// Those of them that live long enough to need a note, and have none under way.
-  absl::btree_set<std::pair<Instant, LeaseId>> notes_;
+  Deadlines<LeaseId> notes_;
   std::vector<Remaining> resets_;
   /// The last result of find(), because a renewal asks several questions about one lease.
   mutable std::pair<LeaseId, Lease*> found_;

@@ -110,7 +110,7 @@ bool LeaseDuty::answer_first(Instant now, RequestId stream, Effects& effects) {
     return true;
   };
   if (asked.answer.has_value()) return send(*asked.answer);
-  const auth::Caller caller = calls_.streams.caller(stream);
+  const auth::Caller& caller = calls_.streams.caller(stream);
   if (!lessor.is_primary()) {
     // This member has lost leadership since it was confirmed, so the new leader must answer.
     if (LeaderCalls::is_from_peer(stream)) {

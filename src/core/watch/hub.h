@@ -20,7 +20,6 @@
 #define METASTORE_CORE_WATCH_HUB_H_
 
 #include <absl/container/btree_map.h>
-#include <absl/container/btree_set.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -31,6 +30,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/deadlines.h"
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/prng.h"
@@ -216,7 +216,7 @@ class Hub {
   std::vector<Watcher*> touched_;    ///< Watchers whose batches are not empty.
   std::vector<Watcher*> compacted_;  ///< Watchers whose cancellation is not sent yet.
   std::vector<RequestId> progress_asked_;
-  absl::btree_set<std::pair<Instant, RequestId>> progress_;
+  Deadlines<RequestId> progress_;
   Revision live_revision_{1};
   Revision compact_revision_ = mvcc::never_compacted;
   std::uint64_t last_sequence_ = 0;

@@ -13,6 +13,7 @@
 #include <span>
 #include <utility>
 
+#include "core/base/deadlines.h"
 #include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
@@ -98,8 +99,8 @@ class LargeAnswers {
   const std::uint64_t chunk_bytes_;  ///< The approximate size of a chunk.
   absl::btree_map<RequestId, Sending> answers_;
   std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have ended meanwhile.
-  absl::btree_set<std::pair<Revision, RequestId>> pins_;      ///< The revision that each answer pins.
-  absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Of clients, and timeouts; see is_timed().
+  absl::btree_set<std::pair<Revision, RequestId>> pins_;  ///< The revision that each answer pins.
+  Deadlines<RequestId> deadlines_;                        ///< Of clients, and timeouts; see is_timed().
   std::size_t of_proposals_ = 0;
   std::uint64_t held_bytes_ = 0;
   std::uint64_t undrained_bytes_ = 0;

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/deadlines.h"
 #include "core/base/fields.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
@@ -49,7 +50,7 @@ class Streams {
     METASTORE_FIELDS(method, deadline, caller);
   };
   absl::btree_map<RequestId, Stream> streams_;
-  absl::btree_set<std::pair<Instant, RequestId>> deadlines_;  ///< Only of streams that have one.
+  Deadlines<RequestId> deadlines_;  ///< Only of streams that have one.
   absl::btree_set<RequestId> requiring_leader_;
   absl::btree_set<RequestId> following_health_;
   METASTORE_FIELDS(streams_, deadlines_, requiring_leader_, following_health_);

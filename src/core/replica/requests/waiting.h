@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/deadlines.h"
 #include "core/base/error.h"
 #include "core/base/fields.h"
 #include "core/base/tagged.h"
@@ -86,7 +87,7 @@ class Waiting {
   Key last_key_ = 0;
   std::size_t proposals_ = 0;  ///< How many of `requests_` are proposals.
   absl::btree_map<Key, Request> requests_;
-  absl::btree_set<std::pair<Instant, Key>> client_deadlines_;
+  Deadlines<Key> client_deadlines_;
   METASTORE_FIELDS(last_key_, proposals_, requests_, client_deadlines_);
 };
 
