@@ -12,7 +12,7 @@
 namespace metastore {
 
 struct ByDeadline {
-  /// A move to a later deadline takes a third less time than with a binary search in each node.
+  /// Abseil then searches each node linearly. That saves a third of the time for changing a deadline.
   using absl_btree_prefer_linear_node_search = std::true_type;
   template <typename Id>
   bool operator()(const std::pair<Instant, Id>& a, const std::pair<Instant, Id>& b) const {

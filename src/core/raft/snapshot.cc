@@ -66,7 +66,7 @@ std::optional<LogWriteId> install(State& state, const Mark& mark, Output& out) {
   state.vote_write = state.outbox.begin_write(state.now);
   state.written_hard_state = {state.term, state.vote, state.commit};
   out.log_writes.push_back({.id = state.vote_write, .hard_state = state.written_hard_state, .mark = mark});
-  // The leader keeps its new entries only up to a limit, so it must not learn of this only at its next heartbeat.
+  // Acknowledge now. By its next heartbeat, the leader may have dropped the entries that follow the mark.
   if (state.leader != MemberId()) {
     const AppendReply reply{.term = state.term, .accepted = true, .match_index = mark.index};
     send(state, state.leader, reply, state.vote_write, out);

@@ -56,7 +56,8 @@ void Batches::clear() {
   links_.clear();
   events_.clear();
   bytes_ = 0;
-  events_of(Batch::empty);
+  listed_ = Batch::empty;
+  listed_events_.clear();
   joined_events_.clear();
   joined_ = Bytes();
 }

@@ -1,6 +1,5 @@
 // The encoded events of one turn, and which of them each watcher gets. A batch is a list that is linked from its last
-// event to its first. Watchers that get the same events one after another share a batch. So an event costs each of them
-// only the change of one number, and their responses share one block.
+// event to its first. Consecutive watchers with the same events share a batch, and their responses share one block.
 #ifndef METASTORE_CORE_WATCH_BATCHES_H_
 #define METASTORE_CORE_WATCH_BATCHES_H_
 
@@ -20,7 +19,7 @@ class Batches {
   using Event = std::uint32_t;
   using Events = std::span<const Event>;
 
-  /// An event while it is added to batches. It remembers the last of them.
+  /// An event, and its last use: add() turned the batch `before` into `after`.
   struct Offer {
     Event event = 0;
     Batch before = Batch::empty;

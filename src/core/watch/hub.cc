@@ -167,9 +167,7 @@ void Hub::on_applied(const mvcc::Store& store) {
   if (current > live_revision_ && !index_.empty()) {
     ASSERT(current == live_revision_.next());
     if (cut_slice(store, current) < current) live_survey_ = survey_of(store, current);
-    awaits_values_ = cut_at_missing(store, current, WatcherState::live) < current;
-    // Only previous values can be missing, so watchers without prev_kv get the revision at once.
-    if (awaits_values_) cut_slice(store, current);
+    awaits_values_ = end_before_missing(store, current, WatcherState::live) < current;
     for (const mvcc::Record record : slice_) offer(store, record, WatcherState::live);
   }
   if (!is_behind()) live_revision_ = current;
@@ -243,6 +241,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record, WatcherState stat
   std::optional<Batches::Offer> with_previous;
   index_.visit(record.key(), [&](Watcher& watcher) {
     if (watcher.state != state || !watcher.wants(record, revision)) return;
+    // Only previous values can be missing, so watchers without prev_kv do not wait.
     if (watcher.prev_kv && awaits_values_) return;
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
@@ -335,8 +334,9 @@ void Hub::catch_up(const mvcc::Store& store, const kv::Header& header, std::vect
   const Revision begin = std::max(lagging_.begin()->first.first, store.compact_revision());
   Revision end = cut_slice(store, begin);
   if (end < begin && end < current) return begin_lagging_survey(store, begin);
-  end = cut_at_missing(store, end, WatcherState::lagging);
+  end = end_before_missing(store, end, WatcherState::lagging);
   if (holds_.is_waiting(lagging_holder)) return;
+  while (!slice_.empty() && slice_.back().mod_revision() > end) slice_.pop_back();
   for (const mvcc::Record record : slice_) offer(store, record, WatcherState::lagging);
 
   std::vector<Watcher*> advanced;

@@ -11,8 +11,8 @@
 // A revision is large if it does not fit into a slice. A survey reads it over several steps and notes which events each
 // watcher gets. They are then sent from the stream's outbox, as fast as the client reads them.
 //
-// If the newest revision needs a missing previous value, live watchers with prev_kv and the next command wait for it.
-// Lagging watchers wait for their values alone.
+// If the newest revision needs a missing previous value, only live watchers without prev_kv get it at once. The other
+// watchers and the next command wait. A value that only lagging watchers need delays only lagging watchers.
 //
 // Any other event is encoded once for all watchers, and a second time with the previous value for watchers that want
 // it. The behaviour is etcd's (etcd: Watch).
@@ -62,7 +62,7 @@ class Hub {
   void drained(RequestId stream, std::uint64_t bytes);
   /// While paused, no stream gets events, as if none had credit.
   void pause(bool is_on);
-  /// Requires: a watcher that it cancels has collected nothing since the last flush.
+  /// Requires, for a cancellation: the watcher has no batch.
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
   /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
@@ -182,9 +182,9 @@ class Hub {
   /// Adds the records whose values watchers in `state` get with this change.
   void add_needed(const mvcc::Store& store, mvcc::Record record, WatcherState state,
                   std::vector<mvcc::Record>& needed) const;
-  /// Ends the slice, whose last revision is `end`, before the first revision that needs a missing value. Returns its
-  /// new end. If nothing is left, it holds the values of the whole slice.
-  Revision cut_at_missing(const mvcc::Store& store, Revision end, WatcherState state);
+  /// Returns the revision before the first one in the slice that needs a missing value, or `end` if none does.
+  /// If the slice begins with such a revision, it holds the values of the whole slice.
+  Revision end_before_missing(const mvcc::Store& store, Revision end, WatcherState state);
 
   // Large revisions, in hub_surveys.cc.
   static Survey survey_of(const mvcc::Store& store, Revision revision);

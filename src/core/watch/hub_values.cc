@@ -24,7 +24,7 @@ void Hub::add_needed(const mvcc::Store& store, mvcc::Record record, WatcherState
   if (previous) needed.push_back(previous);
 }
 
-Revision Hub::cut_at_missing(const mvcc::Store& store, Revision end, WatcherState state) {
+Revision Hub::end_before_missing(const mvcc::Store& store, Revision end, WatcherState state) {
   if (!store.values().has_missing()) return end;
   std::vector<mvcc::Record> needed;
   for (const mvcc::Record record : slice_) {
@@ -32,8 +32,8 @@ Revision Hub::cut_at_missing(const mvcc::Store& store, Revision end, WatcherStat
     add_needed(store, record, state, needed);
     if (mvcc::is_any_missing(std::span(needed).subspan(before))) end = std::min(end, record.mod_revision().previous());
   }
-  std::erase_if(slice_, [end](mvcc::Record record) { return record.mod_revision() > end; });
-  if (slice_.empty()) holds_.hold(state == WatcherState::live ? live_holder : lagging_holder, needed);
+  const bool must_wait = slice_.empty() || slice_.front().mod_revision() > end;
+  if (must_wait) holds_.hold(state == WatcherState::live ? live_holder : lagging_holder, needed);
   return end;
 }
 
