@@ -110,7 +110,7 @@ void HealthCheck::on_answer(std::optional<std::string_view> error) {
 HttpResponse HealthCheck::response() const {
   // Errors end in a line end, as those of Go's http.Error().
   if (!lists_checks_) {
-    const std::string reason = R"(","reason":)" + quoted(reason_) + "}";
+    const std::string reason = R"(","reason":)" + in_quotes(reason_) + "}";
     if (reason_.empty()) return {200, plain_text, R"({"health":"true)" + reason};
     return {503, plain_text, R"({"health":"false)" + reason + "\n"};
   }
@@ -140,10 +140,10 @@ HttpResponse metrics_response(std::string text) {
 
 HttpResponse version_response(const port::Versions& versions) {
   const auto or_else = [](const std::string& version, std::string_view none) {
-    return quoted(version.empty() ? none : std::string_view(version));
+    return in_quotes(version.empty() ? none : std::string_view(version));
   };
   return {200, json_text,
-          R"({"etcdserver":)" + quoted(versions.server) + R"(,"etcdcluster":)" +
+          R"({"etcdserver":)" + in_quotes(versions.server) + R"(,"etcdcluster":)" +
               or_else(versions.cluster, "not_decided") + R"(,"storage":)" + or_else(versions.storage, "unknown") + "}"};
 }
 

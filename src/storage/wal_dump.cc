@@ -25,7 +25,7 @@ std::string hex(std::uint64_t value, std::size_t digits_min) {
   return text;
 }
 
-std::string quoted(BytesView bytes) {
+std::string in_quotes(BytesView bytes) {
   std::string text = "\"";
   for (const char c : bytes) {
     if (c >= ' ' && c <= '~' && c != '"' && c != '\\') {
@@ -42,14 +42,14 @@ template <typename Message>
 std::string message_text(BytesView bytes) {
   Message message;
   const bool whole = message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  return whole ? message.ShortDebugString() : quoted(bytes);
+  return whole ? message.ShortDebugString() : in_quotes(bytes);
 }
 
 std::string payload_text(const raft::Entry& entry) {
   const BytesView data = entry.data.view();
   std::string text;
   if (data.starts_with('\0')) {
-    text = quoted(data);  // Entries that etcd's tools must skip (docs/disk_format.md).
+    text = in_quotes(data);  // Entries that etcd's tools must skip (docs/disk_format.md).
   } else if (entry.type == raft::EntryType::normal) {
     text = message_text<etcdserverpb::InternalRaftRequest>(data);
   } else {

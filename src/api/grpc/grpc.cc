@@ -180,15 +180,15 @@ std::optional<GrpcStatus> MessageReader::read(BytesView bytes, std::vector<Bytes
 }
 
 Result<Duration, std::string> parse_timeout(std::string_view value) {
-  if (value.size() < 2) return "transport: timeout string is too short: " + quoted(value);
-  if (value.size() > 9) return "transport: timeout string is too long: " + quoted(value);
+  if (value.size() < 2) return "transport: timeout string is too short: " + in_quotes(value);
+  if (value.size() > 9) return "transport: timeout string is too long: " + in_quotes(value);
   const auto unit = std::find_if(timeout_units.begin(), timeout_units.end(),
                                  [&](const TimeoutUnit& u) { return u.letter == value.back(); });
-  if (unit == timeout_units.end()) return "transport: timeout unit is not recognized: " + quoted(value);
+  if (unit == timeout_units.end()) return "transport: timeout unit is not recognized: " + in_quotes(value);
   std::int64_t count = 0;
   for (const char c : value.substr(0, value.size() - 1)) {
     if (c < '0' || c > '9') {
-      return "strconv.ParseUint: parsing " + quoted(value.substr(0, value.size() - 1)) + ": invalid syntax";
+      return "strconv.ParseUint: parsing " + in_quotes(value.substr(0, value.size() - 1)) + ": invalid syntax";
     }
     count = count * 10 + (c - '0');
   }
@@ -237,7 +237,7 @@ std::string percent_decode(std::string_view text) {
   return decoded;
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);

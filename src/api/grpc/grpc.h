@@ -127,7 +127,7 @@ std::string percent_encode(std::string_view text);
 std::string percent_decode(std::string_view text);
 
 /// As Go's %q for printable ASCII. Other bytes become \xNN.
-std::string quoted(std::string_view text);
+std::string in_quotes(std::string_view text);
 
 }  // namespace metastore::api
 

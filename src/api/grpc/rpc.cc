@@ -34,7 +34,7 @@ Result<kv::Method, GrpcStatus> find_method(std::string_view path) {
   if (name.starts_with('/')) name.remove_prefix(1);
   const std::size_t slash = name.rfind('/');
   if (slash == std::string_view::npos) {
-    return GrpcStatus{StatusCode::unimplemented, "malformed method name: " + quoted(path)};
+    return GrpcStatus{StatusCode::unimplemented, "malformed method name: " + in_quotes(path)};
   }
   const std::string service(name.substr(0, slash));
   const std::string method(name.substr(slash + 1));

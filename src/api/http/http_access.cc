@@ -69,7 +69,7 @@ std::optional<HttpResponse> refuse_host(const HttpRequest& request, const Sessio
   const bool is_allowed = allows_all(options.allowed_hosts) || is_listed(options.allowed_hosts, host);
   if (is_allowed && (!is_private(request, options) || is_private_host(request, options))) return std::nullopt;
   return HttpResponse{421, plain_text,
-                      "the host " + quoted(host) + " is not allowed; add it to --host-whitelist, or use TLS\n"};
+                      "the host " + in_quotes(host) + " is not allowed; add it to --host-whitelist, or use TLS\n"};
 }
 
 std::optional<HttpResponse> refuse_origin(const HttpRequest& request, const SessionOptions& options,
@@ -78,7 +78,7 @@ std::optional<HttpResponse> refuse_origin(const HttpRequest& request, const Sess
   // Without its gateway, etcd serves nothing to a page. So the default of --cors must not open /keys/ then.
   const bool is_open = options.serves_json && allows_all(options.allowed_origins) && !is_private(request, options);
   if (!origin || is_open || is_named(*origin, request, options, is_encrypted)) return std::nullopt;
-  return HttpResponse{403, plain_text, "the origin " + quoted(*origin) + " is not allowed; add it to --cors\n"};
+  return HttpResponse{403, plain_text, "the origin " + in_quotes(*origin) + " is not allowed; add it to --cors\n"};
 }
 
 bool can_use_certificate(const HttpRequest& request, const SessionOptions& options) {

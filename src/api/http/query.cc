@@ -70,7 +70,7 @@ std::string Query::take_bytes(std::string_view name) {
 
 std::string Query::error() const {
   if (!error_.empty() || left_.empty()) return error_;
-  return "unexpected parameter " + quoted(left_.front().name) + "; this request takes " +
+  return "unexpected parameter " + in_quotes(left_.front().name) + "; this request takes " +
          (names_.empty() ? "none" : names_ + ", each at most once");
 }
 
@@ -84,7 +84,7 @@ std::optional<std::string_view> Query::take(std::string_view name) {
 }
 
 void Query::refuse(std::string_view name, std::string_view value, const std::string& wanted) {
-  error_ = "the parameter " + std::string(name) + " must be " + wanted + ", not " + quoted(value);
+  error_ = "the parameter " + std::string(name) + " must be " + wanted + ", not " + in_quotes(value);
 }
 
 bool is_basic(std::string_view authorization) {

@@ -110,11 +110,12 @@ std::optional<GrpcStatus> RequestHead::parse(Instant now, CallHead& head) const 
                       431};
   }
   if (!facts_.has_grpc_type) {
-    return GrpcStatus{StatusCode::invalid_argument, "invalid gRPC request content-type " + quoted(content_type_), 415};
+    return GrpcStatus{StatusCode::invalid_argument, "invalid gRPC request content-type " + in_quotes(content_type_),
+                      415};
   }
   if (!facts_.is_post) {
     return GrpcStatus{StatusCode::internal,
-                      "Received a HEADERS frame with :method " + quoted(method_) + " which should be POST", 405};
+                      "Received a HEADERS frame with :method " + in_quotes(method_) + " which should be POST", 405};
   }
   head.context.require_leader = facts_.require_leader;
   head.context.client_version = facts_.client_version;
@@ -129,7 +130,7 @@ std::optional<GrpcStatus> RequestHead::parse(Instant now, CallHead& head) const 
   head.is_gzip = std::string_view(encoding_) == "gzip";
   if (!encoding_.empty() && encoding_ != "identity" && !head.is_gzip) {
     return GrpcStatus{StatusCode::unimplemented,
-                      "grpc: Decompressor is not installed for grpc-encoding " + quoted(encoding_)};
+                      "grpc: Decompressor is not installed for grpc-encoding " + in_quotes(encoding_)};
   }
   if (!facts_.is_version_text) {
     return GrpcStatus{StatusCode::invalid_argument, "etcdserver: invalid client api version"};

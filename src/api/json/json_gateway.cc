@@ -147,7 +147,7 @@ std::string JsonCall::error_part(const GrpcStatus& status) const {
   if (!rpc_.streams_responses) return {};
   const int http = http_status(status.code);
   return R"({"error":{)" + error_members(status) + R"(,"grpc_code":)" + std::to_string(static_cast<int>(status.code)) +
-         R"(,"http_code":)" + std::to_string(http) + R"(,"http_status":)" + quoted(http_reason(http)) + "}}\n";
+         R"(,"http_code":)" + std::to_string(http) + R"(,"http_status":)" + in_quotes(http_reason(http)) + "}}\n";
 }
 
 }  // namespace metastore::api

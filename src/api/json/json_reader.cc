@@ -69,14 +69,14 @@ class JsonReader {
 
   template <typename ReadElement>
   bool read_list(std::string_view open, std::string_view close, const ReadElement& read_element) {
-    if (!in_.take(open)) return expected(quoted(open));
+    if (!in_.take(open)) return expected(in_quotes(open));
     if (in_.take(close)) return true;
     if (++depth_ > json_depth_max) return fail(in_.rest(), "exceeded max recursion depth");
     do {
       if (!read_element()) return false;
     } while (in_.take(","));
     --depth_;
-    return in_.take(close) || expected("\",\" or " + quoted(close));
+    return in_.take(close) || expected("\",\" or " + in_quotes(close));
   }
   bool read_member(const MessageType& type, Seen& seen);
   bool read_value(const FieldType& field);
@@ -110,10 +110,10 @@ bool JsonReader::read_member(const MessageType& type, Seen& seen) {
     const std::uint64_t before = bits;
     return (bits |= std::uint64_t{1} << position) == before;
   };
-  if (is_again(seen.fields, field - type.fields.begin())) return fail(where, "duplicate field " + quoted(*name));
+  if (is_again(seen.fields, field - type.fields.begin())) return fail(where, "duplicate field " + in_quotes(*name));
   if (in_.take("null")) return true;
   if (field->oneof != 0 && is_again(seen.oneofs, field->oneof)) {
-    return fail(where, "error parsing " + quoted(*name) + ", its oneof is already set");
+    return fail(where, "error parsing " + in_quotes(*name) + ", its oneof is already set");
   }
   return field->is_repeated ? read_list("[", "]", [&] { return read_value(*field); }) : read_value(*field);
 }

@@ -83,13 +83,14 @@ Result<KeyRequest, GrpcStatus> parse_key_request(const HttpRequest& request) {
   for (const auto& [name, value] : request.headers) {
     if (name == "last-event-id" && is_watch && !value.empty()) {
       const auto position = position_behind(value);
-      if (!position) return bad_request("Last-Event-ID must be a revision or the id of an event, not " + quoted(value));
+      if (!position)
+        return bad_request("Last-Event-ID must be a revision or the id of an event, not " + in_quotes(value));
       out.start = *position;
     } else if (name == "if-match" || name == "if-none-match") {
       if (is_prefix || is_watch) return bad_request(name + " applies to one key, not to a prefix or a watch");
       std::optional<Condition>& condition = name == "if-match" ? out.if_match : out.if_none_match;
       condition = condition ? std::nullopt : precondition(out.keys, value, name == "if-match");
-      if (!condition) return bad_request(name + " takes one revision or *, not " + quoted(value));
+      if (!condition) return bad_request(name + " takes one revision or *, not " + in_quotes(value));
     }
   }
   return out;

@@ -120,7 +120,7 @@ pb::TxnRequest txn_request(std::deque<std::string>& lines, std::size_t outer) {
   return txn;
 }
 
-std::string quoted(const std::string& bytes, bool always = true) {
+std::string in_quotes(const std::string& bytes, bool always = true) {
   if (!always && bytes.find_first_of(std::string("\0\" ", 3)) == std::string::npos) return bytes;
   std::string out = "\"";
   for (const char c : bytes) out += c == '\0' ? "\\0" : c == '"' ? "\\\"" : std::string(1, c);
@@ -129,7 +129,7 @@ std::string quoted(const std::string& bytes, bool always = true) {
 
 std::string show(const mvccpb::KeyValue& kv) {
   std::ostringstream out;
-  out << quoted(kv.key(), false) << " = " << quoted(kv.value()) << "  create " << kv.create_revision() << " mod "
+  out << in_quotes(kv.key(), false) << " = " << in_quotes(kv.value()) << "  create " << kv.create_revision() << " mod "
       << kv.mod_revision() << " version " << kv.version();
   if (kv.lease() != 0) out << " lease " << kv.lease();
   return out.str() + "\n";
@@ -172,7 +172,7 @@ std::string show(const pb::LeaseRevokeResponse& response, const std::string& mar
 std::string show(const pb::LeaseTimeToLiveResponse& response, const std::string& margin) {
   std::string out = margin + "ttl" + at(response.header()) + ": lease " + std::to_string(response.id()) + " has " +
                     std::to_string(response.ttl()) + " of " + std::to_string(response.grantedttl()) + " s";
-  for (const std::string& key : response.keys()) out += " " + quoted(key, false);
+  for (const std::string& key : response.keys()) out += " " + in_quotes(key, false);
   return out + "\n";
 }
 

@@ -136,7 +136,7 @@ const Row* find_row(std::span<const Row> among, std::string_view flag) {
   return found == among.end() ? nullptr : &*found;
 }
 
-std::string quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
+std::string in_quotes(std::string_view text) { return "\"" + std::string(text) + "\""; }
 
 constexpr std::string_view usage =
     "Usage:\n"
@@ -189,7 +189,7 @@ std::string limits_text() {
 Exit wrong_usage(const std::string& sentence) { return {2, {}, sentence + "\n" + std::string(usage)}; }
 
 std::string invalid_value(const FlagRow& row, std::string_view value, std::string_view complaint) {
-  return "invalid " + std::string(row.is_boolean ? "boolean value " : "value ") + quoted(value) +
+  return "invalid " + std::string(row.is_boolean ? "boolean value " : "value ") + in_quotes(value) +
          (row.is_boolean ? " for -" : " for flag -") + std::string(row.flag) + ": " + std::string(complaint);
 }
 

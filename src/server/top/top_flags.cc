@@ -72,7 +72,7 @@ Result<TopValues, Exit> given_values(std::span<const std::string_view> arguments
     const auto* flag = std::ranges::find_if(top_flags, [&](const TopFlag& row) {
       return "--" + std::string(row.name) == (spelled == "-w" ? "--write-out" : spelled);
     });
-    if (flag == std::end(top_flags)) return wrong_top_usage("unknown flag: " + api::quoted(spelled));
+    if (flag == std::end(top_flags)) return wrong_top_usage("unknown flag: " + api::in_quotes(spelled));
     std::string_view value = argument.substr(spelled.size());
     if (value.starts_with('=')) {
       value.remove_prefix(1);

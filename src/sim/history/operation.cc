@@ -14,7 +14,7 @@ struct Overload : Ts... {
   using Ts::operator()...;
 };
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   constexpr std::size_t shown_max = 24;
   std::string out = "\"";
   for (const char letter : text.substr(0, shown_max)) {
@@ -24,8 +24,8 @@ std::string quoted(std::string_view text) {
 }
 
 std::string describe_keys(const KeyRange& keys) {
-  if (keys.end.empty()) return quoted(keys.begin);
-  return "[" + quoted(keys.begin) + ", " + (keys.end == open_end ? "all" : quoted(keys.end)) + ")";
+  if (keys.end.empty()) return in_quotes(keys.begin);
+  return "[" + in_quotes(keys.begin) + ", " + (keys.end == open_end ? "all" : in_quotes(keys.end)) + ")";
 }
 
 std::string describe_action(const TxnOp& action);
@@ -54,7 +54,7 @@ std::string describe_get(const Get& get) {
 }
 
 std::string describe_put(const Put& put) {
-  return "put " + quoted(put.key) + "=" + quoted(put.value) + (put.wants_previous ? " prev_kv" : "") +
+  return "put " + in_quotes(put.key) + "=" + in_quotes(put.value) + (put.wants_previous ? " prev_kv" : "") +
          (put.lease != 0 ? " lease=" + std::to_string(put.lease) : "") + (put.keeps_value ? " keeps_value" : "") +
          (put.keeps_lease ? " keeps_lease" : "");
 }
@@ -68,10 +68,11 @@ std::string describe_txn(const Txn& txn) {
   constexpr std::string_view results[] = {"=", ">", "<", "!="};
   std::string out = "txn if ";
   for (const Comparison& comparison : txn.comparisons) {
-    out += std::string(targets[static_cast<std::size_t>(comparison.target)]) + "(" + describe_keys(comparison.keys) +
-           ")" + std::string(results[static_cast<std::size_t>(comparison.result)]) +
-           (comparison.target == CompareTarget::value ? quoted(comparison.value) : std::to_string(comparison.number)) +
-           " ";
+    out +=
+        std::string(targets[static_cast<std::size_t>(comparison.target)]) + "(" + describe_keys(comparison.keys) + ")" +
+        std::string(results[static_cast<std::size_t>(comparison.result)]) +
+        (comparison.target == CompareTarget::value ? in_quotes(comparison.value) : std::to_string(comparison.number)) +
+        " ";
   }
   return out + "then " + describe_actions(txn.success) + " else " + describe_actions(txn.failure);
 }
@@ -85,7 +86,7 @@ std::string describe_action(const TxnOp& action) {
 }
 
 std::string describe_kv(const KeyValue& kv) {
-  return quoted(kv.key) + "=" + quoted(kv.value) + "@" + std::to_string(kv.mod_revision) + " (created " +
+  return in_quotes(kv.key) + "=" + in_quotes(kv.value) + "@" + std::to_string(kv.mod_revision) + " (created " +
          std::to_string(kv.create_revision) + ", version " + std::to_string(kv.version) +
          (kv.lease != 0 ? ", lease " + std::to_string(kv.lease) : "") + ")";
 }
@@ -119,7 +120,7 @@ std::string describe_reply(const RevokeReply&) { return "ok"; }
 std::string describe_reply(const TimeToLiveReply& reply) {
   std::string out =
       std::to_string(reply.remaining_seconds) + "s of " + std::to_string(reply.granted_seconds) + "s left";
-  for (const std::string& key : reply.keys) out += " " + quoted(key);
+  for (const std::string& key : reply.keys) out += " " + in_quotes(key);
   return out;
 }
 std::string describe_reply(const LeasesReply& reply) {
