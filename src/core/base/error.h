@@ -67,7 +67,8 @@ enum class Outcome : std::uint8_t {
   X(not_leader, failed_precondition, "etcdserver: not leader", refused)                                             \
   X(bad_leader_transferee, failed_precondition, "etcdserver: bad leader transferee", refused)                       \
   X(wrong_downgrade_version_format, invalid_argument, "etcdserver: wrong downgrade target version format", refused) \
-  X(invalid_downgrade_target_version, invalid_argument, "etcdserver: invalid downgrade target version", refused)    \
+  X(invalid_downgrade_target_version, invalid_argument,                                                             \
+    "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)            \
   X(cluster_version_unavailable, failed_precondition, "etcdserver: cluster version not found during downgrade",     \
     refused)                                                                                                        \
   X(unknown_method, unknown, "etcdserver: unknown method", refused)                                                 \
