@@ -78,8 +78,11 @@ class Loader {
         at == mvcc::RevisionPair{revision().next()} || (at.main == last_.main && at.sub == last_.sub + 1);
     if (at.main > compacted_ && !follows) return false;
     last_ = at;
-    // etcdutl bumps the revision with an empty row.
-    if (value.empty()) return at.main <= compacted_;
+    // etcdutl bumps the revision with an empty row. Of several, etcd hashes only the last.
+    if (value.empty()) {
+      state_.store().restore_bump(at.main);
+      return at.main <= compacted_;
+    }
     mvcc::RecordFields fields;
     if (!mvcc::parse(value, fields) || fields.version < 0 || fields.version > revision_max) return false;
     if (state_.store().values().is_large(fields.value)) values_.add(at, reader_.value_offset());

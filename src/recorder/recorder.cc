@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/packed_size.h"
+
 namespace metastore::recorder {
 namespace {
 
@@ -35,6 +37,7 @@ Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const Record
 port::StorageStatus Recorder::start() {
   if (const auto status = ring_.open(replica_.config().data_id); !status) return status;
   number_ = ring_.last_number();
+  former_log_end_ = replica_.raft().last_index();
   oldest_compaction_ = ring_.oldest_compaction();
   take_anchor(ports_.loop.now());
   return Done{};
@@ -77,18 +80,27 @@ void Recorder::record(std::span<const Input> inputs, const Effects& effects) {
 }
 
 void Recorder::keep_records(Effects& effects) {
+  if (former_log_end_.has_value()) {
+    former_compaction_ = replica_.store().compact_revision();
+    if (replica_.status().applied_index >= *former_log_end_) former_log_end_.reset();
+  }
   if (effects.checkpoint.has_value()) {
     const mvcc::Store& store = replica_.store();
     // The ring shrinks as the erases grow, and that lets old erases go. Its last two files need a quarter of the size.
     const Revision unneeded = erases_.weight() >= bytes_max_ / 4 * 3  ? store.freed_revision()
                               : erases_.weight() > bytes_max_ / 8 * 5 ? newest_compaction_
                                                                       : oldest_compaction_;
-    erases_.exchange(*effects.checkpoint, store, unneeded);
+    // After a start, dbSize promises that Defragment gives back what earlier runs have compacted.
+    const bool gives_back = effects.defragment && store.freed_bytes() >= storage::reclaimable_bytes_min;
+    erases_.exchange(*effects.checkpoint, store, gives_back ? std::max(unneeded, former_compaction_) : unneeded,
+                     gives_back);
     // A replay needs only its first anchor.
     const auto usable =
         std::ranges::find_if(stretches_, [&](const Stretch& one) { return one.compacted >= erases_.released(); });
     const std::uint64_t first = usable == stretches_.end() ? number_ + 1 : usable->number;
-    lose(0, first, "a compaction has freed more than the trace can hold; raise --trace-size");
+    lose(0, first,
+         gives_back ? "Defragment has removed compacted records"
+                    : "a compaction has freed more than the trace can hold; raise --trace-size");
   }
   for (const ImageStep& step : effects.image_steps) {
     // Not only when it is installed, because the next start may do that.

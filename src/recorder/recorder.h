@@ -112,6 +112,10 @@ class Recorder final : public port::Recorder, private port::Task {
   std::uint64_t unwritten_bytes_ = 0;
   Revision oldest_compaction_;  ///< At the oldest anchor.
   Revision newest_compaction_;
+  /// The end of the log at the start, until it is applied.
+  std::optional<LogIndex> former_log_end_;
+  /// The last compaction of earlier runs.
+  Revision former_compaction_ = mvcc::never_compacted;
   bool is_recording_ = false;
   bool ring_needs_anchor_ = false;
   bool has_shrunk_ = false;  ///< That was logged.

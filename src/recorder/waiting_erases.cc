@@ -4,7 +4,7 @@
 
 namespace metastore::recorder {
 
-void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded) {
+void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded, bool is_urgent) {
   const Bytes others = checkpoint.rows.slice(0, checkpoint.rows.size() - checkpoint.erases_bytes);
   if (checkpoint.erases_bytes > 0) {
     const std::uint64_t freed = store.freed_bytes() - std::exchange(freed_bytes_, store.freed_bytes());
@@ -13,7 +13,7 @@ void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, R
     weight_ += batches_.back().weight;
   }
   // More leave than come, but not all at once, so that no checkpoint takes long.
-  const std::uint64_t bytes_max = checkpoint.erases_bytes + (1 << 18);
+  const std::uint64_t bytes_max = is_urgent ? UINT64_MAX : checkpoint.erases_bytes + (1 << 18);
   std::string erases;
   for (; !batches_.empty(); batches_.pop_front()) {
     const Batch& first = batches_.front();

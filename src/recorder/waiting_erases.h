@@ -14,8 +14,8 @@ namespace metastore::recorder {
 class WaitingErases {
  public:
   /// Takes the erases out of `checkpoint`, which was just taken of `store`. Puts in some of those that compactions up
-  /// to `unneeded` have caused.
-  void exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded);
+  /// to `unneeded` have caused, or all of them if `is_urgent`.
+  void exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded, bool is_urgent = false);
   /// A snapshot replaces the store and the engine's file.
   void clear() { *this = {}; }
 

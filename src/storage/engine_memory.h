@@ -30,7 +30,7 @@ class EnginesMemory final : public port::Engines {
  private:
   class EngineMemory final : public port::Engine {
    public:
-    EngineMemory(EnginesMemory& disk, Tables& tables) : disk_(disk), tables_(tables) {}
+    EngineMemory(EnginesMemory& disk, Tables& own) : disk_(disk), tables_(own) {}
 
     port::StorageStatus write(const Checkpoint& checkpoint) override {
       const Bytes whole = whole_rows(checkpoint);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
@@ -28,6 +29,8 @@ HashScan::HashScan(const Store& store, Revision revision)
     : result_{revision, store.compact_revision(), crc32c_extend(0, "key")},
       phase_(result_.compacted == never_compacted ? Phase::following : Phase::selecting),
       selected_at_(revision),
+      bump_(store.bump_revision()),
+      found_any_(bump_ != Revision()),
       next_key_(KeyRange::all().key),
       next_{result_.compacted.next()} {
   if (revision < Revision(0)) {
@@ -51,11 +54,18 @@ bool HashScan::go_on(const Store& store, std::uint64_t bytes) {
   }
   if (is_any_missing(due_)) return false;
   for (const Record record : due_) {
+    hash_bump_before(record.mod_revision());
     const EtcdKey key(record.revision(), record.tombstone());
     result_.hash = crc32c_extend(crc32c_extend(result_.hash, key.view()), message_of(record));
   }
   due_.clear();
+  if (phase_ == Phase::finished) hash_bump_before(result_.revision);
   return phase_ == Phase::finished;
+}
+
+void HashScan::hash_bump_before(Revision next) {
+  if (bump_ == Revision() || bump_ > next) return;
+  result_.hash = crc32c_extend(result_.hash, EtcdKey({std::exchange(bump_, Revision())}, false).view());
 }
 
 void HashScan::select(const Store& store, std::uint64_t& bytes) {

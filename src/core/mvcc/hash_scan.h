@@ -58,11 +58,13 @@ class HashScan {
   void merge(std::uint64_t& bytes);
   void follow(const Store& store, std::uint64_t& bytes);
   void add(Record record, std::uint64_t& bytes);
+  void hash_bump_before(Revision next);
 
   HashOfKeys result_;
   Phase phase_;
   Revision selected_at_;
-  bool found_any_ = false;
+  Revision bump_;  ///< Of the empty row, until it is hashed.
+  bool found_any_;
   std::string next_key_;   ///< Where to continue selecting.
   std::vector<Run> runs_;  ///< A heap ordered by each run's first record, during the merge.
   RevisionPair next_;      ///< Where to continue in the history.

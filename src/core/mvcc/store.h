@@ -63,6 +63,11 @@ class Store {
   /// never_compacted (-1) until the first compact().
   Revision compact_revision() const { return compacted_; }
 
+  /// Where `etcdutl snapshot restore --bump-revision` has left an empty row, or 0. etcd takes that row for the empty
+  /// key, which no client can delete, so it stays in HashKV for the life of the cluster. It is not part of hash().
+  Revision bump_revision() const { return bump_; }
+  void restore_bump(Revision revision) { bump_ = revision; }
+
   Values& values() { return values_; }
   const Values& values() const { return values_; }
 
@@ -209,8 +214,11 @@ class Store {
   /// The number of records that compactions have freed since the start; for status pages.
   std::uint64_t freed_records() const { return freed_records_; }
   std::uint64_t freed_bytes() const { return freed_bytes_; }
-  /// Continues the counters of the store that this one replaces.
-  void continue_figures(const Store& former) { freed_records_ += former.freed_records_; }
+  /// Continues the counters of the store that this one replaces, and its bump, which a leader may not know.
+  void continue_figures(const Store& former) {
+    freed_records_ += former.freed_records_;
+    if (bump_ == Revision()) bump_ = former.bump_;
+  }
 
   /// A hash of the revision, the compact revision and all current keys.
   /// Bounds: O(1), because each change updates it. check_invariants() recomputes it.
@@ -254,6 +262,7 @@ class Store {
   Revision current_{1};
   Revision compacted_ = never_compacted;
   Revision freeing_ = never_compacted;
+  Revision bump_;
   Arena arena_;
   Values values_;
   KeyIndex index_;
@@ -291,7 +300,7 @@ class Store {
   // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
   // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
   // unsaved_bytes_.
-  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_);
+  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_, bump_);
 };
 
 /// The changes of one request. They share one revision. Reads at revision() see them at once; reads at

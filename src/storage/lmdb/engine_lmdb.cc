@@ -1,9 +1,11 @@
 #include "storage/lmdb/engine_lmdb.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +15,7 @@
 #include "storage/lmdb/readers_lmdb.h"
 #include "storage/lmdb/rows_lmdb.h"
 #include "storage/lmdb/writer_lmdb.h"
+#include "storage/packed_size.h"
 #include "storage/posix/stopwatch_posix.h"
 #include "storage/schema.h"
 
@@ -29,6 +32,9 @@ constexpr std::string_view directory = "member/db";
 constexpr std::string_view file_name = "member/db/data.mdb";
 constexpr std::string_view file_before = "member/db/next.tmp";
 constexpr std::string_view file_staged = "member/db/staged.mdb";
+/// The row of put_bump() is an empty file with this name and the revision. Releases up to 0.3 would refuse the row.
+/// They leave the file alone, also when they replace the checkpoint. A cluster's bump never changes.
+constexpr std::string_view bump_prefix = "bump-";
 
 constexpr std::uint64_t map_bytes_min = 1 << 20;
 
@@ -56,6 +62,25 @@ class Slice final : public port::RowVisitor {
   const Table table_;
   std::string& next_key_;
   const std::uint64_t bytes_;
+};
+
+/// Measures the records on their way to a visitor that reads all outlines. Without a visitor it only measures.
+class Measuring final : public port::RowVisitor {
+ public:
+  explicit Measuring(port::RowVisitor* visitor) : visitor_(visitor) {}
+
+  StorageStatus row(BytesView key, BytesView value) override {
+    const std::optional<Outline> outline = decode_outline(value);
+    size.add(value.size(), outline ? outline->digest.size : 0);
+    return visitor_ != nullptr ? visitor_->row(key, value) : Done{};
+  }
+  bool wants_more() const override { return visitor_ == nullptr || visitor_->wants_more(); }
+  bool wants_outlines() const override { return true; }
+
+  PackedSize size{new_file_page_bytes()};
+
+ private:
+  port::RowVisitor* const visitor_;
 };
 
 class EngineLmdb final : public port::Engine {
@@ -88,6 +113,7 @@ class EngineLmdb final : public port::Engine {
     const StorageResult<Summary> summary = rows(opened.value(), transaction).format();
     if (!summary) return summary.error();
     summary_ = summary.value();
+    records_bytes_.reset();
     return readers_.open(path_, map_bytes_);
   }
 
@@ -109,15 +135,11 @@ class EngineLmdb final : public port::Engine {
   StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override { return readers_.fetch(reads, lane); }
 
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
-    // Outlines lie scattered among their values, which the kernel would read along with them.
-    const StorageResult<Opened> opened = open(summary_.has_outlines && visitor.wants_outlines() ? MDB_NORDAHEAD : 0);
-    if (!opened) return opened.error();
-    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
-    Transaction transaction;
-    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
-    if (code != 0) return failed("read", path_, code);
-    Summary found;
-    return rows(opened.value(), transaction).read(table, found, summary_, visitor);
+    // A start reads all records anyway, so unused_bytes() needs no second pass.
+    const bool measures = table == Table::records && visitor.wants_outlines() && visitor.first_key().empty();
+    const StorageStatus status = measures ? read_and_measure(&visitor) : read_rows(table, visitor);
+    // Deviates from the order of keys: the bump comes last. No reader takes this table in slices.
+    return status && table == Table::state ? read_bump(visitor) : status;
   }
 
   StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) override {
@@ -177,19 +199,23 @@ class EngineLmdb final : public port::Engine {
   std::uint64_t file_bytes() override { return size_of(path_); }
 
   StorageResult<std::uint64_t> unused_bytes() override {
+    // LMDB's figures do not show how full the pages are that compactions have left.
+    if (const StorageStatus status = records_bytes_ ? Done{} : read_and_measure(nullptr); !status)
+      return status.error();
     const StorageResult<Opened> opened = open();
     if (!opened) return opened.error();
     Transaction transaction;
     int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
-    std::uint64_t unused = file_bytes();
+    std::uint64_t unused = file_bytes() - std::min(file_bytes(), *records_bytes_);
     const auto subtract = [&](MDB_dbi handle) {
       MDB_stat use{};
       if (code == 0) code = ::mdb_stat(transaction.get(), handle, &use);
       unused -= std::min<std::uint64_t>(
           unused, (use.ms_branch_pages + use.ms_leaf_pages + use.ms_overflow_pages) * use.ms_psize);
     };
-    for (const MDB_dbi handle : opened.value().handles.rows) subtract(handle);
-    subtract(opened.value().handles.parts);
+    for (const Table table : tables) {
+      if (table != Table::records) subtract(opened.value().handles.of(table));
+    }
     if (code != 0) return failed("read", path_, code);
     return unused;
   }
@@ -201,6 +227,48 @@ class EngineLmdb final : public port::Engine {
     std::string next_key = {};      ///< It has all records before this one.
     StorageStatus status = Done{};  ///< A failure ends the defragmentation, not the member.
   };
+
+  StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
+    // Outlines lie scattered among their values, which the kernel would read along with them.
+    const StorageResult<Opened> opened = open(summary_.has_outlines && visitor.wants_outlines() ? MDB_NORDAHEAD : 0);
+    if (!opened) return opened.error();
+    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
+    Transaction transaction;
+    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    if (code != 0) return failed("read", path_, code);
+    Summary found;
+    return rows(opened.value(), transaction).read(table, found, summary_, visitor);
+  }
+
+  StorageStatus read_and_measure(port::RowVisitor* visitor) {
+    Measuring measuring(visitor);
+    StorageStatus status = read_rows(Table::records, measuring);
+    if (status && measuring.wants_more()) records_bytes_ = measuring.size.bytes();
+    return status;
+  }
+
+  StorageStatus read_bump(port::RowVisitor& visitor) {
+    const StorageResult<std::vector<std::string>> names = files_.list(directory);
+    if (!names) return names.error();
+    Revision bump;
+    for (const std::string& name : names.value()) {
+      if (!name.starts_with(bump_prefix)) continue;
+      std::int64_t number = 0;
+      std::from_chars(name.data() + bump_prefix.size(), name.data() + name.size(), number);
+      bump = std::max(bump, Revision(number));
+    }
+    if (bump == Revision()) return Done{};
+    RowWriter row;
+    put_bump(row, bump);
+    return visitor.row(row_keys::bump, *RowReader(row.take().view()).next()->value);
+  }
+
+  StorageStatus write_bump(Revision bump) {
+    if (bump == Revision()) return Done{};
+    const std::string path = std::string(directory).append("/").append(bump_prefix) + std::to_string(bump.value());
+    const auto file = files_.open(path, files_.exists(path) ? port::OpenMode::read : port::OpenMode::create);
+    return file ? files_.sync_directory(directory) : file.error();
+  }
 
   void begin_copy() {
     EngineOptions durable = options_;
@@ -281,12 +349,15 @@ class EngineLmdb final : public port::Engine {
     const StorageResult<Opened> opened = open();
     if (!opened) return opened.error();
     if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
+    records_bytes_.reset();
     std::size_t left_bytes = 0;
+    Revision bump;
     const auto attempt = [&] {
       Writer writer(opened.value(), summary_);
       const int code = writer.write(rows, messages, erased_bytes_max);
       if (code == 0) summary_ = writer.summary();
       left_bytes = writer.left_bytes();
+      bump = writer.bump();
       return code;
     };
     int code = attempt();
@@ -302,6 +373,7 @@ class EngineLmdb final : public port::Engine {
     }
     if (code != 0) return failed("write", path_, code);
     if (const StorageStatus status = readers_.renew(map_bytes_); !status) return status.error();
+    if (const StorageStatus status = write_bump(bump); !status) return status.error();
     return rows.size() - left_bytes;
   }
 
@@ -310,12 +382,18 @@ class EngineLmdb final : public port::Engine {
   const std::string path_;
   const EngineOptions options_;
   std::uint64_t map_bytes_;
-  Summary summary_;  ///< The summary of the durable rows.
+  Summary summary_;                             ///< The summary of the durable rows.
+  std::optional<std::uint64_t> records_bytes_;  ///< Their packed size, if it was measured since the last change.
   Readers readers_;
   std::unique_ptr<Copy> copy_;
 };
 
 }  // namespace
+
+std::uint64_t new_file_page_bytes() {
+  constexpr long lmdb_page_bytes_max = 32'768;
+  return static_cast<std::uint64_t>(std::min(::sysconf(_SC_PAGESIZE), lmdb_page_bytes_max));
+}
 
 StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor) {
   const auto environment = Environment::open(path, 2 * size_of(path) + map_bytes_min);

@@ -39,6 +39,9 @@ class EnginesLmdb final : public port::Engines {
   const EngineOptions options_;
 };
 
+/// The size of the pages in a file that is made on this machine.
+std::uint64_t new_file_page_bytes();
+
 /// Reads a table of an existing file without a write transaction. An engine may commit once meanwhile, because LMDB
 /// reuses the pages of a state only in the second transaction after it.
 port::StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor);

@@ -111,6 +111,22 @@ TEST_CASE("a checkpoint shares large values with the store, and the engine store
   CHECK((one.bytes() == other.bytes()));
 }
 
+TEST_CASE("a bump lies beside the file, and stays through a defragmentation") {
+  Rig rig;
+  const auto engine = rig.opened();
+  RowWriter rows;
+  rows.put(Table::state, row_keys::applied, "before it");
+  put_bump(rows, Revision(1'000));
+  put_revisions(rows, mvcc::Store());
+  write(*engine, std::move(rows));
+  const Contents before = contents_of(*engine);
+  CHECK(before.size() == 3);
+  REQUIRE(engine->defragment().value().empty());
+  CHECK((contents_of(*engine) == before));
+  REQUIRE(rig.files.value()->remove("member/db/bump-1000").ok());
+  CHECK(contents_of(*engine).size() == 2);
+}
+
 TEST_CASE("rows of any length are read back in key order after opening again") {
   Rig rig;
   Contents model;

@@ -10,6 +10,10 @@ int Writer::write(BytesView rows, std::span<const Bytes> messages, std::uint64_t
   RowReader reader(rows);
   while (const std::optional<Row> row = erased_bytes_ < erased_bytes_max ? reader.next() : std::nullopt) {
     ASSERT(!row->key.empty() && row->key.size() <= row_key_bytes_max);
+    if (const std::optional<Revision> bump = decode_bump(*row)) {
+      bump_ = *bump;
+      continue;
+    }
     const int code =
         row->value ? put(row->table, row->key, *row->value, take_message(*row, messages)) : erase(row->table, row->key);
     if (code != 0) return code;

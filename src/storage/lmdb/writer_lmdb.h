@@ -23,6 +23,8 @@ class Writer {
   int write(BytesView rows, std::span<const Bytes> messages = {}, std::uint64_t erased_bytes_max = UINT64_MAX);
 
   const Summary& summary() const { return summary_; }
+  /// A row of put_bump() is not written. This is its revision, or 0.
+  Revision bump() const { return bump_; }
   /// The size of the rows that it has left out.
   std::size_t left_bytes() const { return left_bytes_; }
 
@@ -45,6 +47,7 @@ class Writer {
   const Environment& environment_;
   const TableHandles& handles_;
   Summary summary_;
+  Revision bump_;
   Transaction transaction_;
   std::array<Last, tables.size()> last_;
   Last last_part_;

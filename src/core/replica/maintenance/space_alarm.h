@@ -29,11 +29,13 @@ class SpaceAlarm {
 
   const Quota& quota() const { return quota_; }
   /// Whether a request of this cost may be proposed.
-  bool has_room(std::uint64_t cost) const { return quota_.has_room(quota_.size_bytes(), cost); }
+  bool has_room(std::uint64_t cost) const { return quota_.has_room(quota_.counted_bytes(), cost); }
   void refuse(Instant now, const ClientRequest& client, Effects& effects);
 
   /// The size of the applied state has changed.
   void on_size() { quota_.on_size(kv::size_in_use(*state_.applier)); }
+  /// The state is that of another file: at the start, and after a snapshot from the leader.
+  void on_file(std::uint64_t unused_bytes) { quota_.on_file(kv::size_in_use(*state_.applier), unused_bytes); }
   void on_defragmented() { quota_.on_defragmented(kv::size_in_use(*state_.applier)); }
   void on_alarms(const kv::Applied& applied, Effects& effects);
   /// Whether the applied write exceeded the quota, `in_use_bytes` being the size before it. If so, the client of `key`

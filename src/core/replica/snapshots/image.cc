@@ -55,6 +55,10 @@ Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
   };
   if (key.starts_with(row_keys::user)) return restore(row_keys::user, kv::decode_user(value));
   if (key.starts_with(row_keys::role)) return restore(row_keys::role, kv::decode_role(value));
+  if (const std::optional<Revision> bump = decode_bump({Table::state, key, value})) {
+    applier->store().restore_bump(*bump);
+    return Done{};
+  }
   Decoder in(value);
   if (key == row_keys::applied) {
     applied.index = in.tagged<LogIndex>();
@@ -153,6 +157,8 @@ Result<bool, std::string> Image::finish_some(std::uint64_t keys) {
   if (records_ != nullptr && !records_->finish(current_, compacted_)) {
     return "the records do not end at the revision in the row " + std::string(row_keys::revisions);
   }
+  // A member that joins may have stored the bump of a snapshot that it has not installed yet.
+  if (applier->store().bump_revision() > compacted_) applier->store().restore_bump(Revision());
   // A snapshot takes as many steps as in the released versions, whose traces show them.
   const bool is_finished = source_ == Source::checkpoint && records_ != nullptr && !records_->has_leases();
   records_.reset();

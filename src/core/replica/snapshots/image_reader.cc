@@ -9,6 +9,7 @@ namespace metastore {
 
 Bytes small_tables(const kv::Applier& applier, const Members& members, std::string_view cluster_version) {
   RowWriter rows;
+  put_bump(rows, applier.store().bump_revision());
   put_revisions(rows, applier.store());
   put_cluster_version(rows, cluster_version);
   applier.lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {

@@ -5,6 +5,7 @@ namespace {
 
 /// The first byte of an outline. A whole row has 0 there, or 1 for a tombstone.
 constexpr char outline_mark = 2;
+constexpr Revision bump_mark{-2};
 
 NumberKey key_of(LeaseId id) { return NumberKey(static_cast<std::uint64_t>(id.value())); }
 
@@ -42,6 +43,14 @@ void put_role(RowWriter& rows, const std::string& name, const auth::Role* role) 
   role == nullptr ? rows.erase(Table::state, key) : rows.put(Table::state, key, kv::encode_role(name, *role).view());
 }
 
+void put_two_revisions(RowWriter& rows, Revision current, Revision compacted) {
+  std::string value;
+  Encoder out(value);
+  out.tagged(current);
+  out.tagged(compacted);
+  rows.put(Table::state, row_keys::revisions, value);
+}
+
 std::string begin_outline(const mvcc::Digest& digest) {
   std::string row(1, outline_mark);
   Encoder out(row);
@@ -62,11 +71,18 @@ void put_applied(RowWriter& rows, const raft::Mark& applied) {
 }
 
 void put_revisions(RowWriter& rows, const mvcc::Store& store) {
-  std::string value;
-  Encoder out(value);
-  out.tagged(store.current_revision());
-  out.tagged(store.compact_revision());
-  rows.put(Table::state, row_keys::revisions, value);
+  put_two_revisions(rows, store.current_revision(), store.compact_revision());
+}
+
+void put_bump(RowWriter& rows, Revision bump) {
+  if (bump != Revision()) put_two_revisions(rows, bump, bump_mark);
+}
+
+std::optional<Revision> decode_bump(const Row& row) {
+  if (row.table != Table::state || (row.key != row_keys::revisions && row.key != row_keys::bump)) return std::nullopt;
+  Decoder in(row.value.value_or(""));
+  const auto revision = in.tagged<Revision>();
+  return in.tagged<Revision>() == bump_mark && in.at_end() ? std::optional(revision) : std::nullopt;
 }
 
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version) {
@@ -127,6 +143,8 @@ Bytes whole_rows(const Checkpoint& checkpoint) {
   for (RowReader reader(checkpoint.rows.view()); const std::optional<Row> row = reader.next();) {
     if (const BytesView message = take_message(*row, messages); !message.empty()) {
       rows.put(row->table, row->key, BytesView("\0", 1), message);
+    } else if (decode_bump(*row)) {
+      rows.put(row->table, row_keys::bump, *row->value);
     } else {
       row->value ? rows.put(row->table, row->key, *row->value) : rows.erase(row->table, row->key);
     }

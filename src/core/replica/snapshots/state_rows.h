@@ -24,6 +24,8 @@ inline constexpr std::string_view applied = "applied";
 inline constexpr std::string_view revisions = "revisions";
 inline constexpr std::string_view cluster_version = "cluster version";
 inline constexpr std::string_view auth = "auth";
+/// The key under which an engine returns the row of put_bump().
+inline constexpr std::string_view bump = "bump";
 /// The name follows.
 inline constexpr std::string_view user = "user ";
 inline constexpr std::string_view role = "role ";
@@ -71,12 +73,18 @@ Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, co
                      BytesView after);
 /// Takes the first of a checkpoint's `messages` if `row` is an outline. Otherwise the result is empty.
 BytesView take_message(const Row& row, std::span<const Bytes>& messages);
-/// Its rows without outlines, for an engine that stores none.
+/// Its rows without outlines, for an engine that stores none. A bump gets its own key.
 Bytes whole_rows(const Checkpoint& checkpoint);
+
+/// None unless put_bump() has written the row.
+std::optional<Revision> decode_bump(const Row& row);
 
 /// These write one kind of row each.
 void put_applied(RowWriter& rows, const raft::Mark& applied);
 void put_revisions(RowWriter& rows, const mvcc::Store& store);
+/// Writes Store::bump_revision(), if there is one. Releases up to 0.3 refuse unknown rows. So this is a row `revisions`
+/// with an impossible compaction, and put_revisions() must follow: for those releases, it replaces this row.
+void put_bump(RowWriter& rows, Revision bump);
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
 void put_record(RowWriter& rows, mvcc::Record record);
 void put_record(RowWriter& rows, mvcc::Record record, BytesView message);
