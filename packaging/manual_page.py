@@ -1,4 +1,4 @@
-"""Prints the server's manual page, with the flags that its --help lists.
+"""Prints the server's manual page, with the commands and flags that its --help lists.
 
 Usage: manual_page.py METASTORE SETTINGS"""
 
@@ -12,41 +12,10 @@ HEAD = r"""
 metastore \- a replicated key\-value store that replaces etcd
 .SH SYNOPSIS
 .B metastore
+.RI [ command ]
 .RI [ flag ...]
-.br
-.B metastore top
-.br
-.B metastore snapshot
-.RB { save | status | restore }
-.I FILE
-.br
-.B metastore revert \-\-data\-dir
-.I DIR
-.br
-.B metastore migrate \-\-from
-.I ETCD_DATA_DIR
-.br
-.B metastore trace
-.RB { save | redact }
-.I DIR
-.br
-.B metastore wal dump
-.I DIR
 .SH DESCRIPTION
 Serves one member of a cluster, with etcd's v3 API and flags.
-A data directory of etcd is converted at the start.
-.B top
-shows what fills the store and which clients load it,
-.B revert
-gives a stopped member back to etcd,
-.B snapshot
-saves, checks or restores a backup, and
-.B migrate
-makes a new cluster of the data of a stopped etcd member; all list their flags with \-\-help.
-.B trace
-copies the flight recorder's trace.
-.B wal dump
-prints the log of a stopped member.
 .PP
 """
 
@@ -73,12 +42,20 @@ def escaped(text: str) -> str:
 
 
 def page(help_text: str, settings: str) -> str:
-    """The help is paragraphs, and then each flag: its name and default, and below it what it does."""
-    introduction, _, flags = help_text.partition("\n  --")
-    parts = [HEAD.lstrip(), escaped(introduction.split("\n\n")[-1].strip()), "\n.SH FLAGS"]
-    for name, default, text in re.findall(r"  --(\S+) '(.*)'\n((?:    .*\n)+)", "  --" + flags):
-        value = f" (default: {escaped(default)})" if default else ""
-        parts.append(f"\n.TP\n.B \\-\\-{escaped(name)}\n{escaped(' '.join(text.split()))}{value}")
+    """The help has a paragraph for each command, one about the syntax of flags, and one for each group of flags."""
+    paragraphs = help_text.split("\n\n")[1:]
+    commands = [paragraph for paragraph in paragraphs if paragraph.startswith("  metastore")]
+    syntax, *groups = paragraphs[len(commands):]
+    parts = [HEAD.lstrip(), escaped(syntax), "\n.SH COMMANDS"]
+    for command in commands:
+        usage, text = command.split("\n", 1)
+        parts.append(f"\n.TP\n.B {escaped(usage.strip())}\n{escaped(text.strip())}")
+    parts.append("\n.SH FLAGS")
+    for group in groups:
+        parts.append(f"\n.SS {escaped(group.partition(':')[0])}")
+        for name, default, text in re.findall(r"  --(\S+) '(.*)'\n    (.*)", group):
+            value = f" (default: {escaped(default)})" if default else ""
+            parts.append(f"\n.TP\n.B \\-\\-{escaped(name)}\n{escaped(text)}{value}")
     return "".join(parts) + TAIL.replace("SETTINGS", escaped(settings))
 
 

@@ -2,6 +2,7 @@
 // only file that includes both the core and the outside world.
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -23,6 +24,7 @@
 #include "server/bootstrap.h"
 #include "server/commands/backup_commands_posix.h"
 #include "server/commands/backup_flags.h"
+#include "server/commands/preflight_asio.h"
 #include "server/commands/trace_commands_posix.h"
 #include "server/commands/wal_command_posix.h"
 #include "server/flags/config_file_posix.h"
@@ -94,6 +96,9 @@ class Ending final : public port::Supervisor, public port::Task {
   int status_ = 0;
 };
 
+/// For the handler of early signals.
+std::atomic<const storage::PosixFiles*> locked_files = nullptr;
+
 /// The data directory and its engines.
 struct Directory {
   Directory(std::unique_ptr<storage::PosixFiles> files_, const Configuration& configuration)
@@ -102,13 +107,20 @@ struct Directory {
                 {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max,
                  .syncs = configuration.syncs}) {
     if (!configuration.syncs) files->stop_syncing();
+    locked_files = files.get();
   }
+  ~Directory() { locked_files = nullptr; }
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
 
   const std::unique_ptr<storage::PosixFiles> files;
   storage::EnginesLmdb engines;
 };
 
-extern "C" void leave_at_once(int) { ::_exit(0); }
+extern "C" void leave_at_once(int) {
+  if (const storage::PosixFiles* files = locked_files) files->remove_locks();
+  ::_exit(0);
+}
 
 /// Handles signals until the member can be drained. Without a handler, the first process of a container ignores them.
 void set_early_signals() {
@@ -208,7 +220,9 @@ class Server {
     auto member = LocalMember::boot(options, ports());
     if (!member) return member.error().message;
     member_ = std::move(member).value();
-    return directory_ == nullptr ? Done{} : keep_etcd_out(*directory_->files, logger_);
+    if (directory_ == nullptr) return Done{};
+    directory_->files->adopt_locks();
+    return keep_etcd_out(*directory_->files, logger_);
   }
 
   Step start_recorder() {
@@ -319,11 +333,12 @@ int main(int argc, char** argv) {
   if (!arguments.empty() && arguments[0] == "top") {
     return leave(run_top_command(std::span(arguments).subspan(1), environment));
   }
-  auto flags = parse_flags(arguments, environment);
+  const bool is_preflight = !arguments.empty() && arguments[0] == "preflight";
+  auto flags = parse_flags(std::span(arguments).subspan(is_preflight ? 1 : 0), environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   follow_etcd_directory(flags.value());
   const auto configuration = configure(flags.value(), limits_for_memory(usable_memory_bytes()));
   if (!configuration) return leave(configuration.error());
-  return serve(configuration.value(), environment);
+  return is_preflight ? leave(run_preflight(configuration.value())) : serve(configuration.value(), environment);
 }

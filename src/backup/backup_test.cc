@@ -6,11 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "backup/database_survey.h"
 #include "backup/etcd_log.h"
 #include "backup/etcd_schema.h"
 #include "backup/exporter.h"
 #include "backup/memory_test.h"
 #include "backup/status_text.h"
+#include "backup/v2_keys.h"
+#include "core/base/crc32c.h"
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
@@ -282,6 +285,71 @@ TEST_CASE("alarms and the remaining times of leases survive a snapshot") {
   MemoryDisk disk;
   REQUIRE(disk.restore(state).ok());
   CHECK(load_bytes(disk.snapshot(100)).value().state->hash() == state.hash());
+}
+
+TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot, but not in the state's hash") {
+  for (const std::int64_t bump : {2, 4, 6}) {
+    Rows rows = {change(3, "a"), change(5, "b")};
+    const Rows meta = {{etcd_keys::scheduled_compaction, change(6, "").first}};
+    const auto load = [&] {
+      return load_bytes(bolt_file({{"key", rows}, {"meta", meta}}), HashCheck::skipped).value();
+    };
+    const std::uint64_t state_hash = load().state->hash();
+    rows[change(bump, "").first] = "";
+    std::uint32_t expected = crc32c_extend(0, "key");
+    for (const auto& [key, value] : rows) expected = crc32c_extend(expected, key + value);
+    const Database database = load();
+    MemoryDisk disk;
+    REQUIRE(disk.restore(*database.state).ok());
+    CHECK(database.state->hash() == state_hash);
+    CHECK(mvcc::hash_kv(load_bytes(disk.snapshot(1)).value().state->store(), Revision(6)) == expected);
+
+    const Bytes sent = small_tables(*database.state, {}, "");
+    Image peer(Image::Source::snapshot);
+    for (RowReader reader(sent.view()); const std::optional<Row> row = reader.next();) {
+      CHECK(row->key != row_keys::bump);
+      REQUIRE(peer.take(row->table, row->key, *row->value).ok());
+    }
+    REQUIRE(peer.finish().ok());
+    CHECK(peer.applier->store().bump_revision() == Revision(bump));
+  }
+}
+
+TEST_CASE("a survey counts each row once, and refuses a machine that is too small") {
+  Rows rows;
+  for (std::int64_t revision = 2; revision < 3'002; ++revision) {
+    rows[change(revision, "").first] = kv::build_message([](auto& out) { out.text(5, std::string(997, 'v')); }).view();
+  }
+  storage::MemoryFiles files;
+  files.contents[std::string(storage::etcd_database)] = bolt_file({{"key", rows}, {"members", {{"1", ""}, {"2", ""}}}});
+  const DatabaseSurvey survey = survey_database(files, {}).value();
+  CHECK(survey.large_values_bytes == 3'000'000);
+  CHECK(survey.has_peers);
+  std::vector<std::string> notes;
+  CHECK(check_memory(survey, {.memory_bytes = 64 << 20}, notes).ok());
+  CHECK(!check_memory(survey, {.memory_bytes = 50 << 20}, notes));
+  CHECK(!check_disk(files, survey, {.limits = {.engine_file_bytes_max = 4 << 20}}, false));
+}
+
+TEST_CASE("a key of v2 counts until it is surely deleted or expired") {
+  V2Keys keys;
+  keys.apply({.method = "PUT", .path = "/0/version"});
+  keys.apply({.method = "QGET", .path = "/1/read"});
+  keys.apply({.method = "PUT", .path = "/1/directory", .is_directory = true});
+  keys.apply({.method = "PUT", .path = "/1/missing", .must_exist = true});
+  CHECK(!keys.first());
+  keys.restore("/a/b", "v", "2024-02-29T01:30:00.5+01:30");
+  keys.apply({.method = "DELETE", .path = "/1", .is_recursive = true});
+  keys.apply({.method = "DELETE", .path = "/1/a"});
+  keys.apply({.method = "DELETE", .path = "/1/a/b", .previous_value = "other"});
+  keys.apply({.method = "SYNC", .now_ns = 1'709'164'800'499'999'999});
+  CHECK(keys.first() == "/a/b");
+  SUBCASE("by time") { keys.apply({.method = "SYNC", .now_ns = 1'709'164'800'500'000'000}); }
+  SUBCASE("by value") { keys.apply({.method = "DELETE", .path = "/1/a/b", .previous_value = "v"}); }
+  SUBCASE("with its directory") { keys.apply({.method = "DELETE", .path = "/1/a", .is_recursive = true}); }
+  CHECK(!keys.first());
+  keys.apply({.method = "POST", .path = "/1/queue"});
+  CHECK(keys.first() == "/queue/");
 }
 
 TEST_CASE("sizes are rounded as by etcdutl") {

@@ -120,7 +120,7 @@ StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::s
   }
   // Keys and values follow the elements without gaps.
   BytesView rest = node.substr(elements_end);
-  for (std::size_t at = bolt::header_bytes; at < elements_end; at += bolt::element_bytes) {
+  for (std::size_t at = bolt::header_bytes; at < elements_end && walk.visitor.wants_more(); at += bolt::element_bytes) {
     const std::uint64_t position = bolt::number_at(node, at + (is_leaf ? 4 : 0), 4);
     const std::uint64_t key_size = bolt::number_at(node, at + (is_leaf ? 8 : 4), 4);
     const std::uint64_t value_size = is_leaf ? bolt::number_at(node, at + 12, 4) : 0;
@@ -133,6 +133,11 @@ StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::s
     if (key <= walk.last_key) return refusal("has keys in the wrong order");
     if (is_leaf && bolt::number_at(node, at, 4) != walk.flags) return refusal("has a row of the wrong kind");
     if (is_leaf) walk.last_key = key;
+    if (const BytesView first = walk.visitor.first_key(); key < first) {
+      // The rows of a child lie before the key of the next child.
+      const std::size_t next = at + bolt::element_bytes;
+      if (is_leaf || (next < elements_end && rest.substr(0, bolt::number_at(node, next + 4, 4)) <= first)) continue;
+    }
     value_offset_ = offset + at + position + key_size;
     const StorageStatus status =
         is_leaf ? walk.visitor.row(key, value) : read_page(bolt::number_at(node, at + 8, 8), depth + 1, walk);

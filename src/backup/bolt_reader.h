@@ -36,6 +36,8 @@ class BoltReader {
 
   /// The size of all pages up to the last one in use.
   std::uint64_t size_bytes() const { return meta_.pages * meta_.page_bytes; }
+  /// Rises with each commit to the file.
+  std::uint64_t transaction() const { return meta_.transaction; }
   port::StorageError damaged(std::string_view what) const;
 
  private:

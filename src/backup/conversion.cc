@@ -11,6 +11,7 @@
 #include "backup/restore.h"
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
+#include "core/base/urls.h"
 #include "core/replica/members/cluster_version.h"
 #include "core/replica/members/conf_change.h"
 #include "storage/identity.h"
@@ -25,6 +26,7 @@ using port::StorageStatus;
 namespace {
 
 constexpr const char* start_etcd_once = "; start etcd, write a key, and stop it with SIGTERM";
+constexpr const char* lacks_log = "it has a database but no log; if etcd ran with --wal-dir, give the same flag";
 
 /// What etcd would start from.
 struct EtcdMember {
@@ -32,6 +34,7 @@ struct EtcdMember {
   EtcdLog log;
   Members members;
   LogIndex members_at;  ///< The entries behind this one may change `members`.
+  V2Keys v2_keys;
 };
 
 StorageResult<Database> load_file(port::Files& files, const std::string& path, port::Logger* progress) {
@@ -54,10 +57,8 @@ StorageResult<SnapFile> newest_snap_file(port::Files& files, LogIndex applied) {
   return SnapFile{};
 }
 
-StorageResult<EtcdMember> read_member(port::Files& files, const std::string& path, port::Logger* progress) {
-  StorageResult<Database> loaded = load_file(files, path, progress);
-  if (!loaded) return loaded.error();
-  Database& database = loaded.value();
+/// Adds what etcd keeps outside its database.
+StorageResult<EtcdMember> read_beside(port::Files& files, Database database) {
   StorageResult<SnapFile> snap = SnapFile{database.applied, database.members};
   if (database.cluster_version.empty() || is_newer("3.6.0", database.cluster_version)) {
     snap = newest_snap_file(files, database.applied);
@@ -65,7 +66,41 @@ StorageResult<EtcdMember> read_member(port::Files& files, const std::string& pat
   }
   StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, snap.value().index, database.applied);
   if (!log) return log.error();
-  return EtcdMember{std::move(database), std::move(log).value(), std::move(snap.value().members), snap.value().index};
+  SnapFile& file = snap.value();
+  for (const raft::Entry& entry : log.value().entries) {
+    if (entry.index <= file.index || entry.type != raft::EntryType::normal) continue;
+    if (const std::optional<V2Request> request = v2_request(entry.data.view())) file.v2_keys.apply(*request);
+  }
+  return EtcdMember{std::move(database), std::move(log).value(), std::move(file.members), file.index,
+                    std::move(file.v2_keys)};
+}
+
+StorageResult<EtcdMember> read_member(port::Files& files, const std::string& path, port::Logger* progress) {
+  StorageResult<Database> loaded = load_file(files, path, progress);
+  if (!loaded) return loaded.error();
+  return read_beside(files, std::move(loaded).value());
+}
+
+StorageStatus check_v2_keys(const EtcdMember& etcd, const ConversionOptions& options, Conversion& conversion) {
+  const std::optional<std::string> first = etcd.v2_keys.first();
+  if (!first) return Done{};
+  const std::string keys = "keys of the v2 API, such as " + url_encoded(*first);
+  conversion.notes.push_back("The " + keys + ", are not converted.");
+  if (options.discards_v2_keys) return Done{};
+  return StorageError{"it has " + keys +
+                      ", and MetaStore serves only v3; move their clients to v3 first, then give --discard-v2-keys to "
+                      "accept the loss of these keys"};
+}
+
+StorageResult<DatabaseSurvey> check_machine(port::Files& files, const Machine& machine, Conversion& conversion) {
+  StorageResult<DatabaseSurvey> survey = survey_database(files, machine);
+  if (!survey) return survey;
+  for (const auto& need :
+       {check_disk(files, survey.value(), machine, false), check_memory(survey.value(), machine, conversion.notes)}) {
+    if (!need) return need.error();
+    conversion.needs.push_back(need.value());
+  }
+  return survey;
 }
 
 /// Also finds the term of the database's last entry, and drops a log that the database has overtaken.
@@ -78,7 +113,7 @@ StorageResult<EtcdMember> open_member(port::Files& files, port::Logger* progress
     if (files.exists(received)) read = read_member(files, received, progress);
   }
   if (!read) return read;
-  auto& [database, log, members, members_at] = read.value();
+  auto& [database, log, members, members_at, v2_keys] = read.value();
   const std::optional<Term> logged = log.term_at(database.applied);
   // A follower applies committed entries while it still writes them to its log.
   const bool is_overtaken = database.applied > log.end().index ||
@@ -191,11 +226,23 @@ StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogInde
   return tail;
 }
 
-StorageResult<Conversion> stage_member(port::Files& files, port::Engines& engines, FileSwap& swap,
-                                       std::uint64_t data_id, const EtcdSettings& settings, port::Logger* progress) {
+struct Destination {
+  port::Engines& engines;
+  FileSwap& swap;
+  std::uint64_t data_id;
+};
+
+/// Without a destination, it only checks.
+StorageResult<Conversion> stage_member(port::Files& files, const std::optional<Destination>& to,
+                                       const ConversionOptions& options, port::Logger* progress) {
+  const EtcdSettings& settings = options.settings;
+  Conversion conversion{.has_member = true};
+  const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);
+  if (!survey) return survey.error();
   StorageResult<EtcdMember> opened = open_member(files, progress);
   if (!opened) return opened.error();
   EtcdMember& etcd = opened.value();
+  if (const StorageStatus status = check_v2_keys(etcd, options, conversion); !status) return status.error();
   Database& database = etcd.database;
   const StorageResult<LogIndex> index = checkpoint_index(etcd);
   if (!index) return index.error();
@@ -211,28 +258,36 @@ StorageResult<Conversion> stage_member(port::Files& files, port::Engines& engine
   const Term term = index.value() == database.applied ? database.applied_term : *etcd.log.term_at(index.value());
   const raft::Mark mark{index.value(), term, conf_state_of(etcd.members)};
   if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member" + std::string(start_etcd_once)};
-  const StorageStatus written = write_checkpoint(*database.state, database.values.get(), etcd.members,
-                                                 database.cluster_version, mark, engines, progress);
+  const StorageStatus written = !to ? Done{}
+                                    : write_checkpoint(*database.state, database.values.get(), etcd.members,
+                                                       database.cluster_version, mark, to->engines, progress);
   if (!written) return written.error();
-  const Revision revision = database.state->store().current_revision();
+  conversion.revision = database.state->store().current_revision();
 
   const StorageResult<std::vector<raft::Entry>> tail = translate_tail(etcd, mark.index, settings, progress);
   if (!tail) return tail.error();
+  conversion.etcd_version = release_of(database);
+  conversion.checkpoint = mark.index;
+  conversion.entries = tail.value().size();
+  conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
+  if (!to) return conversion;
+
   raft::HardState hard_state = etcd.log.hard_state;
   hard_state.commit = std::max(hard_state.commit, mark.index);
   // etcd writes the hard state behind the entries, and sends no vote of a term before that is durable.
   const Term last_term = tail.value().empty() ? term : tail.value().back().term;
   if (hard_state.term < last_term) hard_state = {last_term, MemberId(), hard_state.commit};
-  storage::Identity identity = reverted.value() ? reverted.value()->identity : storage::Identity{data_id, 0};
+  storage::Identity identity = reverted.value() ? reverted.value()->identity : storage::Identity{to->data_id, 0};
   identity.incarnation |= converted_incarnation;
 
+  FileSwap& swap = to->swap;
   StorageStatus staged = swap.stage_log(etcd.log.metadata, mark, tail.value(), hard_state);
   if (staged) staged = swap.stage_guard(release_of(database));
   if (staged) staged = swap.stage_file(storage::identity_path, storage::encode_identity(identity));
   if (!staged) return staged.error();
-  if (etcd.log.v2_requests > 0)
-    database.notes.emplace_back("The log has requests of the v2 API. No v2 data is converted.");
-  return Conversion{"", true, release_of(database), mark.index, tail.value().size(), revision, database.notes};
+  // The first check had only an estimate.
+  if (const auto room = check_disk(files, survey.value(), options.machine, true); !room) return room.error();
+  return conversion;
 }
 
 /// etcd makes its database before it asks the other members, so a failed first start leaves an empty one.
@@ -247,7 +302,7 @@ StorageStatus check_never_begun(port::Files& files) {
   const Database& found = database.value();
   const bool has_keys = found.state->store().current_revision() > Revision(1);
   if (found.applied == LogIndex() && !has_keys && found.members.all().empty()) return Done{};
-  return StorageError{"it has a database but no log; if etcd ran with --wal-dir, give the same flag"};
+  return StorageError{lacks_log};
 }
 
 }  // namespace
@@ -255,7 +310,7 @@ StorageStatus check_never_begun(port::Files& files) {
 bool belongs_to_etcd(port::Files& files) { return has_snap_directory(files) && !files.exists(storage::identity_path); }
 
 StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, std::uint64_t data_id,
-                                  const EtcdSettings& settings, port::Logger* progress) {
+                                  const ConversionOptions& options, port::Logger* progress) {
   const StorageResult<bool> has_log = storage::holds_member(files);
   if (!has_log) return has_log.error();
   // An interrupted conversion may have left a checkpoint.
@@ -264,20 +319,41 @@ StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, st
   StorageResult<Conversion> conversion = Conversion{};
   if (has_log.value()) {
     if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
-    conversion = stage_member(files, engines, swap, data_id, settings, progress);
+    conversion = stage_member(files, Destination{engines, swap, data_id}, options, progress);
   } else if (const StorageStatus status = check_never_begun(files); !status) {
     return status.error();
   }
-  if (!conversion) {
-    // etcd may need the space.
-    const StorageStatus cleared = clear_directory(files, storage::engine_directory);
-    return StorageError{conversion.error().message + (cleared ? "" : ". Then: " + cleared.error().message)};
-  }
+  if (!conversion) return swap.abandon(conversion.error(), storage::engine_directory);
   swap.put_aside(snap_path);
   swap.put_aside(reverted_path);
   StorageResult<std::string> suffix = swap.commit();
-  if (!suffix) return suffix.error();
+  if (!suffix) return swap.abandon(suffix.error(), storage::engine_directory);
   conversion.value().kept_suffix = std::move(suffix).value();
+  return conversion;
+}
+
+StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOptions& options, bool is_etcd_running) {
+  const StorageResult<bool> has_log = storage::holds_member(files);
+  if (!has_log) return has_log.error();
+  if (!has_log.value()) {
+    if (const StorageStatus status = is_etcd_running ? StorageError{lacks_log} : check_never_begun(files); !status)
+      return status.error();
+    return Conversion{};
+  }
+  if (!is_etcd_running) return stage_member(files, std::nullopt, options, nullptr);
+  Conversion conversion{.has_member = true};
+  const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);
+  if (!survey) return survey.error();
+  const auto read = [&] {
+    return read_beside(files, {.applied = survey.value().applied, .cluster_version = survey.value().cluster_version});
+  };
+  // A log that is being written can look damaged for a moment, and etcd removes old files.
+  constexpr int attempts_max = 10;
+  StorageResult<EtcdMember> etcd = read();
+  for (int attempt = 1; !etcd && attempt < attempts_max; ++attempt) etcd = read();
+  if (!etcd) return etcd.error();
+  if (const StorageStatus status = check_v2_keys(etcd.value(), options, conversion); !status) return status.error();
+  if (const auto reverted = read_reverted(files, etcd.value().log.metadata); !reverted) return reverted.error();
   return conversion;
 }
 
@@ -294,10 +370,10 @@ StorageStatus check_log_is_ours(port::Files& files) {
   if (first == entries.end()) return Done{};
   return StorageError{"etcd was started on this data directory, and has appended the entries " +
                       std::to_string(first->index.value()) + " to " + std::to_string(entries.back().index.value()) +
-                      " to its log; nothing was changed. To go on with what etcd has served, remove " +
-                      std::string(storage::identity_path) +
-                      ", and the next start converts etcd's data. Or remove this member from its cluster and add it "
-                      "again with an empty directory"};
+                      " to its log; nothing was changed. If other members have a quorum, remove this one from the "
+                      "cluster and add it again on a new, empty directory. A lone member can go on with what etcd has "
+                      "served, which may lack earlier writes: keep a copy of the directory, and remove " +
+                      std::string(storage::identity_path)};
 }
 
 }  // namespace metastore::backup

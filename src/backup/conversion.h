@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/database_survey.h"
 #include "backup/etcd_entries.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -17,6 +18,12 @@ namespace metastore::backup {
 /// Requires, here and below: finish_swap() has succeeded.
 bool belongs_to_etcd(port::Files& files);
 
+struct ConversionOptions {
+  EtcdSettings settings;
+  Machine machine = {};
+  bool discards_v2_keys = false;
+};
+
 struct Conversion {
   std::string kept_suffix;   ///< Ends the names of etcd's files.
   bool has_member = false;   ///< False: etcd had never begun a log here, and the directory is now empty.
@@ -25,11 +32,16 @@ struct Conversion {
   std::uint64_t entries = 0;  ///< Behind the checkpoint.
   Revision revision;
   std::vector<std::string> notes;  ///< Sentences for the operator.
+  std::vector<std::string> needs;  ///< Sentences about disk and memory.
 };
 
 /// Requires: belongs_to_etcd(). `data_id` is drawn at random. `progress` may be null.
 port::StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, std::uint64_t data_id,
-                                        const EtcdSettings& settings, port::Logger* progress);
+                                        const ConversionOptions& options, port::Logger* progress);
+/// Makes the checks of convert(), and changes nothing. While etcd runs, the last entries of its log are not tried, and
+/// the result has only `has_member`, notes and needs.
+port::StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOptions& options,
+                                               bool is_etcd_running);
 
 /// For a directory of ours that had no guard, and on which etcd was started. Errors: etcd has appended entries.
 port::StorageStatus check_log_is_ours(port::Files& files);

@@ -7,6 +7,7 @@
 
 #include "backup/etcd_schema.h"
 #include "backup/stored_values.h"
+#include "backup/v2_keys.h"
 #include "core/base/assert.h"
 #include "core/base/base64.h"
 #include "core/base/overloaded.h"
@@ -32,23 +33,6 @@ constexpr std::uint64_t any_proposal_id = std::uint64_t{1} << 63;
 constexpr BytesView v2_version_path = "/0/version";
 constexpr BytesView v2_members_path = "/0/members/";
 constexpr BytesView v2_attributes_path = "/attributes";
-
-struct V2Request {
-  BytesView path;
-  BytesView value;
-};
-
-/// Such a request is the whole entry, with its method in field 2, or it is field 2 of an InternalRaftRequest.
-std::optional<V2Request> v2_request(BytesView data) {
-  BytesView second;
-  if (!kv::read_fields(data, kv::field(2, second)) || second.empty()) return std::nullopt;
-  const bool is_method = std::ranges::all_of(second, [](char c) { return c >= 'A' && c <= 'Z'; });
-  V2Request request;
-  if (!kv::read_fields(is_method ? data : second, kv::field(3, request.path), kv::field(4, request.value))) {
-    return std::nullopt;
-  }
-  return request;
-}
 
 bool has_field_of(BytesView data, const auto& fields) {
   for (kv::WireReader reader(data); reader.next();) {
@@ -140,15 +124,7 @@ std::optional<std::string> dispute_of_failure(const kv::Command& command, ErrorC
 
 }  // namespace
 
-std::optional<BytesView> v2_path(BytesView data) {
-  const std::optional<V2Request> request = v2_request(data);
-  return request ? std::optional(request->path) : std::nullopt;
-}
-
-bool is_about_cluster(BytesView data) {
-  const std::optional<BytesView> path = v2_path(data);
-  return path ? path->starts_with("/0/") : has_field_of(data, cluster_fields);
-}
+bool is_outside_database(BytesView data) { return v2_request(data).has_value() || has_field_of(data, cluster_fields); }
 
 bool is_written_by_etcd(const raft::Entry& entry) {
   if (entry.type != raft::EntryType::normal || entry.data.empty()) return false;

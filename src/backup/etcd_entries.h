@@ -26,10 +26,9 @@ struct EtcdSettings {
 /// The version of a member that has published itself under etcd. A release that converts it has this command level.
 inline constexpr const char* version_under_etcd = "3.0.0+commands.3";
 
-/// The path of a request of the v2 API. None if the entry is something else.
-std::optional<BytesView> v2_path(BytesView data);
-/// Whether the entry sets a member's attributes or the cluster's version.
-bool is_about_cluster(BytesView data);
+/// Whether etcd's database may lack the entry's effect: it is a request of the v2 API, or it sets a member's attributes
+/// or the cluster's version.
+bool is_outside_database(BytesView data);
 /// Whether the entry cannot come from MetaStore. etcd writes such an entry before it serves a client.
 bool is_written_by_etcd(const raft::Entry& entry);
 

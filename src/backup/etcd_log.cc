@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/progress.h"
+#include "backup/v2_keys.h"
 #include "storage/remedy.h"
 #include "storage/wal_reader.h"
 
@@ -50,9 +51,9 @@ class EtcdReplay {
 
   void take_entry(raft::Entry entry) {
     const bool is_normal = entry.type == raft::EntryType::normal;
-    // The keys of clients are below /1. etcd keeps its members below /0.
-    if (is_normal && v2_path(entry.data.view()).value_or("").starts_with("/1")) ++log.v2_requests;
-    if (is_normal && entry.index <= applied_ && !is_about_cluster(entry.data.view())) entry.data = Bytes();
+    if (is_normal && v2_request(entry.data.view()).value_or(V2Request()).path.starts_with(v2_keys_root))
+      ++log.v2_requests;
+    if (is_normal && entry.index <= applied_ && !is_outside_database(entry.data.view())) entry.data = Bytes();
     while (!log.entries.empty() && log.entries.back().index >= entry.index) log.entries.pop_back();
     if (!log.entries.empty() && log.entries.back().index.next() != entry.index) log.entries.clear();
     log.entries.push_back(std::move(entry));
@@ -104,8 +105,9 @@ StorageResult<EtcdLog> read_etcd_log(port::Files& files, std::string_view direct
 }
 
 StorageError lacks_entries(LogIndex after) {
-  return {"the log lacks entries after " + std::to_string(after.value()) +
-          "; start and stop etcd once, or take another member"};
+  return {
+      "the log lacks entries after " + std::to_string(after.value()) +
+      "; start and stop etcd once. If etcd fails too, keep these files, and repair the member as etcd's manual says"};
 }
 
 StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry& entry, const EtcdSettings& settings) {

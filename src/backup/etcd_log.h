@@ -25,7 +25,7 @@ struct EtcdLog {
   storage::Metadata metadata;
   raft::HardState hard_state;
   raft::Mark snapshot;  ///< The newest committed one.
-  /// Consecutive. Of those that the database holds, only entries about the cluster have their data.
+  /// Consecutive. Of those that the database holds, an entry has its data only if is_outside_database().
   std::vector<raft::Entry> entries;
   std::uint64_t v2_requests = 0;  ///< Of clients.
   bool is_torn = false;

@@ -34,6 +34,25 @@ std::vector<std::pair<std::optional<MemberId>, const Json*>> children_by_id(cons
   return all;
 }
 
+V2Keys keys_below(const Json* root) {
+  V2Keys keys;
+  for (std::vector<std::pair<std::string, const Json*>> left = {{"", root}}; !left.empty();) {
+    const std::string path = std::move(left.back().first);
+    const Json* node = left.back().second;
+    left.pop_back();
+    const auto text = [node](const char* name) {
+      const Json* field = field_of(node, name);
+      return field != nullptr && field->is_string() ? field->get_ref<const std::string&>() : std::string();
+    };
+    if (const Json* children = field_of(node, "Children"); children != nullptr && children->is_object()) {
+      for (const auto& item : children->items()) left.emplace_back(path + "/" + item.key(), &item.value());
+    } else if (node != root) {
+      keys.restore(path, text("Value"), text("ExpireTime"));
+    }
+  }
+  return keys;
+}
+
 /// Makes the node at `path`, and the directories above it.
 Json& make_node(Json& root, const std::vector<std::string>& path) {
   Json* node = &root;
@@ -91,6 +110,7 @@ std::optional<SnapFile> decode_snap_file(BytesView bytes) {
     file.members.restore_removed(*id);
   }
   if (file.members.all().empty()) return std::nullopt;
+  file.v2_keys = keys_below(child_of(field_of(&json, "Root"), "1"));
   return file;
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "backup/v2_keys.h"
 #include "core/base/bytes.h"
 #include "core/raft/types.h"
 #include "core/replica/members/members.h"
@@ -16,6 +17,7 @@ namespace metastore::backup {
 struct SnapFile {
   LogIndex index;
   Members members;
+  V2Keys v2_keys = {};
 };
 
 /// None if the file is damaged, or has no members.

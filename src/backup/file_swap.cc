@@ -49,17 +49,41 @@ StorageStatus write_atomically(port::Files& files, std::string_view path, BytesV
   return files.sync_directory(directory_of(path));
 }
 
+StorageStatus remove_journal(port::Files& files) {
+  const StorageStatus status = files.remove(journal_path);
+  return status ? files.sync_directory("") : status;
+}
+
+using Renames = std::vector<std::pair<std::string_view, std::string_view>>;
+
+/// The last rename is undone first, so the journal can still be completed after a crash in here.
+StorageError undo(port::Files& files, const Renames& done, const StorageError& error) {
+  StorageStatus status = Done{};
+  for (auto rename = done.rbegin(); status && rename != done.rend(); ++rename) {
+    status = files.rename(rename->second, rename->first);
+    if (status) status = files.sync_directory(directory_of(rename->first));
+  }
+  if (status) status = remove_journal(files);
+  return {error.message + (status ? ". All files have their former names again" : ". Then: " + status.error().message)};
+}
+
 /// A rename is done if its target exists. That holds for a staged file too, because the former file with its name is
 /// put aside durably before.
-StorageStatus rename_once(port::Files& files, std::string_view from, std::string_view to) {
-  if (!files.exists(to)) {
-    if (!files.exists(from)) {
-      return StorageError{"an interrupted conversion cannot be finished, because " + std::string(from) +
-                          " is missing; give the same --wal-dir as before"};
+StorageStatus rename_all(port::Files& files, const Renames& renames) {
+  Renames done;
+  for (const auto& [from, to] : renames) {
+    if (!files.exists(to)) {
+      if (!files.exists(from)) {
+        return StorageError{"an interrupted conversion cannot be finished, because " + std::string(from) +
+                            " is missing; give the same --wal-dir as before"};
+      }
+      const StorageStatus status = files.rename(from, to);
+      if (!status) return files.exists(from) ? undo(files, done, status.error()) : status.error();
     }
-    if (const StorageStatus status = files.rename(from, to); !status) return status;
+    if (const StorageStatus status = files.sync_directory(directory_of(to)); !status) return status;
+    done.emplace_back(from, to);
   }
-  return files.sync_directory(directory_of(to));
+  return remove_journal(files);
 }
 
 }  // namespace
@@ -152,12 +176,27 @@ StorageResult<std::string> FileSwap::commit() {
   for (std::uint64_t number = 1; suffix.empty() || std::ranges::any_of(names, is_taken); ++number) {
     suffix = "." + former_ + "-" + std::to_string(number);
   }
+  may_be_complete_ = true;
   std::string journal(journal_head);
   for (const std::string& path : aside_) journal.append(path).append("\t").append(path).append(suffix).append("\n");
   for (const Staged& file : staged_) journal.append(file.from).append("\t").append(file.to).append("\n");
   if (const StorageStatus status = write_atomically(files_, journal_path, journal); !status) return status.error();
   if (const StorageStatus status = finish_swap(files_); !status) return status.error();
   return suffix;
+}
+
+StorageError FileSwap::abandon(const StorageError& error, std::string_view directory) {
+  const auto is_staged = [this](const Staged& file) { return files_.exists(file.from); };
+  if (may_be_complete_ && !std::ranges::all_of(staged_, is_staged)) return error;
+  const StorageResult<std::vector<std::string>> names = files_.list("");
+  if (names && std::ranges::count(names.value(), journal_path) > 0) return error;
+  // A journal that was removed must not come back after a power cut.
+  StorageStatus status = names ? files_.sync_directory("") : names.error();
+  if (status) status = clear_directory(files_, directory);
+  for (const Staged& file : staged_) {
+    if (status && file.from != directory && is_staged(file)) status = files_.remove(file.from);
+  }
+  return {error.message + (status ? "" : ". Then: " + status.error().message)};
 }
 
 bool is_swap_unfinished(port::Files& files) { return files.exists(journal_path); }
@@ -170,16 +209,15 @@ StorageStatus finish_swap(port::Files& files) {
                              "', which MetaStore has not written; it may belong to etcd's v2 proxy"};
   if (!journal) return StorageError{foreign.message + " (" + journal.error().message + ")"};
   if (!journal.value().starts_with(journal_head)) return foreign;
+  Renames renames;
   for (std::string_view rest = std::string_view(journal.value()).substr(journal_head.size()); !rest.empty();) {
     const std::size_t tab = rest.find('\t');
     const std::size_t end = rest.find('\n');
     if (end == std::string_view::npos || tab > end) return foreign;
-    const StorageStatus status = rename_once(files, rest.substr(0, tab), rest.substr(tab + 1, end - tab - 1));
-    if (!status) return status;
+    renames.emplace_back(rest.substr(0, tab), rest.substr(tab + 1, end - tab - 1));
     rest.remove_prefix(end + 1);
   }
-  if (const StorageStatus status = files.remove(journal_path); !status) return status;
-  return files.sync_directory("");
+  return rename_all(files, renames);
 }
 
 StorageResult<std::string> place_guard(port::Files& files) {

@@ -48,6 +48,9 @@ class FileSwap {
 
   /// Renames all files. Returns the suffix of those that were put aside, such as ".etcd-1".
   port::StorageResult<std::string> commit();
+  /// After `error` in any step: removes the staged files and those in `directory`, because the former program may need
+  /// the space. They stay if the journal needs them. Returns the error to report.
+  port::StorageError abandon(const port::StorageError& error, std::string_view directory);
 
  private:
   struct Staged {
@@ -59,10 +62,12 @@ class FileSwap {
   const std::string former_;
   std::vector<std::string> aside_;
   std::vector<Staged> staged_;
+  bool may_be_complete_ = false;  ///< commit() has got as far as the journal.
 };
 
 bool is_swap_unfinished(port::Files& files);
-/// Completes a commit() that was interrupted. Does nothing if there was none.
+/// Completes a commit() that was interrupted. Does nothing if there was none. If a file cannot be renamed, such as a
+/// mount point, the earlier renames are undone, and the former program opens its member again.
 port::StorageStatus finish_swap(port::Files& files);
 
 /// Gives a directory of ours its guard, unless it has one. Returns the suffix under which the files of an etcd that

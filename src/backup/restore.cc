@@ -44,12 +44,18 @@ StorageStatus write_records(const mvcc::Store& store, port::RecordSource* values
 
 }  // namespace
 
+StorageStatus check_storable(BytesView account_name) {
+  if (account_name.size() <= auth::name_bytes_max) return Done{};
+  return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) +
+                            " bytes; replace it in etcd first"};
+}
+
 StorageStatus check_storable(const kv::Applier& state) {
-  const auto is_too_long = [](const auto& account) { return account.first.size() > auth::name_bytes_max; };
-  if (std::ranges::any_of(state.accounts().users(), is_too_long) ||
-      std::ranges::any_of(state.accounts().roles(), is_too_long)) {
-    return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) +
-                              " bytes; delete it in etcd first"};
+  for (const auto& [name, user] : state.accounts().users()) {
+    if (const StorageStatus status = check_storable(name); !status) return status;
+  }
+  for (const auto& [name, role] : state.accounts().roles()) {
+    if (const StorageStatus status = check_storable(name); !status) return status;
   }
   return Done{};
 }

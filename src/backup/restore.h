@@ -30,6 +30,7 @@ port::StorageStatus write_checkpoint(const kv::Applier& state, port::RecordSourc
                                      port::Logger* progress);
 /// Errors: the engine cannot store the state.
 port::StorageStatus check_storable(const kv::Applier& state);
+port::StorageStatus check_storable(BytesView account_name);
 
 /// Requires: the directory holds no member.
 port::StorageStatus restore(const kv::Applier& state, port::RecordSource* values, const RestoredMember& member,

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/database_survey.h"
 #include "backup/etcd_entries.h"
 #include "backup/etcd_members.h"
 #include "backup/etcd_schema.h"
@@ -84,12 +85,30 @@ StorageStatus translate_for_etcd(StoppedMember& member) {
                                                                : std::optional<std::string>("it changes the members");
     if (!dispute) return dispute.error();
     if (dispute.value()) {
-      return StorageError{"entry " + std::to_string(entry.index.value()) +
-                          " is not applied yet, and cannot be left to etcd (" + *dispute.value() +
-                          "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
-                          "gone back to etcd already, remove the member there and add it again"};
+      return StorageError{
+          "entry " + std::to_string(entry.index.value()) + " is not applied yet, and cannot be left to etcd (" +
+          *dispute.value() +
+          "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
+          "gone back to etcd already, remove the member there and add it again on a new, empty directory"};
     }
     entry.data = to_etcd(entry);
+  }
+  return Done{};
+}
+
+/// etcd allocates the next segment of its log at its start. Source: etcd's server/storage/wal/file_pipeline.go.
+StorageStatus check_room_for_etcd(port::Files& files) {
+  constexpr std::uint64_t segment_bytes = 64'000'000;
+  // bbolt grows its file in such steps.
+  constexpr std::uint64_t growth_bytes = 16 << 20;
+  for (const auto& [directory, bytes] :
+       {std::pair(storage::wal_directory, segment_bytes + growth_bytes), {"member", growth_bytes}}) {
+    const StorageResult<std::uint64_t> free = files.free_bytes(directory);
+    if (!free) return free.error();
+    if (free.value() >= bytes) continue;
+    return StorageError{"etcd would lack " + mebibytes(bytes - free.value()) + " of disk space for " +
+                        std::string(directory) +
+                        "; make room, for example by moving away the files *.etcd-N that a conversion has kept"};
   }
   return Done{};
 }
@@ -144,16 +163,14 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
   if (status) status = translate_for_etcd(member);
   if (status) status = swap.stage_log(member.metadata, member.image.applied, member.tail, member.hard_state);
   if (status) status = swap.put_log_aside();
-  if (!status) {
-    // The member may need the space.
-    const StorageStatus cleared = clear_directory(files, directory);
-    return StorageError{status.error().message + (cleared ? "" : ". Then: " + cleared.error().message)};
-  }
+  if (status) status = check_room_for_etcd(files);
+  if (!status) return swap.abandon(status.error(), directory);
   for (const std::string_view path : {storage::identity_path, storage::engine_directory,
                                       std::string_view("member/trace"), snap_path, reverted_path}) {
     swap.put_aside(path);
   }
-  return swap.commit();
+  StorageResult<std::string> suffix = swap.commit();
+  return suffix ? suffix : swap.abandon(suffix.error(), directory);
 }
 
 StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, const storage::Metadata& metadata) {
@@ -169,8 +186,9 @@ StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, c
     member.members.restore({.id = in.tagged<MemberId>(), .data_id = in.u64(), .version = std::string(in.bytes())});
   }
   if (!in.ok() || decode_number(crc) != crc32c_extend(0, body)) {
-    return StorageError{std::string(reverted_path) +
-                        " is damaged; remove it, unless another member still runs MetaStore"};
+    return StorageError{
+        std::string(reverted_path) +
+        " is damaged; etcd still opens the directory. Move that file away once no other member runs MetaStore"};
   }
   if (written != metadata) return std::optional<RevertedMember>();
   return std::optional(std::move(member));

@@ -71,6 +71,11 @@ void add_buckets(BoltWriter& writer, const Buckets& all) {
   }
 }
 
+/// Adds the empty row of a bump if it lies between these two revisions.
+void add_bump(BoltWriter& writer, Revision bump, Revision after, Revision before = Revision(INT64_MAX)) {
+  if (after < bump && bump < before) writer.add(mvcc::EtcdKey({bump}, false).view(), "");
+}
+
 void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombstone, BytesView message) {
   // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
   if (is_tombstone) message.remove_suffix(kv::varint_field_size(3, kv::to_varint(revision.main)));
@@ -100,14 +105,18 @@ StorageStatus write_database(const Image& image, port::RecordSource* values, con
   const auto records = records_by_revision(image.applier->store(), image.applier->store().compact_revision());
   Progress progress(sink, "writing the database", records.size());
   std::string buffer;
+  const Revision bump = image.applier->store().bump_revision();
+  Revision last;
   for (const auto& [revision, record] : records) {
     const StorageResult<BytesView> message = message_of(record, values, buffer);
     if (!message) return message.error();
+    add_bump(writer, bump, std::exchange(last, revision.main), revision.main);
     add_change(writer, revision, record.tombstone(), message.value());
     progress.advance(1);
     if (writer.file_bytes() - offset < written_at_once_bytes) continue;
     if (const StorageStatus status = write_pages(); !status) return status;
   }
+  add_bump(writer, bump, last);
   writer.end_bucket(buckets::key);
   const std::string first = writer.finish();
   if (const StorageStatus status = write_pages(); !status) return status;
@@ -136,6 +145,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
   add_buckets(writer_, small_buckets(image));
   revision_ = image.applier->store().current_revision();
+  bump_ = image.applier->store().bump_revision();
   left_out_ = CompactedRows(image.applier->store().compact_revision());
   is_surveying_ = left_out_.compacted() != mvcc::never_compacted;
   counter_ = writer_;
@@ -158,7 +168,9 @@ StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
     // The counter looks only at the size.
     if (outline && filler_.size() < outline->digest.size) filler_.resize(outline->digest.size);
     const BytesView message = outline ? BytesView(filler_).substr(0, outline->digest.size) : value.substr(1);
-    add_change(counter_ ? *counter_ : writer_, revision, is_tombstone, message);
+    BoltWriter& writer = counter_ ? *counter_ : writer_;
+    add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
+    add_change(writer, revision, is_tombstone, message);
   }
   return Done{};
 }
@@ -181,6 +193,7 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
     if (is_pass_over) left_out_.finish();
     return slice;
   }
+  if (is_pass_over) add_bump(counter_ ? *counter_ : writer_, bump_, std::exchange(last_added_, Revision()));
   if (counter_.has_value()) {
     if (!is_pass_over) return slice;
     counter_->end_bucket(buckets::key);

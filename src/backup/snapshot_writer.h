@@ -47,6 +47,8 @@ class SnapshotWriter final : private port::RowVisitor {
   bool wants_outlines() const override { return counter_.has_value(); }
 
   std::optional<Revision> revision_;  ///< None before the first call.
+  Revision bump_;
+  Revision last_added_;  ///< In this pass.
   CompactedRows left_out_;
   bool is_surveying_ = false;  ///< In the first pass.
   BoltWriter writer_;

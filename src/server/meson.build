@@ -29,8 +29,9 @@ if part != 'pure'
 endif
 # What only the server's program has.
 program_sources = files(
-  'flight_recorder_asio.cc', 'networks_asio.cc', 'takeover_asio.cc', 'commands/backup_commands_posix.cc',
-  'commands/offline_posix.cc', 'commands/stopped_member_posix.cc',
+  'flight_recorder_asio.cc', 'networks_asio.cc', 'own_certificates_openssl.cc', 'takeover_asio.cc',
+  'takeover_checks_posix.cc', 'commands/backup_commands_posix.cc',
+  'commands/offline_posix.cc', 'commands/preflight_asio.cc', 'commands/stopped_member_posix.cc',
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'top/page_request.cc',
   'top/top_command_asio.cc', 'top/top_flags.cc', 'top/top_screen.cc',

@@ -14,6 +14,7 @@
 #include "net/worker_asio.h"
 #include "server/commands/offline_posix.h"
 #include "server/networks_asio.h"
+#include "server/takeover_checks_posix.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {
@@ -68,7 +69,7 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
 class ConversionJob final : private port::Job, private port::Logger {
  public:
   ConversionJob(const Configuration& configuration, const TakeoverPorts& ports)
-      : ports_(ports), settings_(etcd_settings(configuration)), data_id_(ports.loop.entropy()[0]) {}
+      : ports_(ports), options_(conversion_options(configuration, ports.files)), data_id_(ports.loop.entropy()[0]) {}
 
   port::StorageResult<backup::Conversion> execute() && {
     net::WorkerAsio worker(ports_.loop);
@@ -91,7 +92,7 @@ class ConversionJob final : private port::Job, private port::Logger {
     ConversionJob& job;
   };
 
-  void run() override { result_ = backup::convert(ports_.files, ports_.engines, data_id_, settings_, this); }
+  void run() override { result_ = backup::convert(ports_.files, ports_.engines, data_id_, options_, this); }
   void done() override { ports_.loop.stop(); }
   void log(const std::vector<LogLine>& lines) override {
     const std::scoped_lock lock(mutex_);
@@ -99,7 +100,7 @@ class ConversionJob final : private port::Job, private port::Logger {
   }
 
   const TakeoverPorts& ports_;
-  const backup::EtcdSettings settings_;
+  const backup::ConversionOptions options_;
   const std::uint64_t data_id_;
   ShowProgress show_{*this};
   std::mutex mutex_;
@@ -132,6 +133,10 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
   if (storage::PosixFiles::is_locked(database)) return database + " is in use; stop etcd first";
   const auto encryption = encryption_of(configuration, ports.loop, {ports.loop, ports.network, ports.logger});
   if (!encryption) return encryption.error();
+  std::vector<std::string> notes;
+  if (const auto status = check_certificates(configuration, notes); !status) return status.error();
+  for (const std::string& note : notes)
+    ports.logger.log({{LogLevel::warn, "check the certificates", {{"warning", note}}}});
   MemberOptions options = configuration.member;
   set_addresses(configuration, encryption.value(), options);
   AbsentMember absent(options.sessions, ports.loop);
@@ -155,9 +160,8 @@ Status<std::string> take_over(const Configuration& configuration, bool has_log_e
     return status ? Status<std::string>(Done{}) : status.error().message;
   }
   const std::string refusal = "cannot convert etcd's data directory " + configuration.data_dir + ": ";
-  if (has_log_elsewhere) {
-    return refusal + "it has a log in member/wal, which etcd ignores with --wal-dir; remove the flag or that log";
-  }
+  if (const auto status = check_layout(configuration, ports.files, has_log_elsewhere); !status)
+    return refusal + status.error();
   const Instant began = ports.loop.now();
   const auto converted = convert_while_alive(configuration, ports);
   if (!converted) return refusal + converted.error();
@@ -180,6 +184,18 @@ Status<std::string> take_over(const Configuration& configuration, bool has_log_e
                    "them back: the way back is 'metastore revert'",
                    {{"files", kept_files(ports.files, conversion.kept_suffix)}}});
   ports.logger.log(lines);
+  return Done{};
+}
+
+Status<std::string> check_addresses(const Configuration& configuration, port::Loop& loop, port::Network& network) {
+  AbsentMember absent(configuration.member.sessions, loop);
+  for (const auto* urls : {&configuration.listen_client_urls, &configuration.listen_client_http_urls,
+                           &configuration.listen_peer_urls, &configuration.listen_metrics_urls}) {
+    for (const Url& url : *urls) {
+      if (url.port == unix_socket_port) continue;
+      if (const auto listener = network.listen(url.host, 0, absent.pages()); !listener) return listener.error().message;
+    }
+  }
   return Done{};
 }
 

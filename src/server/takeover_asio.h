@@ -27,6 +27,9 @@ struct TakeoverPorts {
 /// `has_log_elsewhere`: --wal-dir is ignored, because the data directory has a log. Errors: a sentence.
 Status<std::string> take_over(const Configuration& configuration, bool has_log_elsewhere, const TakeoverPorts& ports);
 
+/// Whether this machine has the addresses at which the member would listen. It uses other ports, because etcd may run.
+Status<std::string> check_addresses(const Configuration& configuration, port::Loop& loop, port::Network& network);
+
 /// After the boot: keeps etcd out of the directory from now on. Errors: a sentence.
 Status<std::string> keep_etcd_out(storage::PosixFiles& files, port::Logger& logger);
 

@@ -15,7 +15,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from http_client import wait_until
+from authority import Authority
+from http_client import HttpClient, b64, wait_until
 from servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually, free_ports, ids
 
 METASTORE, LOAD_CLIENT, ETCD = map(os.path.abspath, sys.argv[1:4])
@@ -98,6 +99,36 @@ class Directories(unittest.TestCase):
         self.assertNotEqual(0, done.returncode)
         self.assertEqual(before, contents(server.directory))
 
+    def preflight(self, server, *flags):
+        return [METASTORE, "preflight", *server.command()[1:], *flags]
+
+    def stays_with_etcd(self, server, sentence, *flags):
+        """Preflight refuses beside the running etcd, and the conversion refuses before its first change."""
+        self.refused(sentence, *self.preflight(server, *flags))
+        server.kill()
+        before = sorted(Path(server.data_directory).rglob("*"))
+        self.refused(sentence, METASTORE, *server.command()[1:], *flags)
+        self.assertEqual(before, sorted(Path(server.data_directory).rglob("*")))
+        self.holds(server.start())
+
+    def mount(self, path, options):
+        os.makedirs(path, exist_ok=True)
+        mounted = run("mount", "-t", "tmpfs", "-o", f"mode=700,{options}", "metastore-test", path)
+        if mounted.returncode != 0:
+            self.skipTest(f"no file system can be mounted here: {mounted.stderr.strip()}")
+        self.addCleanup(run, "umount", "--lazy", path)
+
+    def leave_free(self, path, mebibytes):
+        self.succeeds("mount", "-o", f"remount,size={shutil.disk_usage(path).used + (mebibytes << 20)}", path)
+
+    def restore(self, file, member, *flags):
+        self.succeeds(ETCDUTL, "snapshot", "restore", file, *flags,
+                      *(word for word in member.command() if word.startswith(("--name", "--data-dir", "--initial"))))
+
+    def hash_of(self, server):
+        self.holds(server)
+        return HttpClient(self, server.endpoint).call("maintenance/hashkv")["hash"]
+
     def without_guard(self, server):
         """Makes the directory like that of a released version."""
         server.kill()
@@ -138,8 +169,7 @@ class Directories(unittest.TestCase):
         self.addCleanup(cluster.__exit__)
         *restored, forgotten = cluster.members
         for member in restored:
-            self.succeeds(ETCDUTL, "snapshot", "restore", file, *(word for word in member.command() if word.startswith(
-                ("--name", "--data-dir", "--initial"))))
+            self.restore(file, member)
             member.start(wait=False)
         for member in restored:
             self.holds(member)
@@ -153,6 +183,108 @@ class Directories(unittest.TestCase):
         self.ctl(server.start(), "put", "later", "too")
         self.swap(server, METASTORE)
         self.holds(server, "later", "too")
+
+    def test_preflight_changes_nothing_and_finds_what_a_start_would(self):
+        server = self.written(ETCD)
+        self.assertIn("MiB of disk space", self.succeeds(*self.preflight(server)))
+        for flag in ("--engine=memory", "--wal-dir=/dev/null", "--log-outputs=/dev/null/log", "--proxy=on"):
+            self.refused(flag.partition("=")[0], *self.preflight(server, flag))
+        self.stays_with_etcd(server, "/dev/null/trace", "--trace-dir=/dev/null/trace")
+        authority = Authority(server.directory)
+        authority.openssl("req", "-x509", "-newkey", "rsa:1024", "-nodes", "-keyout", "ca.key", "-out", "ca.pem",
+                          "-subj", "/CN=weak")
+        authority.issue("peer")
+        secure = f"--listen-peer-urls=https://{HOST}:{server.peer_port}"
+        self.stays_with_etcd(server, "fewer than 2048 bits", secure, *authority.flags("peer", "--peer-"),
+                             f"--peer-trusted-ca-file={authority.path('ca.pem')}")
+        server.kill()
+        before = contents(server.directory)
+        self.succeeds(*self.preflight(server, secure, "--peer-auto-tls", f"--log-outputs={server.directory}/new"))
+        self.assertEqual(before, contents(server.directory))
+
+    def test_a_mount_point_stops_neither_program(self):
+        etcd = self.server(ETCD)
+        self.mount(f"{etcd.data_directory}/member/snap", "size=64m")
+        self.ctl(etcd.start(), "put", "key", "value")
+        self.stays_with_etcd(etcd, "member/snap is a mount point")
+        ours = self.written(METASTORE)
+        ours.kill()
+        self.mount(f"{ours.data_directory}/member/trace", "size=64m")
+        before = contents(ours.data_directory)
+        self.refused("former names", METASTORE, "revert", f"--data-dir={ours.data_directory}", "--etcd-version=3.7")
+        self.assertEqual(before, contents(ours.data_directory))
+        self.holds(ours.start())
+
+    def test_a_swap_needs_room_for_running(self):
+        server = self.server(ETCD)
+        self.mount(server.data_directory, "size=256m")
+        self.ctl(server.start(), "put", "key", "value")
+        self.leave_free(server.data_directory, 20)
+        self.stays_with_etcd(server, "MiB are free")
+        self.leave_free(server.data_directory, 100)
+        self.swap(server, METASTORE)
+        server.kill()
+        self.leave_free(server.data_directory, 20)
+        self.refused("etcd would lack", METASTORE, "revert", f"--data-dir={server.data_directory}",
+                     "--etcd-version=3.7")
+        self.holds(server.start())
+
+    @only_with(RELEASE in ("3.4", "3.5"))
+    def test_keys_of_v2_are_lost_only_with_the_flag(self):
+        server = self.written(ETCD, "--enable-v2", "--snapshot-count=10")
+        http = HttpClient(self, server.endpoint)
+        self.assertEqual(201, http.request("PUT", "/v2/keys/a/logged?value=v")[0])
+        self.refused("such as /a/logged", *self.preflight(server))
+        self.assertEqual(200, http.request("DELETE", "/v2/keys/a/logged")[0])
+        self.succeeds(*self.preflight(server))
+        self.assertEqual(201, http.request("PUT", "/v2/keys/a/_saved?value=v")[0])
+        for _ in range(25):
+            http.call("kv/put", key=b64("other"))
+        self.stays_with_etcd(server, "--discard-v2-keys")
+        server.arguments.append("--discard-v2-keys")
+        self.swap(server, METASTORE)
+        self.assertIn("/a/_saved, are not converted", server.log())
+
+    @only_with(RELEASE != "3.4")
+    def test_members_of_a_bumped_cluster_go_back_with_the_hash_of_etcd(self):
+        source = self.written(ETCD)
+        self.ctl(source, "snapshot", "save", f"{source.directory}/backup.db")
+        check = "--experimental-initial-corrupt-check" if RELEASE == "3.5" else "--feature-gates=InitialCorruptCheck=1"
+        cluster = Cluster(ETCD, arguments=[*QUICK, check])
+        for member in cluster.members:
+            self.restore(f"{source.directory}/backup.db", member, "--bump-revision=1000", "--mark-compacted")
+        first, second, third = self.enterContext(cluster).members
+        self.ctl(first, "put", "later", "too")
+        self.ctl(first, "compact", "--physical", "1003")
+        self.ctl(first, "put", "later", "again")
+        expected = self.hash_of(first)
+        self.swap(first, METASTORE, wait=False)
+        wait_until(lambda: "converted etcd's" in first.log())
+        self.revert(first, f"--etcd-version={RELEASE}")
+        self.swap(first, ETCD)
+        self.assertEqual([expected] * 3, [self.hash_of(member) for member in cluster.members])
+
+        for member in cluster.members:
+            member.arguments.append("--strict-reconfig-check=false")
+            self.swap(member, METASTORE, wait=member is not first)
+        joined = self.server(METASTORE, "--initial-cluster-state=existing", name="joined")
+        joined.initial_cluster += "," + second.initial_cluster
+        self.ctl(third, "member", "add", "joined", f"--peer-urls={joined.peer_url}")
+        self.ctl(joined.start(), "defrag")
+        self.swap(joined, METASTORE)
+        self.assertEqual(expected, self.hash_of(joined))
+        self.ctl(joined, "snapshot", "save", f"{source.directory}/ours.db")
+        restored = self.server(ETCD)
+        self.restore(f"{source.directory}/ours.db", restored)
+        self.assertEqual(expected, self.hash_of(restored.start()))
+
+    def test_the_tool_of_etcd_finds_the_directory_empty_after_a_clean_stop(self):
+        server = self.written(METASTORE)
+        self.swap(server, METASTORE)
+        self.assertEqual(1, run("flock", "--nonblock", f"{server.data_directory}/lock", "true").returncode)
+        self.assertEqual(0, server.terminate())
+        self.succeeds(METASTORE, "snapshot", "save", f"{server.directory}/db", f"--data-dir={server.data_directory}")
+        self.assertEqual(["member"], os.listdir(server.data_directory))
 
     def test_etcd_fails_between_the_renames_and_the_next_start_finishes_them(self):
         server = self.server(ETCD)
@@ -311,8 +443,7 @@ class Directories(unittest.TestCase):
         self.assertIn("Snapshot saved", self.succeeds(*save))
         self.assertEqual(before, contents(server.data_directory))
         etcd = self.server(ETCD)
-        self.succeeds(ETCDUTL, "snapshot", "restore", f"{folder}/saved.db",
-                      *(word for word in etcd.command() if word.startswith(("--name", "--data-dir", "--initial"))))
+        self.restore(f"{folder}/saved.db", etcd)
         self.assertEqual(expected, self.ctl(etcd.start(), "endpoint", "hashkv").split(", ")[1])
 
 

@@ -1,5 +1,5 @@
-// Conversions from etcd and back on the simulated disk: what becomes of unusual logs, and a power cut, a kill or a full
-// disk at every file operation. tests/integration has the directories of real releases of etcd.
+// Conversions from etcd and back on the simulated disk: what becomes of unusual logs, and a power cut, a kill or a
+// failing disk at every file operation. tests/integration has the directories of real releases of etcd.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -142,7 +142,7 @@ struct Disk {
   StorageResult<storage::Recovery> start() {
     if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
     if (backup::belongs_to_etcd(files)) {
-      if (const auto converted = backup::convert(files, engines, 77, settings, nullptr); !converted) {
+      if (const auto converted = backup::convert(files, engines, 77, options, nullptr); !converted) {
         return converted.error();
       }
     }
@@ -180,6 +180,7 @@ struct Disk {
     return seen;
   }
 
+  backup::ConversionOptions options{.settings = settings, .discards_v2_keys = true};
   FilesSim files;
   EnginesSim engines{files};
 };
@@ -227,15 +228,16 @@ void interrupt_everywhere(const auto& prepare, const auto& work, const auto& che
   const std::uint64_t operations = whole.files.operations() - before;
   REQUIRE(operations > 50);
   for (std::uint64_t operation = 1; operation <= operations; ++operation) {
-    for (std::uint64_t way = 0; way < 6; ++way) {
+    for (std::uint64_t way = 0; way < 7; ++way) {
       CAPTURE(operation);
       CAPTURE(way);
-      Disk disk(etcd, operation * 6 + way);
+      Disk disk(etcd, operation * 7 + way);
       FilesSim& files = disk.files;
       prepare(disk);
       if (way == 0) files.kill_at(files.operations() + operation);
       if (way == 1) files.break_at(files.operations() + operation, DiskFault::full);
-      if (way > 1) files.power_off_at(files.operations() + operation);
+      if (way == 2) files.break_at(files.operations() + operation, DiskFault::write_error);
+      if (way > 2) files.power_off_at(files.operations() + operation);
       for (int attempt = 0; attempt < 2; ++attempt) {
         work(disk);
         files.power_off_at(0);

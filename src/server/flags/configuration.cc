@@ -448,6 +448,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, const Limits& d
       .reuses_port = flags.socket_reuse_port,
       .locks_memory = flags.memory_mlock,
       .syncs = !flags.unsafe_no_fsync,
+      .discards_v2_keys = flags.discard_v2_keys,
       .log = log.value(),
       .warnings = warnings_of(flags, log.value()),
   };

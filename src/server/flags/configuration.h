@@ -53,6 +53,7 @@ struct Configuration {
   bool reuses_port = false;
   bool locks_memory = false;
   bool syncs = true;
+  bool discards_v2_keys = false;
   LogPlan log;
   std::vector<std::string> warnings;  ///< To be logged.
 };

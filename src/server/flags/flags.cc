@@ -144,23 +144,53 @@ constexpr std::string_view usage =
     "  metastore [flags]\n"
     "    Serve one member. A data directory of etcd is converted first.\n"
     "\n"
+    "  metastore preflight [flags]\n"
+    "    Check whether this member of etcd can be converted. It changes nothing, and etcd may be running.\n"
+    "\n"
+    "  metastore revert --data-dir DIR\n"
+    "    Give a stopped member back to etcd.\n"
+    "\n"
+    "  metastore migrate --from ETCD_DATA_DIR --data-dir DIR\n"
+    "    Make a new cluster of the data of a stopped member of etcd.\n"
+    "\n"
+    "  metastore snapshot save FILE --data-dir DIR [--salvage]\n"
+    "    Back up a stopped member. With --salvage, save the newest consistent state of a damaged one.\n"
+    "\n"
+    "  metastore snapshot status FILE\n"
+    "    Check a backup.\n"
+    "\n"
+    "  metastore snapshot restore FILE --data-dir DIR\n"
+    "    Make a member of a new cluster from a backup.\n"
+    "\n"
     "  metastore top\n"
-    "    Show what fills the store and which clients load it. See 'metastore top --help'.\n"
+    "    Show what fills the store and which clients load it.\n"
     "\n"
-    "  metastore snapshot save FILE | snapshot status FILE | snapshot restore FILE\n"
-    "    Back up a stopped member, or check or restore a backup. See 'metastore snapshot --help'.\n"
+    "  metastore trace save DIR\n"
+    "    Copy the flight recorder's trace.\n"
     "\n"
-    "  metastore revert --data-dir DIR | migrate --from ETCD_DATA_DIR\n"
-    "    Give a stopped member back to etcd, or make a new cluster of etcd's data. See 'metastore revert --help'.\n"
-    "\n"
-    "  metastore trace save DIR | trace redact FROM DIR\n"
-    "    Copy the flight recorder's trace, with or without its values. See 'metastore trace --help'.\n"
+    "  metastore trace redact FROM DIR\n"
+    "    Copy a trace without its values.\n"
     "\n"
     "  metastore wal dump DIR\n"
     "    Print the log in DIR: the directory member/wal of a MetaStore or etcd data directory.\n"
     "\n"
     "  metastore --version | --help | --help-limits\n"
     "    Show the version, every flag, or the limits with their reasons.\n";
+
+/// The first flag of each group, and its title.
+constexpr std::pair<std::string_view, std::string_view> flag_groups[] = {
+    {"config-file", "Member"},
+    {"initial-advertise-peer-urls", "Cluster"},
+    {"max-request-bytes", "Clients"},
+    {"snapshot-count", "Storage"},
+    {"cert-file", "TLS"},
+    {"auth-token", "Authentication"},
+    {"logger", "Log lines and metrics"},
+    {"discovery-srv", "Discovery"},
+    {"backend-bbolt-freelist-type", "Accepted without effect"},
+    {"cluster", "Short form, only in MetaStore"},
+    {"client-cert-allowed-cn", "Other flags, only in MetaStore"},
+};
 
 std::string help_text() {
   std::string text =
@@ -169,8 +199,11 @@ std::string help_text() {
       "Flags are written -name x, --name x or --name=x; booleans --name or --name=false. Each can be set\n"
       "by an environment variable too: ETCD_ and the name in capitals, with _ for -. Variables of flags\n"
       "that etcd does not have begin with METASTORE_. The command line overrides the environment.\n"
-      "\n";
+      "The commands revert, migrate, snapshot, top and trace list their own flags with --help.\n";
   for (const FlagRow& row : rows) {
+    for (const auto& [first, title] : flag_groups) {
+      if (first == row.flag) text += "\n" + std::string(title) + ":\n";
+    }
     text += "  --" + std::string(row.flag) + " '" + std::string(row.initial) + "'\n";
     text += "    " + std::string(row.help) + "\n";
   }

@@ -26,7 +26,7 @@ using FlagInteger = std::int64_t;
 using FlagBoolean = bool;
 using FlagDuration = Duration;
 
-/// etcd's flags: type, field, flag, default as typed, help.
+/// etcd's flags: type, field, flag, default as typed, help. They stand in the order of the groups of --help (flags.cc).
 #define METASTORE_ETCD_FLAGS(X)                                                                                       \
   X(FlagText, config_file, "config-file", "",                                                                         \
     "YAML or JSON file with the settings; all other flags and variables are then ignored.")                           \
@@ -42,6 +42,13 @@ using FlagDuration = Duration;
   X(FlagText, advertise_client_urls, "advertise-client-urls", "http://localhost:2379",                                \
     "Client URLs of this member that the cluster advertises.")                                                        \
   X(FlagText, listen_peer_urls, "listen-peer-urls", "http://localhost:2380", "URLs to listen at for other members.")  \
+  X(FlagText, feature_gates, "feature-gates", "",                                                                     \
+    "etcd's feature gates, such as InitialCorruptCheck=true,CompactHashCheck=true.")                                  \
+  X(FlagBoolean, socket_reuse_port, "socket-reuse-port", "false", "Let other processes listen on the same ports.")    \
+  X(FlagBoolean, socket_reuse_address, "socket-reuse-address", "false",                                               \
+    "Listen despite connections in TIME_WAIT; always so, as in etcd.")                                                \
+  X(FlagBoolean, memory_mlock, "memory-mlock", "false", "Lock the memory, so that it is never swapped out.")          \
+  X(FlagBoolean, version, "version", "false", "Print the version and exit.")                                          \
   X(FlagText, initial_advertise_peer_urls, "initial-advertise-peer-urls", "http://localhost:2380",                    \
     "Peer URLs of this member in a new cluster.")                                                                     \
   X(FlagText, initial_cluster, "initial-cluster", "${name}=${initial-advertise-peer-urls}",                           \
@@ -58,6 +65,11 @@ using FlagDuration = Duration;
   X(FlagNumber, heartbeat_interval, "heartbeat-interval", "100", "Milliseconds between a leader's heartbeats.")       \
   X(FlagNumber, election_timeout, "election-timeout", "1000", "Milliseconds without a leader before an election.")    \
   X(FlagBoolean, pre_vote, "pre-vote", "true", "Start an election only if it can be won.")                            \
+  X(FlagBoolean, initial_election_tick_advance, "initial-election-tick-advance", "true",                              \
+    "Start the first election after a few heartbeat intervals; needs --pre-vote.")                                    \
+  X(FlagDuration, raft_read_timeout, "raft-read-timeout", "5s",                                                       \
+    "A connection between members that is silent for this long is closed; at least 5s.")                              \
+  X(FlagDuration, raft_write_timeout, "raft-write-timeout", "5s", "Like --raft-read-timeout; the longer one counts.") \
   X(FlagNumber, max_request_bytes, "max-request-bytes", "1572864", "Maximum size of a request in bytes.")             \
   X(FlagNumber, max_txn_ops, "max-txn-ops", "128", "Maximum number of operations in a transaction.")                  \
   X(FlagNumber, max_concurrent_streams, "max-concurrent-streams", "4294967295",                                       \
@@ -69,6 +81,10 @@ using FlagDuration = Duration;
     "A connection that does not answer a ping within this time is closed; 0: never.")                                 \
   X(FlagDuration, watch_progress_notify_interval, "watch-progress-notify-interval", "10m",                            \
     "How often an idle watcher that asked for progress gets the revision; at least 100ms.")                           \
+  X(FlagBoolean, enable_grpc_gateway, "enable-grpc-gateway", "true", "Serve the JSON gateway under /v3/.")            \
+  X(FlagText, cors, "cors", "*", "Origins whose pages may use the HTTP routes, separated by commas.")                 \
+  X(FlagText, host_whitelist, "host-whitelist", "*",                                                                  \
+    "Host names that HTTP requests without TLS may have, separated by commas.")                                       \
   X(FlagNumber, snapshot_count, "snapshot-count", "10000",                                                            \
     "Applied entries after which old log files can be removed.")                                                      \
   X(FlagNumber, snapshot_catchup_entries, "snapshot-catchup-entries", "5000",                                         \
@@ -84,29 +100,16 @@ using FlagDuration = Duration;
   X(FlagNumber, max_wals, "max-wals", "5", "Old log files to keep after their entries are checkpointed; 0: all.")     \
   X(FlagBoolean, unsafe_no_fsync, "unsafe-no-fsync", "false",                                                         \
     "Never wait for the disk. A power cut then loses or damages data.")                                               \
-  X(FlagBoolean, initial_election_tick_advance, "initial-election-tick-advance", "true",                              \
-    "Start the first election after a few heartbeat intervals; needs --pre-vote.")                                    \
   X(FlagNumber, backend_batch_limit, "backend-batch-limit", "0",                                                      \
     "Changed records that start a checkpoint early; 0: only their size does.")                                        \
   X(FlagDuration, compaction_sleep_interval, "compaction-sleep-interval", "0",                                        \
     "Pause between two steps of a compaction; 0: 4ms, or less for smaller steps.")                                    \
   X(FlagNumber, bootstrap_defrag_threshold_megabytes, "bootstrap-defrag-threshold-megabytes", "0",                    \
     "Defragment at the start if that frees this much; 0: never.")                                                     \
-  X(FlagText, feature_gates, "feature-gates", "",                                                                     \
-    "etcd's feature gates, such as InitialCorruptCheck=true,CompactHashCheck=true.")                                  \
   X(FlagDuration, corrupt_check_time, "corrupt-check-time", "0",                                                      \
     "Members compare their states at least this often; 0: only as the log grows.")                                    \
   X(FlagDuration, compact_hash_check_time, "compact-hash-check-time", "1m",                                           \
     "With the gate CompactHashCheck: least time between comparisons after compactions.")                              \
-  X(FlagDuration, warning_apply_duration, "warning-apply-duration", "100ms",                                          \
-    "Log a warning if applying entries takes longer.")                                                                \
-  X(FlagDuration, warning_unary_request_duration, "warning-unary-request-duration", "300ms",                          \
-    "Log a warning if a request takes longer.")                                                                       \
-  X(FlagBoolean, enable_grpc_gateway, "enable-grpc-gateway", "true", "Serve the JSON gateway under /v3/.")            \
-  X(FlagText, cors, "cors", "*", "Origins whose pages may use the HTTP routes, separated by commas.")                 \
-  X(FlagText, host_whitelist, "host-whitelist", "*",                                                                  \
-    "Host names that HTTP requests without TLS may have, separated by commas.")                                       \
-  X(FlagText, metrics, "metrics", "basic", "Detail of /metrics: 'basic', or 'extensive' to add call durations.")      \
   X(FlagText, cert_file, "cert-file", "", "Certificate that clients see, in PEM format.")                             \
   X(FlagText, key_file, "key-file", "", "Key of --cert-file.")                                                        \
   X(FlagText, client_cert_file, "client-cert-file", "", "Not needed: no connection to a client URL is opened.")       \
@@ -148,13 +151,11 @@ using FlagDuration = Duration;
   X(FlagBoolean, enable_log_rotation, "enable-log-rotation", "false", "Rotate the files of --log-outputs.")           \
   X(FlagText, log_rotation_config_json, "log-rotation-config-json", "{}",                                             \
     "Rotation: maxsize in MiB (100), maxage in days, maxbackups (0: no limit), localtime, compress.")                 \
-  X(FlagBoolean, socket_reuse_port, "socket-reuse-port", "false", "Let other processes listen on the same ports.")    \
-  X(FlagBoolean, socket_reuse_address, "socket-reuse-address", "false",                                               \
-    "Listen despite connections in TIME_WAIT; always so, as in etcd.")                                                \
-  X(FlagDuration, raft_read_timeout, "raft-read-timeout", "5s",                                                       \
-    "A connection between members that is silent for this long is closed; at least 5s.")                              \
-  X(FlagDuration, raft_write_timeout, "raft-write-timeout", "5s", "Like --raft-read-timeout; the longer one counts.") \
-  X(FlagBoolean, memory_mlock, "memory-mlock", "false", "Lock the memory, so that it is never swapped out.")          \
+  X(FlagDuration, warning_apply_duration, "warning-apply-duration", "100ms",                                          \
+    "Log a warning if applying entries takes longer.")                                                                \
+  X(FlagDuration, warning_unary_request_duration, "warning-unary-request-duration", "300ms",                          \
+    "Log a warning if a request takes longer.")                                                                       \
+  X(FlagText, metrics, "metrics", "basic", "Detail of /metrics: 'basic', or 'extensive' to add call durations.")      \
   X(FlagText, discovery_srv, "discovery-srv", "", "Domain whose SRV records name the members of a new cluster.")      \
   X(FlagText, discovery_srv_name, "discovery-srv-name", "", "Suffix of the service name in those records.")           \
   X(FlagText, discovery_token, "discovery-token", "",                                                                 \
@@ -190,8 +191,7 @@ using FlagDuration = Duration;
   X(FlagText, distributed_tracing_instance_id, "distributed-tracing-instance-id", "",                                 \
     "Has no effect: there is no tracing.")                                                                            \
   X(FlagNumber, distributed_tracing_sampling_rate, "distributed-tracing-sampling-rate", "0",                          \
-    "Has no effect: there is no tracing.")                                                                            \
-  X(FlagBoolean, version, "version", "false", "Print the version and exit.")
+    "Has no effect: there is no tracing.")
 
 /// Flags that etcd does not have. The short form is --cluster and the flags that need it.
 #define METASTORE_OWN_FLAGS(X)                                                                                       \
@@ -208,6 +208,8 @@ using FlagDuration = Duration;
   X(FlagBoolean, console, "console", "false", "Serve the console, a web page, at /console/ on the client port.")     \
   X(FlagBoolean, auto_disarm_nospace, "auto-disarm-nospace", "false",                                                \
     "Clear the alarm NOSPACE once less than 90% of the quota is in use, without a defragmentation.")                 \
+  X(FlagBoolean, discard_v2_keys, "discard-v2-keys", "false",                                                        \
+    "Convert etcd's data directory even if it has keys of the v2 API, which are then lost.")                         \
   X(FlagNumber, metrics_heaviest, "metrics-heaviest", "0",                                                           \
     "Name so many of the heaviest prefixes and clients in /metrics, which needs no login.")                          \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \

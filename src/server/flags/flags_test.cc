@@ -153,6 +153,7 @@ TEST_CASE("help, version and limits are printed on standard output with status 0
   CHECK(help.find("  --" flag " '" initial "'\n    " text "\n") != std::string::npos);
   METASTORE_FLAGS(METASTORE_FLAG_IN_HELP)
 #undef METASTORE_FLAG_IN_HELP
+  CHECK(help.find("\n\nTLS:\n  --cert-file ") != std::string::npos);
   const std::string version = parse({"--version"}).error().to_stdout;
   std::size_t end = 0;
   for (const std::string_view line : {"etcd Version: 3.7.1\n", "Git SHA: ", "Go Version: none\n", "Go OS/Arch: linux/",

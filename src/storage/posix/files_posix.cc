@@ -26,6 +26,8 @@ using port::StorageStatus;
 
 namespace {
 
+constexpr const char* lock_name = "lock";
+
 /// Creates `directory` and its parents. Each is made durable in its own parent.
 StorageStatus make_directories(const std::string& directory) {
   for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
@@ -58,16 +60,45 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const st
   if (const StorageStatus status = make_directories(directory); !status) return status.error();
   StorageResult<std::unique_ptr<PosixFiles>> files = open_existing(directory);
   if (!files) return files;
-  const std::string lock_path = files.value()->full_path("lock");
-  const int lock = ::openat(files.value()->descriptor_, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock < 0) return failed("open", lock_path);
-  files.value()->lock_descriptor_ = lock;
-  if (uninterrupted([lock] { return ::flock(lock, LOCK_EX | LOCK_NB); }) != 0) {
-    if (errno != EWOULDBLOCK) return failed("lock", lock_path);
-    return StorageError{"another process is using the data directory " + directory + " (it holds " + lock_path +
-                        "); stop it, or choose another data directory"};
+  PosixFiles& self = *files.value();
+  const std::string lock_path = self.full_path(lock_name);
+  for (;;) {
+    const bool is_new = !self.exists(lock_name);
+    const int lock = self.lock_descriptor_ = ::openat(self.descriptor_, lock_name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock < 0) return failed("open", lock_path);
+    if (uninterrupted([lock] { return ::flock(lock, LOCK_EX | LOCK_NB); }) != 0) {
+      if (errno != EWOULDBLOCK) return failed("lock", lock_path);
+      break;
+    }
+    if (self.has_named_lock()) {
+      self.owns_lock_file_ = is_new;
+      return files;
+    }
+    // The former holder has removed the file between the two calls.
+    ::close(lock);
   }
-  return files;
+  return StorageError{"another process is using the data directory " + directory + " (it holds " + lock_path +
+                      "); stop it, or choose another data directory"};
+}
+
+bool PosixFiles::has_named_lock() const {
+  struct stat held{};
+  struct stat named{};
+  return ::fstat(lock_descriptor_, &held) == 0 && ::fstatat(descriptor_, lock_name, &named, 0) == 0 &&
+         held.st_ino == named.st_ino;
+}
+
+void PosixFiles::adopt_locks() {
+  owns_lock_file_ = true;
+  if (log_ != nullptr) log_->owns_lock_file_ = true;
+}
+
+void PosixFiles::remove_locks() const {
+  for (const PosixFiles* files : std::initializer_list<const PosixFiles*>{this, log_.get()}) {
+    // If this fails, the file stays, as after a kill.
+    if (files != nullptr && files->owns_lock_file_ && files->has_named_lock())
+      ::unlinkat(files->descriptor_, lock_name, 0);
+  }
 }
 
 StorageResult<std::unique_ptr<port::File>> PosixFiles::open_to_read(const std::string& path) {
@@ -76,7 +107,7 @@ StorageResult<std::unique_ptr<port::File>> PosixFiles::open_to_read(const std::s
   return std::unique_ptr<port::File>(new PosixFile(path, descriptor, true));
 }
 
-StorageResult<bool> PosixFiles::keep_log_in(const std::string& directory) {
+StorageResult<bool> PosixFiles::use_log_in(const std::string& directory, decltype(open_existing) open_directory) {
   if (directory.empty()) return true;
   // A directory that cannot be examined counts as another one, and opening it says why.
   std::error_code error;
@@ -88,13 +119,14 @@ StorageResult<bool> PosixFiles::keep_log_in(const std::string& directory) {
   if (std::filesystem::equivalent(directory, directory_, error)) {
     return StorageError{"--wal-dir and --data-dir are both " + directory + "; leave out --wal-dir"};
   }
-  StorageResult<std::unique_ptr<PosixFiles>> log = open_exclusively(std::filesystem::absolute(directory, error));
+  StorageResult<std::unique_ptr<PosixFiles>> log = open_directory(std::filesystem::absolute(directory, error));
   if (!log) return log.error();
   log_ = std::move(log).value();
   return true;
 }
 
 PosixFiles::~PosixFiles() {
+  remove_locks();
   if (lock_descriptor_ >= 0) ::close(lock_descriptor_);
   ::close(descriptor_);
 }

@@ -18,6 +18,7 @@ namespace metastore::storage {
 class PosixFiles final : public port::Files {
  public:
   /// For a member. Creates the directory and its parents if they are missing, and locks it until destroyed.
+  /// If it creates the file `lock`, it removes it at the end, because etcdutl restores only into an empty directory.
   /// Errors: another process has locked it.
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_exclusively(const std::string& directory);
   /// For a tool that only reads. The directory must exist; another process may be using it.
@@ -30,7 +31,16 @@ class PosixFiles final : public port::Files {
   /// From now on, the paths of the log lead to `directory` (--wal-dir), which is created and locked like this one.
   /// Does nothing if `directory` is empty. A log that is already in this directory stays in use: the result is false if
   /// `directory` is ignored for that reason.
-  port::StorageResult<bool> keep_log_in(const std::string& directory);
+  port::StorageResult<bool> keep_log_in(const std::string& directory) {
+    return use_log_in(directory, open_exclusively);
+  }
+
+  /// The files `lock` are removed at the end even if a killed process has left them.
+  void adopt_locks();
+  /// Removes them now, for a process that ends without destructors. A signal handler may call it.
+  void remove_locks() const;
+  /// Like keep_log_in(), for a tool that only reads: `directory` must exist, and is not locked.
+  port::StorageResult<bool> find_log_in(const std::string& directory) { return use_log_in(directory, open_existing); }
 
   ~PosixFiles() override;
   PosixFiles(const PosixFiles&) = delete;
@@ -53,12 +63,16 @@ class PosixFiles final : public port::Files {
  private:
   PosixFiles(std::string directory, int descriptor) : directory_(std::move(directory)), descriptor_(descriptor) {}
 
+  port::StorageResult<bool> use_log_in(const std::string& directory, decltype(open_existing) open_directory);
+  /// Whether the locked file still has its name.
+  bool has_named_lock() const;
   /// `path` for the system calls: relative to this directory, or absolute.
   std::string relative(std::string_view path) const;
 
   const std::string directory_;
   const int descriptor_;
   int lock_descriptor_ = -1;
+  bool owns_lock_file_ = false;
   bool syncs_ = true;
   Shrinker shrinker_;
   std::unique_ptr<PosixFiles> log_;  ///< Null if the log is in this directory.

@@ -1,0 +1,169 @@
+#include "backup/database_survey.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/bolt_reader.h"
+#include "backup/etcd_schema.h"
+#include "backup/restore.h"
+#include "core/kv/fields.h"
+#include "storage/packed_size.h"
+#include "storage/recovery.h"
+
+namespace metastore::backup {
+
+using port::StorageError;
+using port::StorageResult;
+using port::StorageStatus;
+
+namespace {
+
+/// The memory of a record beside its message: its header, and its places in the index and the history.
+constexpr std::uint64_t record_memory_bytes = 56;
+/// The memory of a lease, a user or a role.
+constexpr std::uint64_t other_memory_bytes = 200;
+/// What an outline has in place of its value: a hash and a size.
+constexpr std::uint64_t outline_bytes = 12;
+/// A member without data, and the rows of one transaction of the engine.
+constexpr std::uint64_t process_memory_bytes = 48 << 20;
+
+/// The figures of the rows so far. A copy reads the next slice of a bucket, so that a failed slice leaves no trace.
+class Tally final : public port::RowVisitor {
+ public:
+  explicit Tally(const Machine& machine)
+      : small_value_bytes_(machine.limits.small_value_bytes), file_(machine.page_bytes) {}
+
+  void begin_bucket(std::string_view bucket) {
+    bucket_ = bucket;
+    last_key_.clear();
+  }
+  StorageStatus read_slice(BoltReader& reader, std::uint64_t bytes) {
+    bytes_left_ = bytes;
+    first_key_ = last_key_ + '\0';
+    return reader.read(bucket_, *this);
+  }
+  /// After a slice: whether the bucket has ended.
+  bool wants_more() const override { return bytes_left_ > 0; }
+  const DatabaseSurvey& survey() const { return survey_; }
+
+ private:
+  BytesView first_key() const override { return first_key_; }
+  StorageStatus row(BytesView key, BytesView value) override {
+    if (bucket_ == buckets::key) {
+      add_record(value);
+    } else {
+      file_.add(value.size());
+      survey_.memory_bytes += other_memory_bytes;
+    }
+    if (bucket_ == buckets::members) survey_.has_peers = !last_key_.empty();
+    if (bucket_ == buckets::cluster && key == etcd_keys::cluster_version) survey_.cluster_version = value;
+    if (bucket_ == buckets::meta && key == etcd_keys::applied_index)
+      survey_.applied = LogIndex(decode_number(value).value_or(0));
+    survey_.checkpoint_bytes = file_.bytes();
+    last_key_ = key;
+    bytes_left_ -= std::min<std::uint64_t>(bytes_left_, key.size() + value.size());
+    return bucket_ == buckets::users || bucket_ == buckets::roles ? check_storable(key) : Done{};
+  }
+
+  void add_record(BytesView message) {
+    BytesView value;
+    // The conversion reports a row that is not valid.
+    if (!kv::read_fields(message, kv::field(5, value))) value = {};
+    const std::uint64_t outline = message.size() - value.size() + outline_bytes;
+    value.size() > mvcc::small_value_bytes_max ? file_.add(outline, message.size()) : file_.add(1 + message.size());
+    const bool is_large = value.size() > small_value_bytes_;
+    survey_.memory_bytes += record_memory_bytes + (is_large ? outline : message.size());
+    survey_.large_values_bytes += is_large ? message.size() : 0;
+  }
+
+  std::uint64_t small_value_bytes_;
+  storage::PackedSize file_;
+  DatabaseSurvey survey_;
+  std::string_view bucket_;
+  std::string first_key_;
+  std::string last_key_;
+  std::uint64_t bytes_left_ = 0;
+};
+
+/// etcd reuses pages after a commit. So a slice counts only if there was none meanwhile; otherwise a smaller one is
+/// read.
+StorageStatus add_slice(port::File& file, Tally& tally) {
+  constexpr std::uint64_t slice_bytes = 1 << 20;
+  constexpr std::uint64_t attempts_max = 1'000;
+  const std::string name(storage::etcd_database);
+  StorageResult<BoltReader> reader = BoltReader::open(file, name, nullptr);
+  for (std::uint64_t attempt = 1; attempt <= attempts_max; ++attempt) {
+    Tally next = tally;
+    StorageStatus status = reader ? next.read_slice(reader.value(), slice_bytes / attempt / attempt) : reader.error();
+    const StorageResult<BoltReader> before = std::exchange(reader, BoltReader::open(file, name, nullptr));
+    if (!before || !reader || before.value().transaction() != reader.value().transaction()) continue;
+    tally = std::move(next);
+    return status;
+  }
+  return reader ? StorageError{name + " changes too fast to be read; try again"} : reader.error();
+}
+
+}  // namespace
+
+StorageResult<DatabaseSurvey> survey_database(port::Files& files, const Machine& machine) {
+  const auto file = files.open(storage::etcd_database, port::OpenMode::read);
+  if (!file) return file.error();
+  Tally tally(machine);
+  for (const char* bucket : {buckets::key, buckets::lease, buckets::users, buckets::roles, buckets::members,
+                             buckets::cluster, buckets::meta}) {
+    tally.begin_bucket(bucket);
+    do {
+      if (const StorageStatus status = add_slice(*file.value(), tally); !status) return status.error();
+    } while (!tally.wants_more());
+  }
+  return tally.survey();
+}
+
+std::string mebibytes(std::uint64_t bytes) {
+  return std::to_string((bytes >> 20) + (bytes % (1 << 20) > 0 ? 1 : 0)) + " MiB";
+}
+
+StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& survey, const Machine& machine,
+                                      bool is_written) {
+  const std::uint64_t log_bytes = machine.limits.wal_segment_bytes;
+  const std::uint64_t growth_bytes = log_bytes / 2;
+  const std::uint64_t file_bytes = survey.checkpoint_bytes + growth_bytes;
+  if (const std::uint64_t largest = std::max(file_bytes, log_bytes); largest > machine.file_bytes_max) {
+    return StorageError{"the member needs files of " + mebibytes(largest) +
+                        "; raise the limit of a file's size (ulimit -f)"};
+  }
+  if (file_bytes > machine.limits.engine_file_bytes_max) {
+    return StorageError{"the checkpoint needs " + mebibytes(file_bytes) + "; raise engine_file_bytes_max in --limits"};
+  }
+  // A member that waits for the majority misses writes. It then gets the leader's state, in a second file.
+  const std::uint64_t copies = (is_written ? 0U : 1U) + (survey.has_peers ? 1U : 0U);
+  const std::uint64_t data_bytes = copies * survey.checkpoint_bytes + growth_bytes;
+  std::vector<std::pair<std::string_view, std::uint64_t>> needs = {{"member", data_bytes + log_bytes}};
+  if (machine.has_log_disk) needs = {{"member", data_bytes}, {storage::wal_directory, log_bytes}};
+  std::string figures;
+  for (const auto& [directory, bytes] : needs) {
+    const StorageResult<std::uint64_t> free = files.free_bytes(directory);
+    if (!free) return free.error();
+    figures += (figures.empty() ? "the member needs " : "; its log needs ") + mebibytes(bytes) +
+               " of disk space, and " + mebibytes(free.value()) + " are free";
+    if (free.value() < bytes) return StorageError{figures + "; make room, or compact and defragment etcd"};
+  }
+  return figures;
+}
+
+StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const Machine& machine,
+                                        std::vector<std::string>& notes) {
+  const std::uint64_t bytes = process_memory_bytes + survey.memory_bytes +
+                              std::min(survey.large_values_bytes, machine.limits.value_cache_bytes);
+  std::string figures = "the member needs about " + mebibytes(bytes) + " of memory without clients, and may use " +
+                        mebibytes(machine.memory_bytes);
+  if (bytes > machine.memory_bytes)
+    return StorageError{figures + "; give it more, lower --value-cache-bytes, or compact etcd"};
+  if (const std::uint64_t peak = bytes + survey.memory_bytes; survey.has_peers && peak > machine.memory_bytes) {
+    notes.push_back("A snapshot from the leader needs about " + mebibytes(peak) +
+                    " of memory, which the member does not have.");
+  }
+  return figures;
+}
+
+}  // namespace metastore::backup
