@@ -44,6 +44,10 @@ if part == 'checked'
 else
   # Only for libraries, above all Abseil's B-trees. Our own ASSERT is always on.
   add_project_arguments('-DNDEBUG', language: 'cpp')
+  if meson.version().version_compare('>1.0.1')
+    # Newer versions of Meson turn on the assertions of the standard library.
+    add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')
+  endif
 endif
 
 root_inc = include_directories('src')
