@@ -1,5 +1,7 @@
 #include "net/names_asio.h"
 
+// Debian 12's c-ares lacks the successors of the functions that newer versions deprecate.
+#define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -9,6 +11,8 @@
 #include <chrono>
 #include <cstring>
 #include <utility>
+
+#include "net/search_domains_posix.h"
 
 namespace metastore::net {
 
@@ -39,21 +43,6 @@ address_v6 address_of(const void* sixteen_bytes, unsigned long scope) {
   address_v6::bytes_type bytes;
   std::memcpy(bytes.data(), sixteen_bytes, bytes.size());
   return address_v6(bytes, scope);
-}
-
-/// As in resolv.conf(5): a name with at least `ndots` dots is tried unchanged first, others with the search domains
-/// first.
-std::vector<std::string> names_to_ask(ares_channel channel, const std::string& name) {
-  std::vector<std::string> names = {name};
-  ares_options options{};
-  int fields = 0;
-  if (!name.ends_with('.') && ares_save_options(channel, &options, &fields) == ARES_SUCCESS) {
-    for (int i = 0; i < options.ndomains; ++i) names.push_back(name + '.' + options.domains[i]);
-    const auto dots = std::count(name.begin(), name.end(), '.');
-    if (dots < options.ndots) std::rotate(names.begin(), names.begin() + 1, names.end());
-  }
-  ares_destroy_options(&options);
-  return names;
 }
 
 }  // namespace
@@ -154,7 +143,7 @@ void NameLookup::start(const std::string& servers) {
   }
   const ares_addrinfo_hints hints{ARES_AI_NOSORT, AF_UNSPEC, SOCK_STREAM, 0};
   ares_getaddrinfo(channel_, name_.c_str(), nullptr, &hints, &Callbacks::on_hosts, this);
-  if (addresses_.empty()) names_ = names_to_ask(channel_, name_);
+  if (addresses_.empty()) names_ = names_to_ask(name_, resolver_settings());
   settle();
 }
 

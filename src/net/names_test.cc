@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "net/network_asio.h"
+#include "net/search_domains_posix.h"
 
 namespace metastore::net::names_test {
 namespace {
@@ -287,6 +288,16 @@ TEST_CASE_FIXTURE(Fixture, "search domains are tried in order, and a name with e
   CHECK(enough.connection != nullptr);
   CHECK(names.asked ==
         std::vector<std::string>{"a.one.test", "a.one.test", "a.two.test", "a.two.test", "a.b.c", "a.b.c"});
+}
+
+TEST_CASE("the last list of search domains counts, without comments and the root") {
+  using Names = std::vector<std::string>;
+  const std::string settings = "domain old\nsearch\tx . y.z # w\n; search v\n\noptions rotate ndots:5\nnameserver ::1";
+  CHECK(names_to_ask("a.b", settings) == Names{"a.b.x", "a.b.y.z", "a.b"});
+  CHECK(names_to_ask("a.b.", settings) == Names{"a.b."});
+  CHECK(names_to_ask("a", "domain x\noptions ndots:0") == Names{"a", "a.x"});
+  CHECK(names_to_ask("a", "domain x\noptions ndots:") == Names{"a.x", "a"});
+  CHECK(names_to_ask("a", "") == Names{"a"});
 }
 
 TEST_CASE_FIXTURE(Fixture, "an unknown name and an unreachable name server give different errors") {
