@@ -13,7 +13,8 @@ class Authority:
         self.directory = directory
         self.name = name
         self.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout",
-                     f"{name}.key", "-out", f"{name}.pem", "-subj", f"/CN={name}", "-days", "2")
+                     f"{name}.key", "-out", f"{name}.pem", "-subj", f"/CN={name}", "-days", "2",
+                     "-addext", "keyUsage=keyCertSign,cRLSign")
 
     def openssl(self, *words):
         subprocess.run(["openssl", *words], cwd=self.directory, check=True, capture_output=True)

@@ -124,10 +124,10 @@ class Backups(unittest.TestCase):
             return [output(tool, "-w", form, "snapshot", "status", file) for tool in (ETCDUTL, METASTORE)]
 
         theirs, ours = map(json.loads, both("json"))
-        # etcdctl 3.4 counts rows instead of keys, and knows no version.
+        # The tools of etcd 3.4 and 3.5 count rows instead of keys, and know no version.
         for field in ("hash", "revision", "totalSize"):
             self.assertEqual(theirs[field], ours[field])
-        if ETCDUTL != ETCDCTL:
+        if not IS_OLD:
             for form in ("simple", "json", "table", "fields"):
                 self.assertEqual(*both(form))
 
@@ -166,7 +166,7 @@ class Backups(unittest.TestCase):
 
     def test_a_killed_etcd_is_migrated_with_its_log_and_another_member_joins(self):
         log = self.folder / "log"
-        v2 = ["--enable-v2"] if ETCDUTL == ETCDCTL else []
+        v2 = ["--enable-v2"] if IS_OLD else []
         etcd = self.server(ETCD, f"--wal-dir={log}", "--snapshot-count=20", *v2).start()
         past = fill(etcd)
         etcd.terminate(60)
@@ -227,7 +227,7 @@ class Backups(unittest.TestCase):
         self.assertEqual(ask(etcd.start(), "put", "k", "v")["header"]["revision"], 1_000_000_003)
 
     def test_a_directory_that_etcdutl_has_bumped_is_migrated(self):
-        if ETCDUTL == ETCDCTL:
+        if IS_OLD:
             self.skipTest("this etcdctl cannot bump")
         etcd, ours = self.server(ETCD), self.server(METASTORE)
         restore(ETCDUTL, self.small_snapshot(), etcd, "--bump-revision=100", "--mark-compacted")
@@ -290,4 +290,5 @@ if __name__ == "__main__":
     METASTORE, LOAD_CLIENT, ETCD = map(os.path.abspath, sys.argv[1:4])
     KEYS = sys.argv[4]
     ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
+    IS_OLD = subprocess.check_output([ETCD, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
     unittest.main(argv=sys.argv[:1] + sys.argv[5:])

@@ -37,14 +37,14 @@ def main():
     parser.add_argument("--operations", type=int, default=500, help="at least so many for each seed")
     options = parser.parse_args()
     options.etcd = etcd_of(options.etcd)
-    is_3_4 = "Version: 3.4." in subprocess.check_output([options.etcd, "--version"], text=True)
+    is_old = subprocess.check_output([options.etcd, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
     methods = methods_of(options.descriptors)
     counts = collections.Counter()
     for seed in range(options.seeds[0], options.seeds[1] + 1):
         with contextlib.ExitStack() as stack:
             servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (options.metastore, options.etcd)]
             sides = [Json(server.endpoint) if options.json else Grpc(server.endpoint, methods) for server in servers]
-            history = History(*(stack.enter_context(contextlib.closing(side)) for side in sides), seed, is_3_4)
+            history = History(*(stack.enter_context(contextlib.closing(side)) for side in sides), seed, is_old)
             try:
                 history.run(options.operations)
             except AssertionError as difference:

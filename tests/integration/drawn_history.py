@@ -102,11 +102,11 @@ class Watcher:
 
 
 class History:
-    def __init__(self, ours, theirs, seed, is_3_4):
+    def __init__(self, ours, theirs, seed, is_old):
         self.sides = self.ours, self.theirs = ours, theirs
         self.is_json = isinstance(ours, Json)
         self.draw = Draws(seed)
-        self.draw.for_3_4 = self.is_3_4 = is_3_4
+        self.draw.for_old = self.is_old = is_old
         self.counts = collections.Counter()
         self.streams = []  # Pairs: ours and theirs.
         self.watchers = []
@@ -135,8 +135,8 @@ class History:
         self.counts.update(operations=1, errors="code" in theirs)
         self.draw.revision = max(self.draw.revision, int(theirs.get("header", {}).get("revision", 0)))
         self.allow_differences(method, request, ours, theirs)
-        if self.is_3_4:
-            self.allow_differences_of_3_4(method, request, ours, theirs)
+        if self.is_old:
+            self.allow_differences_of_old_etcd(method, request, ours, theirs)
         self.expect((method, request), ours, theirs)
         return theirs
 
@@ -160,7 +160,7 @@ class History:
                 response["ID"] = int(response["ID"]) > 0
 
     @staticmethod
-    def allow_differences_of_3_4(method, request, ours, theirs):
+    def allow_differences_of_old_etcd(method, request, ours, theirs):
         if method == "Txn" and ours.get("message") in TXN_REFUSALS and theirs.get("message") in TXN_REFUSALS:
             listed("checks all puts of a transaction before its ranges")
             theirs.update(ours)
@@ -186,7 +186,7 @@ class History:
             (3, lambda: self.ask("LeaseTimeToLive", {"ID": draw.lease()} | draw.some(70, keys=True))),
             (1, lambda: self.ask("LeaseLeases", {})),
             (2, self.keep_alive),
-            (0 if self.is_3_4 or self.is_json else 8, self.range_stream), strict=True)
+            (0 if self.is_old or self.is_json else 8, self.range_stream), strict=True)
         draw.choices(requests, weights)[0]()
 
     def keep_alive(self):
@@ -223,11 +223,11 @@ class History:
     def under_alarms(self):
         draw = self.draw
         kinds = ["NONE", "NOSPACE", "CORRUPT"]
-        raised = [draw.choice(kinds[1:])] if self.is_3_4 and listed("obeys the last alarm") else kinds
+        raised = [draw.choice(kinds[1:])] if self.is_old and listed("obeys the last alarm") else kinds
         for _ in range(draw.randint(1, 2)):
             self.ask("Alarm", {"action": "ACTIVATE", "memberID": draw.randint(1, 2), "alarm": draw.choice(raised)})
         for _ in range(draw.randrange(8)):
-            self.request(depth=0 if self.is_3_4 and listed("puts of nested transactions") else 2)
+            self.request(depth=0 if self.is_old and listed("puts of nested transactions") else 2)
         self.ask("Alarm", draw.some(50, action="GET", memberID=1, alarm=draw.choice(kinds)))
         for member in 1, 2:
             for kind in kinds:
@@ -264,7 +264,7 @@ class History:
         self.counts["operations"] += 1
         taken = [watcher.id for watcher in self.watchers if not watcher.is_compacted]
         request = draw.watch() | draw.some(25, watch_id=draw.choice([100 + self.counts["operations"], *taken[-1:]]))
-        if self.is_3_4 and request.get("start_revision") == draw.compacted and draw.compacted not in self.only_puts:
+        if self.is_old and request.get("start_revision") == draw.compacted and draw.compacted not in self.only_puts:
             listed("loses a delete at the compacted revision")
             del request["start_revision"]
         if self.is_json or not self.streams:

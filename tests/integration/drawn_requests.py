@@ -21,7 +21,7 @@ ALL = {"key": text(b"\0"), "range_end": text(b"\0")}
 class Draws(random.Random):
     revision = 1
     compacted = 0
-    for_3_4 = False  # etcd 3.4 does not check sort options or negative start revisions.
+    for_old = False  # etcd 3.4 and 3.5 do not check sort options or negative start revisions.
 
     def chance(self, percent):
         return self.random() * 100 < percent
@@ -61,9 +61,9 @@ class Draws(random.Random):
                    for bound in ("min", "max") for kind in ("mod", "create") if self.chance(8)}
         return (self.keys() | filters | self.some(20, serializable=True, keys_only=True) | self.some(8, count_only=True)
                 | self.some(30, limit=self.choice([-1, 0, 1, 2, 3, 5, 11, INT64_MAX]), revision=self.some_revision())
-                | self.some(45, sort_order=self.enum("NONE", "ASCEND", "DESCEND", may_be_unknown=not self.for_3_4),
+                | self.some(45, sort_order=self.enum("NONE", "ASCEND", "DESCEND", may_be_unknown=not self.for_old),
                             sort_target=self.enum("KEY", "VERSION", "CREATE", "MOD", "VALUE",
-                                                  may_be_unknown=not self.for_3_4)))
+                                                  may_be_unknown=not self.for_old)))
 
     def put(self):
         request = {"key": self.key()} | self.some(25, prev_kv=True, lease=self.lease())
@@ -115,5 +115,5 @@ class Draws(random.Random):
         """It starts at most two revisions ahead."""
         start = min(self.some_revision(), self.revision + 2)
         filters = [self.enum("NOPUT", "NODELETE") for _ in range(self.randint(1, 2))]
-        return (self.keys() | self.some(60, start_revision=max(start, 0) if self.for_3_4 else start)
+        return (self.keys() | self.some(60, start_revision=max(start, 0) if self.for_old else start)
                 | self.some(30, prev_kv=True, fragment=True, progress_notify=True, filters=filters))

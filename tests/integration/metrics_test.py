@@ -16,6 +16,7 @@ import urllib.request
 from servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 
 METASTORE, ETCD, ABSENT = map(os.path.abspath, sys.argv[1:4])
+CLIENT_API = subprocess.check_output(["etcdctl", "version"], text=True).split()[-1]
 SAMPLE = re.compile(r'([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[A-Za-z_]+="(?:[^"\\]|\\.)*",?)+\})? (\S+)$')
 
 
@@ -135,8 +136,8 @@ EXPECTED = {
     rpc("msg_sent", "Lease", "LeaseKeepAlive", "bidi_stream"): 1,
     rpc("started", "Watch", "Watch", "bidi_stream"): 1,
     rpc("msg_received", "Watch", "Watch", "bidi_stream"): 1,
-    'etcd_server_client_requests_total{client_api_version="3.4",type="unary"}': 17,
-    'etcd_server_client_requests_total{client_api_version="3.4",type="stream"}': 2,
+    f'etcd_server_client_requests_total{{client_api_version="{CLIENT_API}",type="unary"}}': 17,
+    f'etcd_server_client_requests_total{{client_api_version="{CLIENT_API}",type="stream"}}': 2,
 }
 
 # Metrics that newer versions of etcd have and Debian's does not.

@@ -5,7 +5,10 @@ test('mutants', python_test, args: files('mutants_test.py'), suite: 'tidy')
 
 # Purity: what the archives need from outside. The wire vocabulary is generated and not ours. Another level of
 # optimisation needs other symbols, and may put constants among the variables.
-purity = files('purity.py')
+purity = [files('purity.py')]
+if not (cpp.version().startswith('12.') and asio_dep.version() == '1.74.0' and host_machine.cpu_family() == 'x86_64')
+  purity += ['--other-toolchain', files('purity_toolchains.txt')]
+endif
 test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy')
 if get_option('optimization') == '2'
   core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib]

@@ -4,6 +4,7 @@
 `purity.py ALLOWED --own LIB... --known LIB... --others LIB...`: every symbol that the own archives use and neither they
 nor the known ones define must stand in the file ALLOWED with a reason. A row that no archive needs any more fails too.
 --others are archives that are not ours but run where ours do: what they need is checked as well.
+--other-toolchain FILE is for other compilers and libraries than CI's: its rows are allowed too, and rows may be unused.
 """
 
 import argparse
@@ -97,13 +98,19 @@ def main():
     parser.add_argument("--own", nargs="+", default=[])
     parser.add_argument("--known", nargs="*", default=[])
     parser.add_argument("--others", nargs="*", default=[])
+    parser.add_argument("--other-toolchain")
     options = parser.parse_args()
     needed, _ = symbols(options.own + options.others)
     _, known = symbols(options.known)
     with open(options.allowed, encoding="utf-8") as file:
         allowed = parse_allowed(file.read())
     needed = {symbol: by for symbol, by in needed.items() if symbol not in known}
-    findings = judge(needed, mutable_objects(options.own), allowed)
+    mutable = mutable_objects(options.own)
+    if options.other_toolchain:
+        with open(options.other_toolchain, encoding="utf-8") as file:
+            allowed |= parse_allowed(file.read())
+        allowed = {symbol: reason for symbol, reason in allowed.items() if symbol in needed or symbol in mutable}
+    findings = judge(needed, mutable, allowed)
     for finding in findings:
         print(finding)
     sys.exit(1 if findings else 0)
