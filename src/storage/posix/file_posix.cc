@@ -10,8 +10,10 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <system_error>
 
+#include "core/base/assert.h"
 #include "storage/posix/remedy_posix.h"
 #include "storage/posix/stopwatch_posix.h"
 
@@ -22,16 +24,17 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr std::size_t block_bytes = 4'096;
+constexpr std::size_t block_bytes_min = 4'096;
 /// One huge page, which the device gets as one segment.
 constexpr std::size_t buffer_bytes = 2 << 20;
 
-std::uint64_t block_end(std::uint64_t offset) { return (offset + block_bytes - 1) / block_bytes * block_bytes; }
-
-/// Other file systems refuse O_DIRECT, ignore it, or give it another meaning.
-bool suits_direct_writes(int descriptor) {
+/// The unit of direct writes on ext4 and XFS: their block, which can be as large as a page of 64 KiB. Other file
+/// systems refuse O_DIRECT, ignore it, or give it another meaning.
+std::optional<std::size_t> direct_block_bytes(int descriptor) {
   struct statfs system{};
-  return ::fstatfs(descriptor, &system) == 0 && (system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC);
+  if (::fstatfs(descriptor, &system) != 0) return std::nullopt;
+  if (system.f_type != EXT4_SUPER_MAGIC && system.f_type != XFS_SUPER_MAGIC) return std::nullopt;
+  return std::max(block_bytes_min, static_cast<std::size_t>(system.f_bsize));
 }
 
 }  // namespace
@@ -66,7 +69,7 @@ StorageResult<std::size_t> PosixFile::read_at(std::uint64_t offset, std::span<ch
     if (got < 0) return failed("read at offset " + std::to_string(offset + done) + " of", path_);
     done += static_cast<std::size_t>(got);
     // A direct read ends within a block only at the end of the file.
-    if (got == 0 || (is_direct_ && done % block_bytes != 0)) break;
+    if (got == 0 || (is_direct_ && done % block_bytes_ != 0)) break;
   }
   return done;
 }
@@ -100,14 +103,14 @@ StorageStatus PosixFile::write_parts(std::uint64_t offset, std::span<const Bytes
 
 StorageStatus PosixFile::write_blocks(std::uint64_t offset, std::span<const BytesView> parts) {
   char* const buffer = buffer_.get();
-  std::size_t filled = offset % block_bytes;
+  std::size_t filled = offset % block_bytes_;
   std::uint64_t begin = offset - filled;
   if (offset == tail_end_) {
     tail_.copy(buffer, filled);
   } else if (filled > 0) {
-    const StorageResult<std::size_t> got = read_at(begin, {buffer, block_bytes});
+    const StorageResult<std::size_t> got = read_at(begin, {buffer, block_bytes_});
     if (!got) return got.error();
-    std::fill(buffer + got.value(), buffer + block_bytes, '\0');
+    std::fill(buffer + got.value(), buffer + block_bytes_, '\0');
   }
   for (BytesView part : parts) {
     while (!part.empty()) {
@@ -121,7 +124,7 @@ StorageStatus PosixFile::write_blocks(std::uint64_t offset, std::span<const Byte
     }
   }
   tail_end_ = begin + filled;
-  tail_.assign(buffer + filled - filled % block_bytes, filled % block_bytes);
+  tail_.assign(buffer + filled - filled % block_bytes_, filled % block_bytes_);
   return write_buffer(begin, filled);
 }
 
@@ -167,10 +170,13 @@ StorageStatus PosixFile::allocate(std::uint64_t begin, std::uint64_t end) {
 
 void PosixFile::write_directly() {
   // Without syncs, no write should wait for the disk.
-  if (syncs_ && suits_direct_writes(descriptor_)) write_whole_blocks();
+  if (!syncs_) return;
+  if (const auto block_bytes = direct_block_bytes(descriptor_)) write_whole_blocks(*block_bytes);
 }
 
-void PosixFile::write_whole_blocks() {
+void PosixFile::write_whole_blocks(std::size_t block_bytes) {
+  ASSERT(buffer_bytes % block_bytes == 0);
+  block_bytes_ = block_bytes;
   // Each of these calls may be refused. Writes then cost more, and have the same result.
   buffer_.reset(static_cast<char*>(std::aligned_alloc(buffer_bytes, buffer_bytes)));
   if (buffer_ == nullptr) return;
@@ -180,7 +186,7 @@ void PosixFile::write_whole_blocks() {
 
 void PosixFile::drop_cached_pages() {
   // It fails only for a pipe or for invalid arguments.
-  if (suits_direct_writes(descriptor_)) ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
+  if (direct_block_bytes(descriptor_)) ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
 }
 
 }  // namespace metastore::storage

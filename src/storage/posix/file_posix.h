@@ -46,9 +46,12 @@ class PosixFile final : public port::File {
   void drop_cached_pages() override;
 
   /// What write_directly() does on ext4 and XFS. Tests call it on any file system.
-  void write_whole_blocks();
+  void write_whole_blocks(std::size_t block_bytes);
 
  private:
+  std::uint64_t block_end(std::uint64_t offset) const {
+    return (offset + block_bytes_ - 1) / block_bytes_ * block_bytes_;
+  }
   /// Calls `call`. If the kernel refuses its alignment, this and all later calls use the page cache.
   template <typename Call>
   auto transfer(Call call);
@@ -61,6 +64,7 @@ class PosixFile final : public port::File {
   const int descriptor_;
   const bool syncs_;
   bool is_direct_ = false;
+  std::size_t block_bytes_ = 0;
   Duration unsynced_took_;  ///< The time of the direct writes since the last sync.
   std::unique_ptr<char, void (*)(void*)> buffer_{nullptr, std::free};  ///< Null unless whole blocks are written.
   std::uint64_t tail_end_ = 0;                                         ///< Where the last such write has ended.

@@ -82,6 +82,10 @@ TEST_CASE("any number of parts is written together and read back") {
 }
 
 TEST_CASE("writes of whole blocks leave the same bytes as plain ones, and only zeros behind them") {
+  std::size_t block_bytes = 0;
+  SUBCASE("4 KiB") { block_bytes = 4 << 10; }
+  SUBCASE("16 KiB") { block_bytes = 16 << 10; }
+  SUBCASE("64 KiB") { block_bytes = 64 << 10; }
   TempDirectory directory;
   const std::string path = directory.path() + "/log";
   Prng prng(1, "blocks");
@@ -89,13 +93,13 @@ TEST_CASE("writes of whole blocks leave the same bytes as plain ones, and only z
   for (int start = 0; start < 8; ++start) {
     PosixFile file(path, ::open(path.c_str(), O_RDWR | O_CREAT, 0600), true);
     if (start % 2 == 0) REQUIRE(file.truncate(expected.size()).ok());
-    file.write_whole_blocks();
+    file.write_whole_blocks(block_bytes);
     for (int batch = 0; batch < 20; ++batch) {
       const std::size_t end = expected.size();
       if (prng.chance(1, 4)) REQUIRE(file.write_zeros(end, end + prng.below(3 << 20)).ok());
       // Some end with a block, and some fill the buffer once or twice.
-      const std::size_t edge = batch == 5 && start < 3 ? (start + 1) << 21 : 4'096;
-      const std::size_t size = batch % 5 == 0 ? edge - end % 4'096 + start % 2 : 1 + prng.below(6'000);
+      const std::size_t edge = batch == 5 && start < 3 ? (start + 1) << 21 : block_bytes;
+      const std::size_t size = batch % 5 == 0 ? edge - end % block_bytes + start % 2 : 1 + prng.below(6'000);
       for (std::size_t at = end; at < end + size; ++at) expected += static_cast<char>(1 + at % 251);
       const std::size_t cut = end + prng.below(size);
       const BytesView parts[] = {BytesView(expected).substr(end, cut - end), {}, BytesView(expected).substr(cut)};
@@ -105,6 +109,7 @@ TEST_CASE("writes of whole blocks leave the same bytes as plain ones, and only z
     const auto reader = PosixFiles::open_to_read(path);
     std::string found(file.size().value(), '?');
     REQUIRE(reader.value()->read_at(0, found).value() == found.size());
+    CHECK(found.size() % block_bytes == 0);
     CHECK(found.starts_with(expected));
     CHECK(found.find_first_not_of('\0', expected.size()) == std::string::npos);
   }
