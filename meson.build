@@ -26,6 +26,11 @@ add_project_arguments(cpp.get_supported_arguments(
   # g++ collects its garbage less often.
   cpp.get_id() == 'gcc' ? '--param=ggc-min-heapsize=400000' : []), language: 'cpp')
 
+if host_machine.cpu_family() == 'aarch64'
+  # A char is signed as on amd64, so that both decide the same. The notes about the ABI of older compilers do not apply.
+  add_project_arguments('-fsigned-char', '-Wno-psabi', language: 'cpp')
+endif
+
 if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
   # Code that the training did not run is optimised as usual, and not for size. So is a function whose counts do
   # not fit, as has happened to one with the attribute `flatten`.
@@ -58,6 +63,10 @@ absl_dep = [cpp.find_library('absl_throw_delegate'), cpp.find_library('absl_raw_
 nghttp2_dep = dependency('libnghttp2').as_system()
 zlib_dep = dependency('zlib').as_system()
 xxhash_dep = declare_dependency(compile_args: '-DXXH_INLINE_ALL')
+# Libraries that consist of headers.
+foreach header : ['nlohmann/json.hpp', 'xxhash.h'] + (part in ['product', 'pure'] ? [] : ['doctest/doctest.h'])
+  cpp.has_header(header, required: true)
+endforeach
 protoc = find_program('protoc')
 python = find_program('python3')
 

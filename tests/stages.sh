@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC2154  # ./dev has the packages, builds and commands that these functions use.
-# The stages of `./dev verify` and `./dev test`: the function stage_NAME for each name in these lists.
+# The stages of `./dev verify`, `test` and `systems`: the function stage_NAME for each name in these lists.
 
-verify_stages=(format lint build_gcc tidy unit)
+verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
-deep_stages=(build_gcc clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
+deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
   long_runs production_bug mutants upgrade ecosystem console crash)
+systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -16,7 +17,7 @@ seeds_repeated=12
 seeds_sanitized=16
 seeds_fresh=100
 seeds_of_three=50
-releases=(655dd7b 7a16fd9)
+releases=(655dd7b 7a16fd9 f565f3b)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
 
@@ -30,12 +31,20 @@ check() {  # NAME COMMAND...: one test. A failure ends the stage.
   echo "PASSED $1"
 }
 
+# Prints the end of a stage's log every 15 seconds, until the standard input ends.
+show_progress() {  # NAME LOG BEGAN
+  while read -rt 15; (($? > 128)); do
+    printf '%-7s %-18s %8s s  %.80s\n' ... "$1" "$(seconds_since "$3")" "$(tail -n 1 "$2" | tr -s ' ')"
+  done
+}
+
 # Runs a stage with its output in build/log/, and prints one line with the time it took.
 stage() {  # NAME
   local name=$1 log=build/log/$1.log began=$EPOCHREALTIME status verdict=ok
   set +e
-  (set -e; "stage_$name") >"$log" 2>&1
-  status=$?
+  # Only the outer shell holds the pipe, so a process that a test leaves behind cannot keep it open.
+  { (set -e; "stage_$name") >"$log" 2>&1; exit $?; } | show_progress "$name" "$log" "$began"
+  status=${PIPESTATUS[0]}
   set -e
   if ((status != 0 && $(count FAILED "$log") == 0)); then echo "FAILED $name" >>"$log"; fi
   grep -aE '^(PASSED|FAILED|SKIPPED) ' "$log" >>"$results" || true
@@ -70,7 +79,7 @@ tests_in() {  # BUILD SUITE...
   # makes glibc fill each allocation. That is slow, because each store allocates megabytes.
   MALLOC_PERTURB_=0 TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
     --timeout-multiplier 10 --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
-    sed 's/^/  /' || status=$?
+    sed -u 's/^/  /' || status=$?
   python3 tests/meson_results.py "build/$build/meson-logs/$1.json"
   return $status
 }
@@ -91,26 +100,51 @@ hashes() {  # DIRECTORY SEEDS OUT [FLAG]
   grep '^seed=' "$table" >"$3"
 }
 
-stage_format() { formatted_sources | xargs clang-format-19 --dry-run --Werror; }
-
-need_python_linters() {
-  local stamp=build/lint/.installed
-  [[ ! -f $stamp || $(<"$stamp") != "${python_linters[*]}" ]] || return 0
-  python3 -m venv --clear build/lint
-  build/lint/bin/python -m pip install --quiet --disable-pip-version-check "${python_linters[@]}"
-  printf '%s' "${python_linters[*]}" >"$stamp"
+report_missing_linter() {  # NAME
+  echo "$([[ ${CI:-} == true ]] && echo FAILED || echo SKIPPED) $1: it could not be installed"
 }
 
-stage_lint() {
+stage_format() {
+  has clang-format-19 || { report_missing_linter clang-format-19; return; }
+  formatted_sources | xargs clang-format-19 --dry-run --Werror
+}
+
+stage_lint_shell() {
+  has shellcheck || { report_missing_linter shellcheck; return; }
+  shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh} \
+    tests/systems/{in_debian_13,newest_toolchain} \
+    packaging/{arm64_libraries,completion.bash,debian_package,dependencies.sh,install_settings,root_filesystem}
+}
+
+install_python_linters() {
+  local stamp=build/lint/.installed
+  [[ ! -f $stamp || $(<"$stamp") != "${python_linters[*]}" ]] || return 0
+  python3 -m venv --clear build/lint &&
+    build/lint/bin/python -m pip install --quiet --disable-pip-version-check "${python_linters[@]}" &&
+    printf '%s' "${python_linters[*]}" >"$stamp"
+}
+
+stage_lint_python() {
   local python=build/lint/bin/python
-  shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh}
-  shellcheck -x packaging/{completion.bash,debian_package,install_settings,root_filesystem}
-  need_python_linters
+  install_python_linters || { report_missing_linter "${python_linters[*]}"; return; }
   $python -m ruff check --cache-dir build/lint/ruff .
   $python -m mypy --cache-dir build/lint/mypy
 }
 
-stage_build_gcc() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0; }
+compile_suites() {  # BUILD SUITE...: only what their tests need
+  local names targets
+  compile "$1" build.ninja
+  names=$(python3 tests/meson_targets.py "build/$1" "${@:2}")
+  mapfile -t targets <<<"$names"
+  compile "$1" -k 0 "${targets[@]}"
+}
+
+stage_build_gcc() {
+  configure gcc "${build_gcc[@]}" -Dpart=all
+  compile_suites gcc tidy unit seeds integration docs
+}
+
+stage_build_all() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0 "${all_targets[@]}"; }
 
 # The build compiles many sources as one, and clang-tidy reads them so too: most of the time goes into headers.
 stage_clang_tidy() {
@@ -205,6 +239,7 @@ stage_upgrade() {
 
 # They wait for timeouts and elections most of the time.
 stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
+stage_slow() { processes=$((3 * $(nproc))) tests_in gcc slow; }
 # Clients and tools that need other toolchains. A missing one is a skip.
 stage_ecosystem() { tests_in gcc ecosystem; }
 stage_console() {
@@ -218,9 +253,48 @@ stage_crash() {
 }
 stage_docs() { tests_in gcc docs; }
 
+stage_debian_13() {
+  need_packages debootstrap debian-archive-keyring rsync
+  rm -rf --one-file-system build/debian-13
+  check 'tests on Debian 13' tests/systems/in_debian_13 build/debian-13 ./dev test
+}
+
+stage_newest_toolchain() {
+  check 'newest clang and Boost' tests/systems/in_debian_13 build/debian-13 tests/systems/newest_toolchain
+}
+
+stage_build_arm64() {
+  configure_arm64
+  compile_suites arm64 unit
+}
+
+stage_unit_arm64() { tests_in arm64 unit; }
+
+stage_beside_amd64() {
+  local amd64 arm64
+  configure_product
+  compile gcc src/metastore src/sim/metastore-sim
+  compile arm64 src/metastore src/sim/metastore-sim
+  amd64=$(packaging/release.py build/gcc build/systems)
+  arm64=$(packaging/release.py build/arm64 build/systems build/arm64-libraries)
+  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64"
+}
+
+command_systems() {
+  local name
+  [[ ${1:-} != --list ]] || { printf '%s\n' "${systems_stages[@]}"; return; }
+  (($#)) || set -- "${systems_stages[@]}"
+  for name in "$@"; do
+    [[ " ${systems_stages[*]} " == *" $name "* ]] || die "systems: unknown stage $name; see ./dev systems --list"
+  done
+  need_packages "${release_packages[@]}"
+  run_stages "$@"
+}
+
 command_verify() {
   [[ ${1:-} != --list ]] || { printf '%s\n' "${verify_stages[@]}"; return; }
   need_test_packages
+  want_linters
   run_stages "${verify_stages[@]}"
 }
 
@@ -236,5 +310,6 @@ command_test() {
   # The documents are tested by running their commands, and this one would run that test again.
   [[ -z $is_list ]] || { printf '%s\n' "${stages[@]}"; return; }
   $need
+  want_linters
   run_stages "${stages[@]}"
 }

@@ -13,7 +13,7 @@ import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TOOLS = ["awk", "basename", "bash", "cat", "dirname", "env", "find", "grep", "ln", "mkdir", "nproc", "python3", "sed",
-         "tee", "tr", "xargs"]
+         "tail", "tee", "tr", "xargs"]
 LOGGED = '#!/usr/bin/env bash\necho "$(basename "$0") $*" >>"$LOG"\n'
 STAND_INS = {
     # Everything is installed but what $MISSING names.
@@ -38,9 +38,9 @@ class Dev(unittest.TestCase):
             os.symlink(shutil.which(tool), os.path.join(self.tools, tool))
         for name, text in STAND_INS.items():
             self.stand_in(os.path.join("bin", name), text)
-        for name in ("src", "tests"):
+        for name in ("packaging", "src", "tests"):
             os.makedirs(os.path.join(self.folder, name))
-        for name in ("dev", "tests/stages.sh"):
+        for name in ("dev", "packaging/dependencies.sh", "tests/stages.sh"):
             shutil.copy(os.path.join(ROOT, name), os.path.join(self.folder, name))
         self.stand_in("build/etcd/usr/bin/etcd", "#!/usr/bin/env bash\n")
 
@@ -99,6 +99,39 @@ class Dev(unittest.TestCase):
         self.assertEqual(calls[:2], ["sudo apt-get update -qq", "apt-get update -qq"])
         self.assertIn("sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends git", calls)
 
+    def test_without_dpkg_missing_tools_are_named_and_the_others_used(self):
+        os.remove(os.path.join(self.tools, "dpkg-query"))
+        status, output, calls = self.dev("run")
+        self.assertEqual((status, calls), (1, []))
+        self.assertIn("please install g++ pkg-config protoc.", output)
+        for name in ("bin/g++", "bin/pkg-config", "bin/protoc", "build/gcc/src/metastore"):
+            self.stand_in(name, LOGGED)
+        status, _, calls = self.dev("run")
+        self.assertEqual((status, calls[-1]), (0, "metastore --console"))
+
+    def test_a_linter_that_cannot_be_installed_is_a_skip_and_in_ci_a_failure(self):
+        for tool in ("clang-format-19", "python3"):
+            os.remove(os.path.join(self.tools, tool))
+        self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
+        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
+            file.write("verify_stages=(format lint_shell lint_python unit)\nstage_unit() { check one true; }\n")
+        for ci, expected in ("", (0, "1 passed, 0 failed, 3 skipped")), ("true", (1, "1 passed, 3 failed, 0 skipped")):
+            status, output, _ = self.dev("verify", MISSING="clang-format-19", CI=ci)
+            self.assertEqual(status, expected[0], output)
+            self.assertIn(expected[1], output)
+
+    def test_a_stage_fails_at_its_first_failing_command(self):
+        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
+            file.write("verify_stages=(unit)\nstage_unit() { check one false; check two true; }\n")
+        status, output, _ = self.dev("verify")
+        self.assertEqual(status, 1)
+        self.assertIn("0 passed, 1 failed", output)
+
+    def test_an_unknown_architecture_or_stage_is_refused_before_any_work(self):
+        self.stand_in("bin/dpkg", "#!/usr/bin/env bash\necho amd64\n")
+        self.assertEqual(self.dev("release", "amd64", "mips"), (1, "dev: cannot build for mips on amd64\n", []))
+        self.assertEqual(self.dev("systems", "mips")[::2], (1, []))
+
     def test_the_server_needs_no_compiler_of_the_tests(self):
         self.stand_in("build/gcc/src/metastore", '#!/usr/bin/env bash\necho "member $*"\n')
         status, output, calls = self.dev("run", "--name", "a", MISSING="clang-19 libgrpc++-dev doctest-dev")
@@ -151,7 +184,7 @@ class Dev(unittest.TestCase):
 
     def test_help_of_a_command_needs_no_package_and_no_build(self):
         for command in ("run", "cluster", "build", "verify", "test", "hunt", "fuzz", "mutants", "crash", "kills",
-                        "bench", "fix", "bless"):
+                        "bench", "fix", "bless", "release", "systems"):
             for words in (["--help"], ["-h"], ["--quick", "--help"]):
                 status, output, calls = self.dev(command, *words, MISSING="g++ meson")
                 self.assertEqual((status, calls), (0, []))
@@ -165,7 +198,7 @@ class Dev(unittest.TestCase):
     def test_each_listed_stage_has_a_function(self):
         with open(os.path.join(ROOT, "tests/stages.sh"), encoding="utf-8") as file:
             text = file.read()
-        for words in (["verify"], ["test"], ["test", "--deep"]):
+        for words in (["verify"], ["test"], ["test", "--deep"], ["systems"]):
             status, output, calls = self.dev(*words, "--list", MISSING="g++")
             self.assertEqual((status, calls), (0, []))
             for stage in output.split():

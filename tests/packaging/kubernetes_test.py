@@ -1,7 +1,7 @@
 """A real kube-apiserver stays up while the image for Kubernetes replaces etcd, and etcd replaces it again. kubeadm
 makes the certificates and the flags; only addresses and ports are changed.
 
-Usage: kubernetes_test.py ROOT METASTORE ETCD, where ETCD is a Go module with etcd's tools, or a server beside them."""
+Usage: kubernetes_test.py ROOT BUILD ETCD, where ETCD is a Go module with etcd's tools, or a server beside them."""
 
 import http.client
 import json
@@ -16,7 +16,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-ROOT, METASTORE, ETCD = map(os.path.abspath, sys.argv[1:4])
+ROOT, BUILD, ETCD = map(os.path.abspath, sys.argv[1:4])
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 
 from http_client import wait_until
@@ -50,8 +50,9 @@ def run(*command):
 class Kubernetes(unittest.TestCase):
     def setUp(self):
         # Programs are started here, which a temporary directory may not allow.
-        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir=os.path.dirname(METASTORE))))
-        run(os.path.join(ROOT, "packaging/root_filesystem"), METASTORE, self.root, ETCDCTL, ETCDUTL)
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir=BUILD)))
+        release = run(os.path.join(ROOT, "packaging/release.py"), BUILD, self.root / "release").strip()
+        run(os.path.join(ROOT, "packaging/root_filesystem"), release, self.root, ETCDCTL, ETCDUTL)
         self.ports = dict(zip(("2379", "2380", "2381", "6443"), free_ports(4), strict=True))
         version = run("kubeadm", "version", "-o", "short").strip()
         (self.root / "kubeadm.yaml").write_text(CONFIGURATION.format(node=NODE_ADDRESS, host=HOST, version=version))
@@ -156,5 +157,6 @@ if __name__ == "__main__":
         raise unittest.SkipTest("it needs kubeadm and kube-apiserver on the path")
     if os.geteuid() != 0:
         raise unittest.SkipTest("only root can change the root directory")
+    os.environ["CGO_ENABLED"] = "0"  # The image has no C library.
     ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
     unittest.main(argv=sys.argv[:1])

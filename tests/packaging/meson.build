@@ -1,6 +1,7 @@
 test('packaging', python_test,
   args: [files('packaging_test.py'), meson.project_source_root(), meson.project_build_root()],
-  suite: 'integration', timeout: 180, priority: 1)
+  suite: 'slow', timeout: 180, priority: 1)
+test('release', python_test, args: [files('release_test.py'), meson.project_build_root()], suite: 'slow', timeout: 180)
 test('kubernetes', python_test, suite: 'ecosystem', timeout: 900,
-  args: [files('kubernetes_test.py'), meson.project_source_root(), metastore,
+  args: [files('kubernetes_test.py'), meson.project_source_root(), meson.project_build_root(),
     meson.project_source_root() / 'tests/bench/etcd'])

@@ -1,4 +1,4 @@
-"""The ways in which the server is installed: by Meson, as a Debian package, and in a container image.
+"""The ways in which the server is installed: by Meson, and as a Debian package.
 
 Usage: packaging_test.py ROOT BUILD"""
 
@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from pathlib import Path
 
 ROOT, BUILD = map(os.path.abspath, sys.argv[1:3])
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
@@ -82,8 +83,7 @@ class Packaging(unittest.TestCase):
         debian = os.path.join(ROOT, "build/etcd")
         if not os.path.isdir(debian):
             self.skipTest("it needs build/etcd")
-        with open(os.path.join(debian, "lib/systemd/system/etcd.service"), encoding="utf-8") as file:
-            theirs = file.read().replace("%p", "etcd")
+        theirs = next(Path(debian).rglob("etcd.service")).read_text(encoding="utf-8").replace("%p", "etcd")
         settings = re.compile(r"^(?:Environment|EnvironmentFile|User|Type)=.*$", re.MULTILINE)
         self.assertEqual(sorted(settings.findall(theirs)), sorted(settings.findall(unit)))
         with Server(os.path.join(debian, "usr/bin/etcd")) as member:
@@ -132,17 +132,6 @@ class Packaging(unittest.TestCase):
         self.assertFalse(os.path.exists(os.path.join(root, "usr/bin/metastore")))
         self.assertEqual("ETCD_NAME=mine\n", self.read("root/etc/default/metastore"))
         self.assertEqual("kept", self.read("root/var/lib/metastore/data"))
-
-    @needs_root
-    def test_the_image_has_all_that_the_server_needs(self):
-        root = os.path.join(self.place, "root")
-        run(os.path.join(PACKAGING, "root_filesystem"), os.path.join(BUILD, "src/metastore"), root)
-        member = Server("/usr/bin/metastore", wrapper=["chroot", "--userspec=65532:65532", root])
-        self.addCleanup(member.__exit__)
-        member.data_directory = "/var/lib/metastore/data"
-        member.start()
-        self.assertEqual((0, "OK\n", ""), etcdctl(member.endpoint, "put", "a", "1"))
-        self.assertTrue(os.path.exists(os.path.join(root, "var/lib/metastore/data/member/wal")))
 
 
 if __name__ == "__main__":

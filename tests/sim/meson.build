@@ -15,10 +15,10 @@ test('power loss, 20 seeds', runs, args: '--source-file=*power_loss_test.cc',
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',
   env: ['METASTORE_ACCESS_REQUESTS=1000000'], suite: 'deep', timeout: 300)
 test('simulator runs', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'Runs'],
-  depends: metastore_sim, suite: 'seeds', timeout: 300)
+  depends: metastore_sim, suite: 'slow', timeout: 300)
 test('300 seeds reach every row', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'ManySeeds'],
   depends: metastore_sim, suite: 'deep', timeout: 300)
 test('simulator tools', python_test, args: [files('tools_test.py'), metastore_sim.full_path()],
-  depends: metastore_sim, suite: 'unit', timeout: 300, priority: 1)
+  depends: metastore_sim, suite: 'slow', timeout: 300, priority: 1)
 test('hunt', python_test, args: [files('hunt_test.py'), metastore_sim.full_path()],
   depends: metastore_sim, suite: 'seeds', timeout: 300)

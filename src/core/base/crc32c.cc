@@ -4,6 +4,11 @@
 #include <cstddef>
 #include <cstring>
 
+#if defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#endif
+
 namespace metastore {
 
 namespace {
@@ -36,6 +41,24 @@ std::uint32_t little_endian_word(const char* bytes) {
 }
 
 #if defined(__x86_64__)
+#define METASTORE_CRC_TARGET __attribute__((target("sse4.2")))
+bool has_instruction() { return __builtin_cpu_supports("sse4.2"); }
+METASTORE_CRC_TARGET std::uint32_t add_8_bits(std::uint32_t crc, std::uint8_t bits) {
+  return __builtin_ia32_crc32qi(crc, bits);
+}
+METASTORE_CRC_TARGET std::uint64_t add_64_bits(std::uint64_t crc, std::uint64_t bits) {
+  return __builtin_ia32_crc32di(crc, bits);
+}
+#elif defined(__aarch64__)
+#define METASTORE_CRC_TARGET __attribute__((target("+crc")))
+bool has_instruction() { return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+METASTORE_CRC_TARGET std::uint32_t add_8_bits(std::uint32_t crc, std::uint8_t bits) { return __crc32cb(crc, bits); }
+METASTORE_CRC_TARGET std::uint64_t add_64_bits(std::uint64_t crc, std::uint64_t bits) {
+  return __crc32cd(static_cast<std::uint32_t>(crc), bits);
+}
+#endif
+
+#if defined(METASTORE_CRC_TARGET)
 /// The instruction takes three cycles, but one can begin in each cycle. So three lanes of this size run side by side.
 constexpr std::size_t lane_bytes = 256;
 
@@ -59,13 +82,13 @@ class LaneShift {
 };
 constexpr LaneShift past_lane;
 
-__attribute__((target("sse4.2"))) std::uint64_t add_word(std::uint64_t crc, const char* at) {
+METASTORE_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, const char* at) {
   std::uint64_t word;
   std::memcpy(&word, at, sizeof word);
-  return __builtin_ia32_crc32di(crc, word);
+  return add_64_bits(crc, word);
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t extend_by_instruction(std::uint32_t crc, BytesView bytes) {
+METASTORE_CRC_TARGET std::uint32_t extend_by_instruction(std::uint32_t crc, BytesView bytes) {
   std::uint64_t wide = ~crc;
   const char* at = bytes.data();
   std::size_t left = bytes.size();
@@ -81,7 +104,7 @@ __attribute__((target("sse4.2"))) std::uint32_t extend_by_instruction(std::uint3
   }
   for (; left >= 8; left -= 8, at += 8) wide = add_word(wide, at);
   auto narrow = static_cast<std::uint32_t>(wide);
-  for (; left > 0; --left, ++at) narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
+  for (; left > 0; --left, ++at) narrow = add_8_bits(narrow, static_cast<unsigned char>(*at));
   return ~narrow;
 }
 #endif
@@ -89,8 +112,8 @@ __attribute__((target("sse4.2"))) std::uint32_t extend_by_instruction(std::uint3
 }  // namespace
 
 std::uint32_t crc32c_extend(std::uint32_t crc, BytesView bytes) {
-#if defined(__x86_64__)
-  if (__builtin_cpu_supports("sse4.2")) return extend_by_instruction(crc, bytes);
+#if defined(METASTORE_CRC_TARGET)
+  if (has_instruction()) return extend_by_instruction(crc, bytes);
 #endif
   return crc32c_extend_by_table(crc, bytes);
 }
