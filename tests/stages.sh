@@ -232,6 +232,8 @@ stage_upgrade() {
     compile "released/$release/build" src/metastore
     check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
       build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
+    # Later releases put no bounds on a transaction.
+    [[ $release == 655dd7b || $release == 7a16fd9 ]] || continue
     check "large transactions beside $release" /usr/bin/python3 tests/integration/large_answers_test.py \
       build/gcc/src/metastore build/gcc/tests/integration/rpc.descriptors --older "$tree/build/src/metastore"
   done
@@ -277,7 +279,7 @@ stage_beside_amd64() {
   compile arm64 src/metastore src/sim/metastore-sim
   amd64=$(packaging/release.py build/gcc build/systems)
   arm64=$(packaging/release.py build/arm64 build/systems build/arm64-libraries)
-  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64"
+  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64" build/arm64{,-libraries}
 }
 
 command_systems() {

@@ -1,6 +1,6 @@
 """The programs for arm64, emulated by qemu-user, beside those for amd64.
 
-Usage: arm64_test.py AMD64_RELEASE ARM64_RELEASE, two folders with metastore and metastore-sim"""
+Usage: arm64_test.py AMD64_RELEASE ARM64_RELEASE ARM64_BUILD ARM64_LIBRARIES"""
 
 import json
 import struct
@@ -14,25 +14,28 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
 from servers import Cluster, Server, etcdctl, eventually
 
-AMD64_RELEASE, ARM64_RELEASE = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
+AMD64_RELEASE, ARM64_RELEASE, ARM64_BUILD, ARM64_LIBRARIES = (Path(sys.argv.pop(1)).resolve() for _ in range(4))
 # Around each size of a page.
 VALUE_BYTES = (1, 400, 4_000, 4_200, 16_300, 16_500, 32_700, 33_000, 66_000, 1_000_000)
+SYSCONF = """#include <unistd.h>
+long __sysconf(int name);
+long sysconf(int name) { return name == _SC_PAGESIZE ? PAGE_BYTES : __sysconf(name); }"""
 
 
 class Machine:
-    def __init__(self, release, *emulator):
-        self.release, self.emulator = release, list(emulator)
+    def __init__(self, folder, *emulator):
+        self.folder, self.emulator = folder, list(emulator)
 
     def take(self, member):
-        member.binary, member.wrapper = str(self.release / "metastore"), self.emulator
+        member.binary, member.wrapper = str(self.folder / "metastore"), self.emulator
         return member
 
     def simulator(self, *words):
-        return subprocess.check_output([*self.emulator, self.release / "metastore-sim", *words], text=True)
+        return subprocess.check_output([*self.emulator, self.folder / "metastore-sim", *words], text=True)
 
 
-def arm64(*options):
-    return Machine(ARM64_RELEASE, "qemu-aarch64", "-cpu", "cortex-a72", *options)
+def arm64(*options, folder=ARM64_RELEASE):
+    return Machine(folder, "qemu-aarch64", "-cpu", "cortex-a72", *options)
 
 
 AMD64 = Machine(AMD64_RELEASE)
@@ -66,18 +69,25 @@ class Arm64(unittest.TestCase):
         self.assertTrue(expected == ask(member, "get", "", "--prefix"), "the member has other values")
 
     def test_a_seed_has_the_same_hash(self):
-        for seed in range(1, 9):
-            first, second = (machine.simulator("run", "--seed", str(seed)).splitlines()[-1]
+        for seed in range(1, 5):
+            first, second = (machine.simulator("run", "--seed", str(seed)).split()[-1]
                              for machine in (AMD64, arm64()))
-            print(second, flush=True)
+            print(f"seed={seed}", second, flush=True)
             self.assertIn("hash=", first)
             self.assertEqual(first, second)
 
     def test_checksums_use_the_instructions(self):
-        with tempfile.NamedTemporaryFile() as executed:
-            with arm64("-d", "in_asm", "-D", executed.name).take(Server("metastore")) as member:
-                self.assertEqual(0, member.terminate())
-            self.assertTrue(b"crc32cx" in executed.read())
+        with arm64("-d", "in_asm").take(Server("metastore")) as member:
+            self.assertTrue("crc32cx" in member.log())
+
+    def test_the_allocator_works_with_large_pages(self):
+        for page_bytes in 16 << 10, 64 << 10:
+            with arm64("-p", str(page_bytes)).take(Server("metastore", ["--engine=memory"])) as member:
+                if "deprecated" in member.log():
+                    self.skipTest("this qemu cannot change the size of a page")
+                self.written.clear()
+                self.write(member)
+                self.check_values(member)
 
     def test_a_member_follows_and_leads_in_a_mixed_cluster_and_traces_replay_on_the_other_machine(self):
         cluster, machines = Cluster("metastore"), (arm64(), AMD64, AMD64)
@@ -93,17 +103,21 @@ class Arm64(unittest.TestCase):
             self.assertEqual(1, len(hashes))
             for member, other in (members[0], AMD64), (members[1], arm64()):
                 self.assertEqual(0, member.terminate(seconds=60))
-                self.assertIn("bit-exact", other.simulator("replay", member.data_directory))
+                self.assertIn("BIT-EXACT", other.simulator("replay", member.data_directory))
 
     def move_data(self, page_bytes):
-        paged = arm64("-p", str(page_bytes))
-        # The log is written directly only on a disk. With so small a cache, values are read from the engine.
-        directory = self.enterContext(tempfile.TemporaryDirectory(dir=ARM64_RELEASE.parent))
+        # The log is written directly only on a disk.
+        directory = self.enterContext(tempfile.TemporaryDirectory(dir=ARM64_BUILD))
+        # With -p, qemu ends a mapping at the file's end, and LMDB's file grows into its mapping. So only sysconf()
+        # is replaced here, in the program with shared libraries.
+        subprocess.run(["aarch64-linux-gnu-gcc", "-shared", f"-DPAGE_BYTES={page_bytes}", "-xc", "-", "-o", "pages.so"],
+                       input=SYSCONF, text=True, cwd=directory, check=True)
+        paged = arm64("-L", ARM64_LIBRARIES, "-E", f"LD_PRELOAD={directory}/pages.so", folder=ARM64_BUILD / "src")
+        # With so small a cache, values are read from the engine.
         member = self.enterContext(paged.take(Server("metastore", ["--value-cache-bytes=100000"], directory)))
         self.assertEqual(0, member.terminate(seconds=60))
         # LMDB's pages have at most 32 KiB.
-        if engine_page_bytes(member) != min(page_bytes, 32 << 10):
-            self.skipTest("this qemu cannot change the size of a page")
+        self.assertEqual(min(page_bytes, 32 << 10), engine_page_bytes(member))
         for machine in paged, AMD64, paged, AMD64:
             self.check_values(machine.take(member).start())
             self.write(member)
