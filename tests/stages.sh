@@ -279,7 +279,8 @@ stage_beside_amd64() {
   compile arm64 src/metastore src/sim/metastore-sim
   amd64=$(packaging/release.py build/gcc build/systems)
   arm64=$(packaging/release.py build/arm64 build/systems build/arm64-libraries)
-  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64" build/arm64{,-libraries}
+  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64" \
+    build/arm64 build/arm64-libraries
 }
 
 command_systems() {
