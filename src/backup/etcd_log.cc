@@ -6,7 +6,7 @@
 
 #include "backup/progress.h"
 #include "backup/v2_keys.h"
-#include "storage/remedy.h"
+#include "core/host/port/remedy.h"
 #include "storage/wal_reader.h"
 
 namespace metastore::backup {
@@ -18,7 +18,7 @@ namespace {
 
 /// The remedy for a member of ours does not fit here.
 StorageError without_remedy(const StorageError& error) {
-  return {error.message.substr(0, error.message.find(storage::remedy_for_damage))};
+  return {error.message.substr(0, error.message.find(port::remedy_for_damage))};
 }
 
 /// Builds an EtcdLog from its records.

@@ -60,6 +60,9 @@ struct Digest {
   void put(const std::optional<mvcc::RevisionPair>* lost_record) {
     if (lost_record->has_value()) write_value(*this, **lost_record);
   }
+  void put(const std::optional<LogLoss>* loss) {
+    if (loss->has_value()) write_value(*this, **loss);
+  }
 
   std::uint64_t sum = 1;
   BytesView last;

@@ -13,6 +13,7 @@
 #include "core/replica/snapshots/state_rows.h"
 #include "server/logging/log_lines.h"
 #include "server/metrics/debug_variables.h"
+#include "storage/outdated.h"
 
 namespace metastore::server {
 namespace {
@@ -148,6 +149,9 @@ Status<BootError> LocalMember::listen(const std::vector<ListenAddress>& addresse
 }
 
 Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOptions& options) {
+  if (!options.forces_new_cluster && ports_.storage->files.exists(storage::outdated_path)) {
+    return BootError{storage::outdated_error().message};
+  }
   storage::NewMember new_member;
   if (options.new_cluster.has_value()) {
     new_member = {.data_id = ports_.loop.entropy()[0],
@@ -172,6 +176,8 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   if (const auto write = force_new_cluster(recovery.recovered, recovery.metadata.member_id)) {
     if (const auto status = recovery.wal->append({&*write, 1}); !status) return BootError{status.error().message};
   }
+  if (const auto status = storage::clear_outdated(ports_.storage->files); !status)
+    return BootError{status.error().message};
   return std::move(recovery);
 }
 
@@ -210,7 +216,9 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   // The checkpointer executes erases in later slices.
   config.erases_wait = config.has_engine;
   config.data_id = recovery.identity.data_id;
-  config.seed = ports_.loop.entropy()[0];
+  const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
+  config.seed = drawn[0];
+  config.run_id = drawn[1] | 1;
   announce(options, config, recovery);
   exporter_ = std::make_unique<backup::Exporter>(recovery.engine.get(),
                                                  ports_.storage ? ports_.storage->engine_worker.get() : nullptr, host_,
@@ -227,8 +235,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
     }
   }
   peers_.link = std::make_unique<net::PeerLink>(
-      net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation}, config.limits, config.seed,
-      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger});
+      net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
+      config.limits, config.seed, net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger});
   peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
@@ -241,6 +249,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
                .logger = limit_log_,
                .supervisor = ports_.supervisor,
+               .retirement = retirement_,
                .observer = ports_.observer},
               std::move(replica));
   return Done{};
@@ -393,6 +402,14 @@ std::string LocalMember::metrics() const {
                        .compacted_at = compacted_at,
                        .detail = metrics_detail_}) +
          heaviest;
+}
+
+void LocalMember::Retirement::run() {
+  port::StorageError error = storage::outdated_error();
+  const port::StorageStatus marked =
+      member.ports_.storage ? storage::mark_outdated(member.ports_.storage->files) : Done{};
+  if (!marked) error.message += ". The directory could not be marked as outdated: " + marked.error().message;
+  member.host_.storage_failed(error);
 }
 
 void LocalMember::PeerForwarder::on_accepted(std::unique_ptr<port::Connection> connection) {

@@ -97,6 +97,13 @@ class LocalMember final : private port::MemberFacts, private port::Task {
     std::unique_ptr<net::PeerLink> link;
   };
 
+  /// Marks the data directory as outdated, and stops the member.
+  struct Retirement final : port::Task {
+    explicit Retirement(LocalMember& owner) : member(owner) {}
+    void run() override;
+    LocalMember& member;
+  };
+
   LocalMember(const MemberOptions& options, MemberPorts ports);
 
   Status<BootError> listen(const std::vector<ListenAddress>& addresses, port::Acceptor& acceptor,
@@ -130,6 +137,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   const FeatureGates gates_;
   MemberId id_;
   LimitLog limit_log_;
+  Retirement retirement_{*this};
   Host host_;
   login::Authenticator authenticator_;
   api::LockService locks_;

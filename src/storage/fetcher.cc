@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "core/host/port/remedy.h"
 #include "core/mvcc/hash.h"
-#include "storage/remedy.h"
 #include "storage/schema.h"
 
 namespace metastore::storage {
@@ -16,7 +16,7 @@ port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::Re
       continue;
     return port::StorageError{source.name() +
                               " is damaged: " + describe_row(Table::records, NumberKey(record.revision).view()) +
-                              ": the hash of its value does not match" + remedy_for_damage};
+                              ": the hash of its value does not match" + port::remedy_for_damage};
   }
   return Done{};
 }

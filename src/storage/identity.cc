@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "core/base/crc32c.h"
-#include "storage/remedy.h"
+#include "core/host/port/remedy.h"
 
 namespace metastore::storage {
 
@@ -74,7 +74,7 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
                         "; start a newer build on it"};
   }
   const std::optional<Identity> identity = decode_identity(text);
-  if (!identity) return StorageError{std::string(path) + " is damaged" + remedy_for_damage};
+  if (!identity) return StorageError{std::string(path) + " is damaged" + port::remedy_for_damage};
   return identity;
 }
 

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/host/port/remedy.h"
 #include "core/replica/snapshots/state_rows.h"
 #include "storage/each_row.h"
 #include "storage/log_replay.h"
-#include "storage/remedy.h"
 #include "storage/schema.h"
 #include "storage/wal_reader.h"
 
@@ -52,7 +52,7 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
   ReadLog log;
   const auto refused = [&reader](std::string_view reason, const WalReader::Place& where) {
     return StorageError{"the log contains data that no member writes, in " + reader.describe(where) + ": " +
-                        std::string(reason) + remedy_for_damage};
+                        std::string(reason) + port::remedy_for_damage};
   };
 
   struct Placed {
@@ -117,7 +117,7 @@ class ImageLoader final : public port::RowVisitor {
  private:
   static StorageError refused(const std::string& why) {
     return StorageError{std::string(engine_directory) + " contains data that no member writes: " + why +
-                        remedy_for_damage};
+                        port::remedy_for_damage};
   }
 
   const mvcc::Residence residence_;
@@ -161,19 +161,20 @@ StorageStatus check_fit(const std::optional<Image>& image, const raft::Recovered
       "the checkpoint in " + std::string(engine_directory) + " ends at entry " + std::to_string(applied.index.value());
   if (applied.index < first) {
     return StorageError{checkpoint + ", but the log in " + std::string(wal_directory) + " begins after entry " +
-                        std::to_string(first.value()) + ": the checkpoint is gone or an old one" + remedy_for_damage};
+                        std::to_string(first.value()) + ": the checkpoint is gone or an old one" +
+                        port::remedy_for_damage};
   }
   if (applied.index > last) {
     return StorageError{checkpoint + ", but the log in " + std::string(wal_directory) + " ends at entry " +
                         std::to_string(last.value()) + ": its newest segments are gone or old ones" +
-                        remedy_for_damage};
+                        port::remedy_for_damage};
   }
   const Term term =
       applied.index == first ? log.compacted.term : log.entries[applied.index.value() - first.value() - 1].term;
   if (applied.index == LogIndex(0) || applied.term == term) return Done{};
   return StorageError{checkpoint + " of term " + std::to_string(applied.term.value()) + ", where the log in " +
                       std::string(wal_directory) + " has term " + std::to_string(term.value()) +
-                      ": they are not of one member" + remedy_for_damage};
+                      ": they are not of one member" + port::remedy_for_damage};
 }
 
 }  // namespace
@@ -210,7 +211,7 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
     if (recovery.identity.incarnation > 0) {
       return StorageError{"this member has an identity, but its log in " + std::string(wal_directory) +
                           " is gone, or --wal-dir is missing or wrong, or a restore or migration was interrupted" +
-                          remedy_for_damage};
+                          port::remedy_for_damage};
     }
     if (const StorageStatus status = write_identity(files, recovery.identity); !status) return status.error();
     const StorageStatus status = Wal::create(files, std::string(wal_directory), new_member.metadata, new_member.first);
@@ -219,8 +220,9 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
     if (!segments) return segments.error();
   } else if (!identity.value()) {
     return StorageError{
-        "the data directory has a log but no member/identity: it was written by etcd, or the file is "
-        "gone; put it back, or choose another data directory"};
+        std::string(
+            "the data directory has a log but no member/identity: it was written by etcd, or the file is gone") +
+        port::remedy_for_damage};
   }
 
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
@@ -263,6 +265,10 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
   return recovery;
 }
 
+StorageResult<std::optional<Image>> load_image(port::Engine& engine) {
+  return ImageLoader({.has_disk = true}).load(engine);
+}
+
 StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
   const StorageResult<std::optional<Identity>> identity = read_identity(files);
   if (!identity) return identity.error();
@@ -276,7 +282,7 @@ StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
   if (!engine) return engine.error();
 
   const auto load = [&](std::unique_ptr<port::Engine> from) -> StorageResult<Inspection> {
-    StorageResult<std::optional<Image>> image = ImageLoader({.has_disk = true}).load(*from);
+    StorageResult<std::optional<Image>> image = load_image(*from);
     if (!image) return image.error();
     StorageResult<ReadLog> log =
         read_log(files, segments.value(), image.value() ? image.value()->applied : raft::Mark{}, {});

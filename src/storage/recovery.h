@@ -48,6 +48,9 @@ port::StorageResult<bool> holds_member(port::Files& files);
 port::StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
                                       const NewMember& new_member, const mvcc::Residence& residence = {});
 
+/// The state in an engine, without its large values. None if it is empty.
+port::StorageResult<std::optional<Image>> load_image(port::Engine& engine);
+
 struct Inspection {
   Identity identity;
   Metadata metadata;

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
-#include "storage/remedy.h"
+#include "core/host/port/remedy.h"
 
 namespace metastore::storage {
 
@@ -15,23 +15,6 @@ namespace {
 constexpr std::size_t sector_size = 512;
 
 bool is_zero(BytesView bytes) { return bytes.find_first_not_of('\0') == BytesView::npos; }
-
-std::optional<Record> decode_body(const Frame& frame) {
-  const auto widened = [](auto body) { return body ? std::optional<Record>(std::move(*body)) : std::nullopt; };
-  switch (frame.type) {
-    case RecordType::metadata:
-      return widened(decode_metadata(frame.data));
-    case RecordType::entry:
-      return widened(decode_entry(frame.data));
-    case RecordType::hard_state:
-      return widened(decode_hard_state(frame.data));
-    case RecordType::crc:
-      return Record(ChainValue{frame.crc});
-    case RecordType::snapshot:
-      return widened(decode_mark(frame.data));
-  }
-  UNREACHABLE();
-}
 
 /// Whether a record that reads as a configuration change is really a hard state. A hard state of the first terms looks
 /// like such an entry, without data, if a bit of its type has flipped. Members never write a configuration change
@@ -67,6 +50,23 @@ AfterDamage look_after_damage(BytesView bytes, std::size_t damaged) {
 }
 
 }  // namespace
+
+std::optional<Record> decode_body(const Frame& frame) {
+  const auto widened = [](auto body) { return body ? std::optional<Record>(std::move(*body)) : std::nullopt; };
+  switch (frame.type) {
+    case RecordType::metadata:
+      return widened(decode_metadata(frame.data));
+    case RecordType::entry:
+      return widened(decode_entry(frame.data));
+    case RecordType::hard_state:
+      return widened(decode_hard_state(frame.data));
+    case RecordType::crc:
+      return Record(ChainValue{frame.crc});
+    case RecordType::snapshot:
+      return widened(decode_mark(frame.data));
+  }
+  UNREACHABLE();
+}
 
 WalReader::WalReader(port::Files& files, std::string directory, std::vector<Segment> segments)
     : files_(&files), directory_(std::move(directory)), segments_(std::move(segments)) {
@@ -151,7 +151,7 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
 
 port::StorageError WalReader::damaged(std::uint64_t offset, std::string_view reason, std::string_view why) const {
   return port::StorageError{"the log is damaged in " + describe({segment(), offset}) + ": " + std::string(reason) +
-                            ", and " + std::string(why) + ": this is not a torn write" + remedy_for_damage};
+                            ", and " + std::string(why) + ": this is not a torn write" + port::remedy_for_damage};
 }
 
 port::StorageResult<std::optional<Record>> WalReader::judge(std::string_view reason) {

@@ -28,6 +28,9 @@ struct ChainValue {
 
 using Record = Variant<ChainValue, Metadata, raft::Entry, raft::HardState, raft::Mark>;
 
+/// None if the data does not fit the type.
+std::optional<Record> decode_body(const Frame& frame);
+
 /// WalTail::torn if only whole records follow. That is normal in etcd's logs, whose batches need no hard state.
 inline constexpr std::string_view unfinished_batch = "a batch without its hard state";
 

@@ -25,7 +25,7 @@ ENGINE_FILE = "member/db/data.mdb"
 MANY = 1000000
 FULL = "make room"
 BROKEN = "its disk is full or broken"
-PUT_BACK = "Put back a copy of the whole data directory"
+SALVAGE = "--salvage"
 
 
 class Member(Server):
@@ -271,7 +271,7 @@ class Directory(BrokenMachine):
     def test_a_log_without_identity(self):
         self.written()
         os.rename(self.member.path("member/identity"), self.member.path("kept"))
-        self.refuses("member/identity", "put it back, or choose another data directory")
+        self.refuses("member/identity", SALVAGE)
         os.rename(self.member.path("kept"), self.member.path("member/identity"))
         self.holds(100)
 
@@ -303,7 +303,7 @@ class Directory(BrokenMachine):
     def test_a_path_that_is_not_a_directory(self):
         with open(self.member.data_directory, "w", encoding="utf-8"):
             pass
-        self.refuses(self.member.data_directory, "choose another data directory")
+        self.refuses(self.member.data_directory, "correct the path")
         os.unlink(self.member.data_directory)
         self.holds(0)
 
@@ -313,14 +313,14 @@ class Damage(BrokenMachine):
         self.written()
         for name in (FIRST_SEGMENT, ENGINE_FILE):
             change(self.member.path(name), b"value of k50", b"Value of k50")
-            self.refuses(name, "damaged", PUT_BACK)
+            self.refuses(name, "damaged", SALVAGE)
             # The refused start changed nothing, so restoring the bit is enough.
             change(self.member.path(name), b"Value of k50", b"value of k50")
         self.holds(100)
 
     def missing(self, path, *words):
         os.rename(path, self.member.path("kept"))
-        self.refuses(*words, PUT_BACK)
+        self.refuses(*words, SALVAGE)
         os.rename(self.member.path("kept"), path)
 
     def test_a_segment_that_is_missing(self):

@@ -6,6 +6,7 @@ Usage: leader_kills_test.py METASTORE LOAD_CLIENT [--kills N | --upgrade-from OL
 With N, the pauses are printed and must stay within their limits. Without it there are only a few kills, and no limits.
 With OLD_METASTORE, the members begin as that version, and each starts again as the new one."""
 
+import concurrent.futures
 import json
 import os
 import re
@@ -14,8 +15,9 @@ import subprocess
 import sys
 import time
 import unittest
+import urllib.request
 
-from servers import READY_SECONDS, Cluster, etcdctl
+from servers import READY_SECONDS, Cluster, etcdctl, ids, roll_back
 
 METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
 KILLS = int(sys.argv[4]) if sys.argv[3:4] == ["--kills"] else 0
@@ -105,6 +107,43 @@ class LeaderKills(unittest.TestCase):
             print(f"{KILLS} kills, {last - 1} puts, without service: median {median:.2f} s, at most {worst:.2f} s")
             self.assertLessEqual(median, 1.1 * ELECTION_TIMEOUT)
             self.assertLessEqual(worst, 3 * ELECTION_TIMEOUT)
+
+    if sys.argv[5:] == ["f565f3b"]:
+        def test_one_member_goes_back_to_the_release(self):
+            with Cluster(FIRST_METASTORE) as cluster:
+                member = cluster.members[0]
+                for number, binary in enumerate([METASTORE, FIRST_METASTORE, METASTORE, FIRST_METASTORE], 1):
+                    member.terminate()
+                    member.binary = binary
+                    member.start()
+                    # It writes as a follower, then as the leader.
+                    self.assertEqual(0, etcdctl(member.endpoint, "put", f"small/{number}", "v")[0])
+                    moved = etcdctl(cluster.leader().endpoint, "move-leader", ids(member)[member.name])
+                    self.assertEqual(0, moved[0], moved)
+                    self.assertEqual(0, etcdctl(member.endpoint, "put", f"large/{number}", "v" * 5000)[0])
+                    found = {etcdctl(one.endpoint, "get", "", "--prefix")[1] for one in cluster.members}
+                    self.assertEqual([4 * number], [len(text.split()) for text in found])
+
+        def test_an_older_copy_gives_no_false_answer_under_a_released_leader(self):
+            with Cluster(FIRST_METASTORE) as cluster:
+                leader = cluster.leader()
+                member, successor = (one for one in cluster.members if one is not leader)
+                member.binary = METASTORE
+                roll_back(member)
+                member.start(wait=False)
+                member.wait_ready("/health?serializable=true")
+                keys = [f"after/{number}" for number in range(3)]
+                with concurrent.futures.ThreadPoolExecutor() as pool:
+                    puts = [pool.submit(etcdctl, member.endpoint, "put", key, "v") for key in keys]
+                    pending = f"etcd_server_proposals_pending {len(keys)}".encode()
+                    while not puts[0].done():
+                        with urllib.request.urlopen(f"http://{member.endpoint}/metrics") as page:
+                            if pending in page.read():
+                                break
+                    etcdctl(leader.endpoint, "move-leader", ids(leader)[successor.name])
+                acknowledged = {key for key, put in zip(keys, puts, strict=True) if put.result()[0] == 0}
+                self.assertLessEqual(acknowledged, set(etcdctl(leader.endpoint, "get", "", "--prefix")[1].split()))
+                member.wait_ready()
 
 
 if __name__ == "__main__":

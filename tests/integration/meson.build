@@ -79,12 +79,13 @@ test('locks', python_test, args: [files('locks_test.py'), metastore], suite: 'in
 test('examples', python_test, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python_test, args: [files('gateway_clients_test.py'), metastore],
   suite: 'ecosystem', timeout: 900)
+test('recovery', python_test, args: [files('recovery_test.py'), metastore], suite: 'integration', timeout: 180)
 test('failover', python_test, args: [files('failover_test.py'), metastore], suite: 'integration', timeout: 60)
 test('peer names', python_test, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)
 test('leader kills', python_test, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)
 # First and alone: its members have fixed ports, which the system may give to the connections of other tests.
-foreach release : ['655dd7b', '7a16fd9']
+foreach release : ['655dd7b', '7a16fd9', 'f565f3b']
   test('released data, ' + release, python_test, suite: 'integration', timeout: 180, is_parallel: false, priority: 2,
     args: [files('released_test.py'), metastore, metastore_sim, files('released' / release + '.tar.xz')])
 endforeach

@@ -1,7 +1,8 @@
 """Data directories that a released version wrote. Every later version opens them whole. The archives in released/ are
 named after the commit of the release. Each holds `clean` (a member that was stopped), `killed` (the same, started again
 and killed after three more puts), `cluster` (three members, of which one missed half of the puts), and the keys that
-must be there. From 7a16fd9 on, there are also `users`, its `snapshot.db`, and traces.
+must be there. From 7a16fd9 on, there are also `users`, its `snapshot.db`, and traces. From f565f3b on, `converted`
+was written by etcd.
 
 Usage: released_test.py METASTORE SIMULATOR ARCHIVE"""
 
@@ -20,7 +21,7 @@ from servers import Server, etcdctl
 METASTORE, SIMULATOR, ARCHIVE = map(os.path.abspath, sys.argv[1:])
 RELEASE = os.path.basename(ARCHIVE).split(".")[0]
 # The compacted revision and the HashKV of `clean`.
-COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933)}[RELEASE]
+COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933), "f565f3b": (5, 1243731768)}[RELEASE]
 # The members know each other by these ports.
 PEER_PORTS = {"m1": 41380, "m2": 42380, "m3": 43380}
 
@@ -138,6 +139,15 @@ class Released(unittest.TestCase):
             with self.member("killed") as member:
                 member.terminate()
             self.assertLess(before, set(os.listdir(ring)))
+
+    if RELEASE not in ("655dd7b", "7a16fd9"):
+        def test_a_converted_member_goes_back_and_is_converted_again(self):
+            for _ in range(2):
+                with self.member("converted") as member:
+                    self.assertEqual(self.expected("expected_converted.json"), self.keys(member))
+                    member.terminate()
+                subprocess.run([METASTORE, "revert", f"--data-dir={member.data_directory}"], check=True,
+                               capture_output=True)
 
 
 if __name__ == "__main__":

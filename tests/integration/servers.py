@@ -241,6 +241,24 @@ def ids(member):
     return {one.get("name") or one["peerURLs"][0]: f"{one['ID']:x}" for one in json.loads(out)["members"]}
 
 
+def roll_back(*members):
+    """Copies the directories of the members, writes through them, and leaves them stopped on the copies."""
+    for member in members:
+        member.kill()
+    for member in members:
+        shutil.copytree(member.data_directory, member.data_directory + ".copy")
+        member.start(wait=False)
+    for member in members:
+        member.wait_ready()
+        for number in range(5):
+            assert etcdctl(member.endpoint, "put", f"forgotten/{number}", "v")[0] == 0
+    for member in members:
+        member.kill()
+    for member in members:
+        shutil.rmtree(member.data_directory)
+        os.rename(member.data_directory + ".copy", member.data_directory)
+
+
 def eventually(command, expected=""):
     """Repeats `command` while it fails with `expected`."""
     deadline = time.monotonic() + READY_SECONDS

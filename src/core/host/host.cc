@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/host/port/remedy.h"
 
 namespace metastore {
 namespace {
@@ -79,6 +80,13 @@ void Host::execute(Effects effects) {
   wake_at_ = effects.wake_at;
   loop_.run_at(*this, wake_at_);
   if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
+  if (effects.log_loss == LogLoss::own) return executors_->retirement.run();
+  if (effects.log_loss == LogLoss::of_leader) {
+    return storage_failed(
+        {"other members run on older copies of their data, and only this one may still have some acknowledged writes: "
+         "save them with 'metastore snapshot save', then restore the cluster from that file, or replace this member to "
+         "give them up"});
+  }
   if (!effects.log_writes.empty()) executors_->log.write(std::move(effects.log_writes));
   if (!effects.fetches.empty()) executors_->fetches->fetch(std::move(effects.fetches));
   if (effects.checkpoint) executors_->checkpoints.write(std::move(*effects.checkpoint));
@@ -99,11 +107,10 @@ void Host::execute(Effects effects) {
   if (effects.leave) executors_->supervisor.member_removed();
   if (effects.lost_record) {
     storage_failed({"member/db is damaged: it lacks a record of revision " +
-                    std::to_string(effects.lost_record->main.value()) +
-                    "; remove this member, and add it again without its data"});
+                    std::to_string(effects.lost_record->main.value()) + port::remedy_for_damage});
   }
   if (effects.stop_as_corrupt) {
-    storage_failed({"found data inconsistency with peers; remove this member, and add it again without its data"});
+    storage_failed({"found data inconsistency with peers; " + std::string(port::replace_member)});
   }
 }
 

@@ -26,6 +26,7 @@ struct Executors {
   port::PeerExecutor& peers;
   port::Logger& logger;
   port::Supervisor& supervisor;
+  port::Task& retirement;  ///< Stops the member for good, after LogLoss::own.
   port::Observer* observer = nullptr;
 };
 

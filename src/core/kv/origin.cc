@@ -6,7 +6,7 @@
 namespace metastore::kv {
 namespace {
 
-enum OriginField : std::uint32_t { member = 101, incarnation = 102, sequence = 103 };
+enum OriginField : std::uint32_t { member = 101, incarnation = 102, sequence = 103, run = 104 };
 
 }  // namespace
 
@@ -16,6 +16,7 @@ Bytes with_origin(BytesView command, const Origin& origin) {
     out.varint(OriginField::member, origin.member);
     out.varint(OriginField::incarnation, origin.incarnation);
     out.varint(OriginField::sequence, origin.sequence);
+    out.varint(OriginField::run, origin.run_id);
   });
 }
 
@@ -26,9 +27,24 @@ std::optional<Origin> origin_of(BytesView entry) {
     if (reader.tag() == varint_tag(OriginField::member)) origin.member = MemberId(reader.u64());
     if (reader.tag() == varint_tag(OriginField::incarnation)) origin.incarnation = reader.u64();
     if (reader.tag() == varint_tag(OriginField::sequence)) origin.sequence = reader.u64();
+    if (reader.tag() == varint_tag(OriginField::run)) origin.run_id = reader.u64();
   }
   if (!reader.ok() || origin.member == MemberId()) return std::nullopt;
   return origin;
+}
+
+Bytes with_run_id(BytesView message, std::uint64_t run_id) {
+  return build_message([&](auto& out) {
+    out.raw(message);
+    out.varint(OriginField::run, run_id);
+  });
+}
+
+std::uint64_t sender_of(MemberId from, BytesView message) {
+  std::uint64_t run_id = 0;
+  for (WireReader reader(message); reader.next();)
+    run_id = reader.tag() == varint_tag(OriginField::run) ? reader.u64() : 0;
+  return from.value() ^ run_id;
 }
 
 }  // namespace metastore::kv

@@ -108,7 +108,7 @@ class Raft {
   /// Whether it also accepts a configuration change: the last change and an entry of this leader's term are committed.
   bool accepts_changes() const;
   /// Starts a linearizable read (thesis 6.4). A follower asks its leader. The result appears in reads_ready or
-  /// reads_failed. Requires: contexts rise, across restarts too (law 6).
+  /// reads_failed. Requires: no context repeats, not after a restart either (law 6).
   /// Errors: no_leader if none is known.
   Status<> read_index(Instant now, std::uint64_t context, Output& out);
   /// Writes all entries appended since the last flush as one LogWrite, and sends the messages that are due. The replica

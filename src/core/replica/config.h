@@ -36,9 +36,11 @@ struct CorruptionChecks {
 struct Config {
   MemberId member;
   ClusterId cluster;
-  /// Rises with each start of this member and is durable before the replica exists. Ids that can outlive a restart
-  /// contain it (law 6).
+  /// Rises with each start of this member and is durable before the replica exists. It repeats if the data
+  /// directory goes back in time.
   std::uint64_t incarnation = 0;
+  /// Drawn at each start, and only compared for equality (law 6). 0 in traces of versions before 0.4.
+  std::uint64_t run_id = 0;
   /// Drawn when the data directory is made, and published with the name. Peers refuse a member whose data id has
   /// changed, because it has lost its data (decisions: Data id).
   std::uint64_t data_id = 0;
@@ -74,6 +76,11 @@ struct Config {
   std::vector<Peer> initial_peers;
   Limits limits;
 
+  /// Where this run's counters begin. It differs between runs with one incarnation, so an answer to one of them fits no
+  /// question of another (law 6).
+  std::uint64_t counter_base() const { return run_id >> 33; }
+  /// The same for ids that peers of versions before 0.4 expect to rise across restarts.
+  std::uint64_t id_base() const { return (incarnation << 32) + counter_base(); }
   /// How long a request may wait for consensus: 5 s and two election timeouts, as in etcd (etcd: Every call).
   Duration request_timeout() const { return Duration::seconds(5) + election_timeout * 2; }
   /// One and a half election timeouts, rounded up to seconds (etcd: Leases).
@@ -88,7 +95,7 @@ struct Config {
   mvcc::Residence residence() const { return {limits.small_value_bytes, has_engine, keeps_copies}; }
 
   // No decision depends on keeps_copies.
-  METASTORE_FIELDS(member, cluster, incarnation, data_id, seed, name, version, client_urls, heartbeat_interval,
+  METASTORE_FIELDS(member, cluster, incarnation, run_id, data_id, seed, name, version, client_urls, heartbeat_interval,
                    election_timeout, pre_vote, has_engine, erases_wait, is_redacted, advances_first_election,
                    compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
                    prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,

@@ -73,6 +73,7 @@ std::string describe(const Effects& effects) {
   if (effects.serve) lines += "serve\n";
   if (effects.stop_as_corrupt) lines += "stop as corrupt\n";
   if (effects.lost_record.has_value()) lines += "stop for a lost record\n";
+  if (effects.log_loss.has_value()) lines += "stop for a log that went back in time\n";
   if (effects.leave) lines += "leave\n";
   if (effects.wake_at != Instant::never()) {
     lines += "wake at " + std::to_string(effects.wake_at.nanoseconds() / 1'000) + " us\n";

@@ -105,6 +105,12 @@ struct BackupStep {
   METASTORE_FIELDS(kind, id, rows);
 };
 
+/// Which log has gone back in time (members/log_loss.h).
+enum class LogLoss : std::uint8_t {
+  own,        ///< This member lacks entries that it has acknowledged.
+  of_leader,  ///< The leader lacks entries that are committed here.
+};
+
 struct Effects {
   std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
   std::vector<Envelope> messages;              ///< In any order; may be lost.
@@ -124,12 +130,15 @@ struct Effects {
   bool stop_as_corrupt = false;
   /// The engine lacks the row of this record, although it was never erased: stop the member.
   std::optional<mvcc::RevisionPair> lost_record;
+  /// Stop the member, and execute no other effect of this turn.
+  std::optional<LogLoss> log_loss;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
   std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.
   bool operator==(const Effects&) const = default;
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
-                   backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, wake_at);
+                   backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
+                   wake_at);
 };
 
 std::string describe(const Effects& effects);

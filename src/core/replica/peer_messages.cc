@@ -51,6 +51,9 @@ struct MessageText {
     return "snapshot part " + text(part.number) + (part.is_last ? ", the last" : "") + " term=" + text(part.term) +
            " " + text(part.rows.size()) + " bytes";
   }
+  std::string operator()(const LogReminder& reminder) {
+    return "reminder of entry " + text(reminder.index) + ", acknowledged in term=" + text(reminder.term);
+  }
   std::string operator()(const auto& message) { return raft::describe(raft::Message(message)); }
 };
 

@@ -21,7 +21,7 @@ namespace metastore {
 struct ProposalForward {
   Term term;
   std::uint64_t incarnation = 0;
-  std::uint64_t sequence = 0;  ///< Rises within an incarnation. A lower number is late or repeated.
+  std::uint64_t sequence = 0;  ///< Rises within a run. A lower number is late or repeated.
   raft::EntryType type = raft::EntryType::normal;
   Bytes data;
   bool operator==(const ProposalForward&) const = default;
@@ -41,7 +41,7 @@ struct ProposalRefused {
 /// A follower's client asks something that only the leader of `term` knows.
 struct LeaderCall {
   Term term;
-  std::uint64_t id = 0;  ///< Rises with each call of a member, across restarts too.
+  std::uint64_t id = 0;  ///< Rises with each call of a run.
   Bytes method;          ///< The name of the call.
   Bytes message;
   bool operator==(const LeaderCall&) const = default;
@@ -81,11 +81,21 @@ struct SnapshotPart {
   METASTORE_FIELDS(term, image, number, is_last, checksum, state_hash, rows);
 };
 
+/// The leader of `term` reminds a peer that it has acknowledged the log up to `index` in that term. Versions before 0.4
+/// do not know this message, and the peer link drops it for them.
+struct LogReminder {
+  Term term;
+  LogIndex index;
+  Term entry_term;  ///< That of the entry at `index`; 0 if it has left the leader's memory.
+  bool operator==(const LogReminder&) const = default;
+  METASTORE_FIELDS(term, index, entry_term);
+};
+
 /// New alternatives are added at the end, because the position is the message's number on the wire.
 using PeerMessage =
     Variant<raft::VoteRequest, raft::VoteReply, raft::AppendRequest, raft::AppendReply, raft::TimeoutNow,
             raft::ReadIndexRequest, raft::ReadIndexReply, ProposalForward, ProposalRefused, raft::SnapshotOffer,
-            raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart>;
+            raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart, LogReminder>;
 
 /// A message from one member to another. It may be lost, repeated, reordered or late.
 struct Envelope {

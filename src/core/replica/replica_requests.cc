@@ -7,6 +7,7 @@
 #include "core/base/overloaded.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
+#include "core/replica/members/log_loss.h"
 #include "core/replica/replica.h"
 #include "core/replica/requests/responses.h"
 
@@ -228,7 +229,17 @@ void Replica::watch_health(const StreamRequest& message, Effects& effects) {
 
 void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& effects) {
   ASSERT(envelope.to == state_.config.member);
+  const auto to_raft = [&](const auto& message) {
+    state_.raft.on_message(now, envelope.from, message, state_.raft_output);
+  };
   const Overloaded visitor{
+      [&](const raft::AppendRequest& request) {
+        if (screen(state_, request, effects)) to_raft(request);
+      },
+      [&](const raft::AppendReply& reply) {
+        if (screen(state_, envelope.from, reply)) to_raft(reply);
+      },
+      [&](const LogReminder& reminder) { on_reminder(state_, reminder, effects); },
       [&](const ProposalForward& forward) { parts_.proposals.on_forward(now, envelope.from, forward); },
       [&](const ProposalRefused& refused) { parts_.proposals.on_refused(now, refused, effects); },
       [&](const LeaderCall& call) {
@@ -242,7 +253,7 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
       [&](const StateHash& hash) { parts_.comparison.on_hash(envelope.from, hash); },
       [&](const raft::SnapshotReply& reply) { parts_.snapshots.on_reply(now, envelope.from, reply); },
       [&](const SnapshotPart& part) { parts_.snapshots.on_part(envelope.from, part); },
-      [&](const auto& message) { state_.raft.on_message(now, envelope.from, message, state_.raft_output); },
+      to_raft,
   };
   visit(visitor, envelope.message);
 }

@@ -36,7 +36,7 @@ ReplicaState::ReplicaState(const Config& config_, Recovered recovered, Instant n
       applier(recovered.image ? std::move(recovered.image->applier)
                               : std::make_unique<kv::Applier>(config.residence())),
       holds(config.limits.fetched_bytes_max),
-      last_proposal_id(config.incarnation << 32) {
+      last_proposal_id(config.id_base()) {
   if (recovered.image) {
     members = std::move(recovered.image->members);
     cluster_version = std::move(recovered.image->cluster_version);

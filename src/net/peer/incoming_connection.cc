@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/encoder.h"
 #include "net/read_ahead.h"
 
 namespace metastore::net {
@@ -62,7 +61,7 @@ void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
   }
   acceptor_.context_.counts.received_bytes += bytes.size();
   if (PeerTraffic* counted = traffic()) counted->received_bytes += bytes.size();
-  while (state_ == State::silent || state_ == State::admitted || state_ == State::unknown) {
+  while (state_ != State::leaving && state_ != State::ended) {
     const auto frame = reader_.next(bytes);
     if (!frame) {
       const bool is_stranger = state_ == State::silent;
@@ -81,10 +80,13 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
   if (state_ == State::silent && frame.kind == FrameKind::hello) return on_hello(frame);
   if (state_ == State::silent && frame.kind == FrameKind::inquiry) return on_inquiry(frame);
   if (state_ == State::admitted && frame.kind == FrameKind::message) return on_message(frame);
-  if (state_ == State::admitted && frame.kind == FrameKind::ping) {
-    Decoder in(frame.payload);
-    owed_pong_ = in.u64();
-    return flush();
+  if ((is_admitted() || is_pending()) && frame.kind == FrameKind::ping) {
+    const Ping ping = decode_ping(frame.payload);
+    owed_pong_ = ping.number;
+    hello_.from.run_id = ping.run_id;
+    if (!std::exchange(has_pinged_, true)) review();
+    if (is_admitted()) flush();
+    return;
   }
   refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
 }
@@ -94,6 +96,34 @@ void PeerAcceptor::IncomingConnection::on_hello(const Frame& frame) {
   if (!hello) return refuse({RefusalReason::not_a_peer, "a hello of another protocol, or of another version of it"});
   hello_ = *hello;
   if (const auto refusal = acceptor_.judge(hello_)) return refuse(*refusal);
+  state_ = State::pending;
+  review();
+}
+
+void PeerAcceptor::IncomingConnection::review() {
+  if (!is_pending() && !is_admitted()) return;
+  const PeerIdentity& caller = hello_.from;
+  PeerChannel& channel = *acceptor_.context_.channels.at(caller.member);
+  const PeerIdentity* const holder = channel.answering();
+  bool is_other = holder != nullptr && holder->incarnation != caller.incarnation;
+  if (holder != nullptr && !is_other && holder->run_id != 0) {
+    if (!has_pinged_) return;
+    is_other = holder->run_id != caller.run_id;
+  }
+  if (is_admitted()) {
+    // If the caller still runs, its next hello settles it.
+    if (is_other) end();
+    return;
+  }
+  if (!is_other) return welcome();
+  if (!probe_) probe_ = channel.probe();
+  if (!channel.has_answered(*probe_)) return;
+  refuse({RefusalReason::other_run, "member " + raft::describe(caller.member) +
+                                        " already runs at its peer URL, so the caller runs on a copy of its data "
+                                        "directory; stop the caller, and give each member a directory of its own"});
+}
+
+void PeerAcceptor::IncomingConnection::welcome() {
   acceptor_.admit(*this, hello_);
   state_ = State::admitted;
   reader_.set_payload_bytes_max(frame_bytes_max(acceptor_.context_.limits));
@@ -147,9 +177,7 @@ void PeerAcceptor::IncomingConnection::leave(State state) {
 void PeerAcceptor::IncomingConnection::flush() {
   if (is_writing_ || connection_ == nullptr) return;
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
-    std::string payload;
-    append_varint(payload, *number);
-    append_frame(outgoing_, FrameKind::pong, payload);
+    append_frame(outgoing_, FrameKind::pong, encode(Ping{*number, acceptor_.context_.self.run_id}));
   }
   if (outgoing_.empty()) return;
   acceptor_.context_.counts.sent_bytes += outgoing_.size();

@@ -22,14 +22,19 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   bool has_ended() const { return state_ == State::ended; }
   /// Its hello was accepted.
   bool is_admitted() const { return state_ == State::admitted; }
+  bool is_pending() const { return state_ == State::pending; }
   const Hello& hello() const { return hello_; }
 
+  /// Compares the caller with the run that answers at its member's URL. If that is another one, it is pinged. Its pong
+  /// refuses the caller, and the end of its connection admits it.
+  void review();
   void refuse(const Refusal& refusal);
   void end();
 
  private:
   enum class State : std::uint8_t {
-    silent,  ///< No hello yet.
+    silent,   ///< No hello yet.
+    pending,  ///< The hello is valid, and waits for review().
     admitted,
     unknown,  ///< Refused as an unknown member, which may introduce itself with its roster.
     leaving,  ///< The last frame, mostly a refusal, is being sent. Further input is discarded.
@@ -44,6 +49,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
 
   void on_frame(const Frame& frame);
   void on_hello(const Frame& frame);
+  void welcome();
   void on_inquiry(const Frame& frame);
   void on_message(const Frame& frame);
   void on_introduction(const Frame& frame);
@@ -62,6 +68,8 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   Hello hello_;
   std::string outgoing_;  ///< The welcome, roster or refusal; later only pongs.
   std::optional<std::uint64_t> owed_pong_;
+  bool has_pinged_ = false;             ///< So its run id is known.
+  std::optional<std::uint64_t> probe_;  ///< Of the other run.
   bool has_spoken_ = false;
   bool is_writing_ = false;
   Instant heard_;

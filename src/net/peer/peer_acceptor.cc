@@ -32,7 +32,7 @@ void RefusalLog::forget(MemberId from) {
   std::erase_if(logged_, [from](const auto& logged) { return logged.first == from; });
 }
 
-PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {}
+PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) { context_.run_checked = this; }
 
 PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
 
@@ -49,9 +49,8 @@ void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
 void PeerAcceptor::set_peers(const std::vector<Peer>& peers) {
   peers_.clear();
   for (const Peer& peer : peers) peers_.insert_or_assign(peer.id, peer);
-  std::erase_if(incarnations_, [this](const auto& known) { return !peers_.contains(known.first); });
   for (const auto& connection : connections_) {
-    if (!connection->is_admitted()) continue;
+    if (!connection->is_admitted() && !connection->is_pending()) continue;
     if (const auto refusal = judge(connection->hello())) connection->refuse(*refusal);
   }
 }
@@ -74,19 +73,12 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
     return Refusal{RefusalReason::unknown_member, caller + " is not in this cluster; add it with 'member add'"};
   }
   if (peer->second.is_removed) {
-    return Refusal{
-        RefusalReason::removed_member,
-        caller + " has been removed for good; delete its data directory and " + "add it again as a new member"};
+    return Refusal{RefusalReason::removed_member,
+                   caller + " has been removed for good; add it again as a new member, on an empty data directory"};
   }
   if (!has_data_id(hello.from, peer->second.data_id)) {
     return Refusal{RefusalReason::other_data, caller + " runs on another data directory than the one it joined with; " +
                                                   "remove it and add it again"};
-  }
-  const auto known = incarnations_.find(hello.from.member);
-  if (known != incarnations_.end() && hello.from.incarnation < known->second) {
-    return Refusal{RefusalReason::old_incarnation, caller +
-                                                       " has run later than this run of it; if its data directory " +
-                                                       "is an old copy, remove it and add it again"};
   }
   return std::nullopt;
 }
@@ -95,11 +87,10 @@ void PeerAcceptor::admit(IncomingConnection& connection, const Hello& hello) {
   for (const auto& other : connections_) {
     if (other.get() == &connection || !other->is_admitted() || other->hello().from.member != hello.from.member)
       continue;
-    // The newest connection of a lane replaces the former. A new run of the member replaces all connections of older
+    // The newest connection of a lane replaces the former. A new run of the member replaces all connections of other
     // runs.
-    if (other->hello().lane == hello.lane || other->hello().from.incarnation < hello.from.incarnation) other->end();
+    if (other->hello().lane == hello.lane || other->hello().from.incarnation != hello.from.incarnation) other->end();
   }
-  incarnations_[hello.from.member] = hello.from.incarnation;
   refusals_.forget(hello.from.member);
   if (context_.peer_called == nullptr) return;
   context_.callers.insert(hello.from.member);
@@ -133,6 +124,7 @@ void PeerAcceptor::on_refused(MemberId from, std::string_view address, const Ref
 }
 
 void PeerAcceptor::run() {
+  for (const auto& connection : connections_) connection->review();
   std::erase_if(connections_, [](const auto& connection) { return connection->has_ended(); });
 }
 

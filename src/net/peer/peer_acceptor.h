@@ -1,7 +1,7 @@
 // Accepts the connections of other members on the peer port. Peers send messages on these connections, and this member
 // only answers. Each hello is checked; a refused caller gets a sentence that says why. Any program can connect here, so
 // nothing is trusted before the hello: such connections are few, hold little memory, end soon, and are logged at most
-// once a minute.
+// once a minute. Of two runs of one member, the one that answers at the member's URL is admitted.
 #ifndef METASTORE_NET_PEER_PEER_ACCEPTOR_H_
 #define METASTORE_NET_PEER_PEER_ACCEPTOR_H_
 
@@ -61,12 +61,12 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   void on_refused(MemberId from, std::string_view address, const Refusal& refusal);
   /// Ended connections are destroyed in a later turn, since they may be on the call stack.
   void clear_soon() { context_.ports.loop.run_soon(*this); }
+  /// Also reviews the others.
   void run() override;
 
   PeerContext& context_;
   port::Acceptor* pages_ = nullptr;
   std::map<MemberId, Peer> peers_;
-  std::map<MemberId, std::uint64_t> incarnations_;  ///< The newest accepted one of each member.
   RefusalLog refusals_;
   std::vector<std::unique_ptr<IncomingConnection>> connections_;
 };

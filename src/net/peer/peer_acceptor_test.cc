@@ -25,7 +25,7 @@ TEST_CASE("a caller that is not a member is refused with a reason, which both si
       {"member 2 runs on another data directory than the one it joined with; remove it and add it again",
        {MemberId(2), ClusterId(9), 55, 1}},
       {"member 7 is not in this cluster; add it with 'member add'", {MemberId(7), ClusterId(9), 107, 1}},
-      {"member 3 has been removed for good; delete its data directory and add it again as a new member",
+      {"member 3 has been removed for good; add it again as a new member, on an empty data directory",
        {MemberId(3), ClusterId(9), 103, 1}},
       {"member 2 calls member 5, and this is 1; correct the peer URLs of one of them",
        {MemberId(2), ClusterId(9), 102, 1},
@@ -125,14 +125,59 @@ TEST_CASE("a member that lost its data is refused on incoming and outgoing conne
   CHECK(pair.one.messages.empty());
 }
 
-TEST_CASE("an earlier run of a member is refused after a later run has connected") {
+TEST_CASE("a second process on a copy is refused, and the run that answers keeps its connections") {
+  for (const PeerIdentity& second : {identity(2, 4, 8), identity(2, 5, 8), identity(2, 6, 8), identity(2, 6, 0)}) {
+    Pair pair(chopping);
+    pair.begin_two(5, 7);
+    pair.meet();
+    Member copy(pair.world, pair.network, second);
+    copy.link.set_peers({peer(1, 101)});
+    pair.run(Duration::seconds(20));
+    copy.link.send({heartbeat(2, 1, 1)});
+    pair.two->link.send({heartbeat(2, 1, 2)});
+    pair.run(Duration::seconds(1));
+    CHECK(pair.one.messages == std::vector<Envelope>{heartbeat(2, 1, 2)});
+    CHECK(pair.two->link.counts().connections == 2);
+    CHECK(copy.link.counts().connections == 0);
+    CHECK(pair.one.reasons("rejected connection on peer endpoint").size() == 1);
+    CHECK(copy.reasons("no connection to a peer: refused").size() == 1);
+  }
+}
+
+TEST_CASE("a copy that was admitted while the member was down gives way to it") {
   Pair pair;
-  pair.begin_two(5);
   pair.meet();
-  pair.begin_two(4);
-  pair.run(Duration::seconds(5));
-  CHECK(pair.one.reasons("rejected connection on peer endpoint").size() == 1);
-  CHECK(pair.two->reasons("no connection to a peer: refused").size() == 1);
+  pair.two.reset();
+  Member copy(pair.world, pair.network, identity(2, 9, 8));
+  copy.link.set_peers({peer(1, 101)});
+  pair.run(Duration::seconds(1));
+  pair.begin_two(2, 7);
+  pair.run(Duration::seconds(3));
+  CHECK(pair.two->link.is_connected(MemberId(1)));
+  CHECK_FALSE(copy.link.is_connected(MemberId(1)));
+}
+
+TEST_CASE("the next run of a member is admitted at its first call, whatever its incarnation") {
+  for (const std::uint64_t incarnation : {4, 5, 6}) {
+    Pair pair;
+    pair.begin_two(5, 7);
+    pair.meet();
+    pair.begin_two(incarnation, 8);
+    pair.run(Duration::milliseconds(5));
+    CHECK(pair.two->link.is_connected(MemberId(1)));
+    CHECK(pair.one.reasons("rejected connection on peer endpoint").empty());
+  }
+}
+
+TEST_CASE("a reminder goes only to a peer that has a run id") {
+  for (const std::uint64_t run_id : {0, 1}) {
+    Pair pair;
+    pair.begin_two(1, run_id);
+    pair.meet();
+    pair.one.link.send({{MemberId(1), MemberId(2), LogReminder{}}});
+    pair.run(Duration::seconds(1));
+    CHECK(pair.two->messages.size() == run_id);
+  }
 }
 
 /// A connection to the peer port from a process that is not a peer.

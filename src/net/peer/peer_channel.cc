@@ -54,6 +54,8 @@ PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng
 PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 
 void PeerChannel::queue(Envelope message) {
+  const bool knows_reminders = is_connected() && answering_.run_id != 0;
+  if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
   // Raft repeats its messages, and these would be stale once there is a connection. A forwarded proposal is not
   // repeated, and its peer has been heard from as the leader. So it waits for a call that is made at once.
   if (state_ == State::waiting) {
@@ -85,6 +87,13 @@ void PeerChannel::call_soon() {
   arm();
 }
 
+std::uint64_t PeerChannel::probe() {
+  probing_ping_ = next_ping_;
+  owes_ping_ = true;
+  flush();
+  return probing_ping_;
+}
+
 PeerQueue PeerChannel::waiting() const {
   PeerQueue queue{.lane = lane_, .messages = queue_.size(), .bytes = 0};
   for (const Queued& queued : queue_) queue.bytes += size_bytes(queued.message);
@@ -111,9 +120,7 @@ void PeerChannel::flush() {
       timed_ping_ = settling_ping_;
       pinged_at_ = now();
     }
-    std::string number;
-    append_varint(number, settling_ping_);
-    append_frame(out, FrameKind::ping, number);
+    append_frame(out, FrameKind::ping, encode(Ping{settling_ping_, context_.self.run_id}));
   } else if (has_messages) {
     // No ping behind these messages has been sent yet; the next one will settle them.
     settling_ping_ = next_ping_;
@@ -172,6 +179,7 @@ void PeerChannel::on_connected(std::unique_ptr<port::Connection> connection) {
   arm();
   std::string out;
   append_frame(out, FrameKind::hello, encode(Hello{context_.self, peer_, lane_}));
+  append_frame(out, FrameKind::ping, encode(Ping{0, context_.self.run_id}));
   is_writing_ = true;
   connection_->write(std::move(out));
 }
@@ -203,9 +211,11 @@ bool PeerChannel::on_frame(const Frame& frame) {
   } else if (state_ == State::greeting && frame.kind == FrameKind::welcome) {
     return on_welcome(frame);
   } else if (state_ == State::connected && frame.kind == FrameKind::pong) {
-    Decoder in(frame.payload);
+    const Ping pong = decode_ping(frame.payload);
+    answering_.run_id = pong.run_id;
+    if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
     const bool is_timing = answered_ping_ < timed_ping_;
-    answered_ping_ = std::max(answered_ping_, std::min(in.u64(), next_ping_ - 1));
+    answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));
     if (is_timing && answered_ping_ >= timed_ping_) {
       traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
     }
@@ -227,6 +237,7 @@ bool PeerChannel::on_welcome(const Frame& frame) {
     return false;
   }
   state_ = State::connected;
+  answering_ = welcome->from;
   ++context_.counts.connections;
   failures_ = 0;
   is_loss_logged_ = false;
@@ -277,6 +288,7 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   arm();
 
   if (lane_ != Lane::urgent) return;
+  if (was_connected) context_.ports.loop.run_soon(*context_.run_checked);
   if (was_connected) log_line(LogLevel::warn, "lost TCP streaming connection with remote peer", why);
   if (ending != Ending::refused && !std::exchange(is_loss_logged_, true)) {
     log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why);

@@ -67,6 +67,8 @@ struct PeerQueue {
   std::uint64_t bytes = 0;
 };
 
+class PeerChannel;
+
 /// Shared by all parts of one link.
 struct PeerContext {
   PeerPorts ports;
@@ -83,6 +85,10 @@ struct PeerContext {
   /// Peers whose hellos were accepted since `peer_called` has run.
   std::set<MemberId> callers;
   port::Task* peer_called = nullptr;
+  /// The urgent channel to each peer.
+  std::map<MemberId, PeerChannel*> channels;
+  /// Runs soon after a channel has learned which run answers, or has lost it.
+  port::Task* run_checked = nullptr;
 };
 
 class PeerChannel final : private port::Connector, private port::ConnectionUser, private port::Task {
@@ -98,6 +104,11 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// The peer is alive: cuts the backoff short.
   void call_soon();
   bool is_connected() const { return state_ == State::connected; }
+  /// The run that answers at the peer's URL; null without a connection.
+  const PeerIdentity* answering() const { return is_connected() ? &answering_ : nullptr; }
+  /// Pings that run now. Returns a number for has_answered().
+  std::uint64_t probe();
+  bool has_answered(std::uint64_t probe) const { return answered_ping_ >= probe; }
   /// For metrics.
   PeerQueue waiting() const;
   /// The peer has read everything that was queued, so messages on another connection cannot overtake it.
@@ -164,12 +175,14 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::optional<FrameReader> reader_;
   bool is_writing_ = false;
   Instant heard_;
+  PeerIdentity answering_;
 
   std::deque<Queued> queue_;
   std::uint64_t queued_bytes_ = 0;
   std::uint64_t next_ping_ = 1;
   std::uint64_t settling_ping_ = 0;  ///< Its pong proves that the peer has read everything before it.
   std::uint64_t answered_ping_ = 0;
+  std::uint64_t probing_ping_ = 0;
   std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
   Instant pinged_at_;
   bool owes_ping_ = false;

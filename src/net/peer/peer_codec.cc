@@ -65,6 +65,14 @@ std::string encode(const Welcome& welcome) {
   return bytes;
 }
 
+std::string encode(const Ping& ping) {
+  std::string bytes;
+  Encoder out(bytes);
+  out.u64(ping.number);
+  out.u64(ping.run_id);
+  return bytes;
+}
+
 std::string encode(const Refusal& refusal) {
   std::string bytes;
   Encoder out(bytes);
@@ -108,6 +116,11 @@ std::optional<Welcome> decode_welcome(BytesView bytes) {
   Decoder in(bytes);
   if (in.bytes() != protocol) return std::nullopt;
   return whole(in, Welcome{decode_identity(in)});
+}
+
+Ping decode_ping(BytesView bytes) {
+  Decoder in(bytes);
+  return {in.u64(), in.at_end() ? 0 : in.u64()};
 }
 
 bool is_inquiry(BytesView bytes) {

@@ -26,6 +26,8 @@ struct PeerIdentity {
   ClusterId cluster;
   std::uint64_t data_id = 0;
   std::uint64_t incarnation = 0;
+  /// Not in a hello or a welcome, whose bytes are fixed: the first Ping behind them has it. 0 in versions before 0.4.
+  std::uint64_t run_id = 0;
   bool operator==(const PeerIdentity&) const = default;
 };
 
@@ -49,15 +51,21 @@ struct Welcome {
   bool operator==(const Welcome&) const = default;
 };
 
+/// A ping, or its pong. Versions before 0.4 send and read only the number.
+struct Ping {
+  std::uint64_t number = 0;
+  std::uint64_t run_id = 0;  ///< The sender's.
+};
+
 enum class RefusalReason : std::uint8_t {
   not_a_peer,  ///< The bytes are not this protocol, or another version of it.
   wrong_cluster,
-  wrong_member,     ///< The caller expected another member here.
-  unknown_member,   ///< Not in the member table: never added, or not yet known here.
-  removed_member,   ///< Its id can never come back.
-  other_data,       ///< Its data directory is not the one it joined with.
-  old_incarnation,  ///< A later run of the same member has connected before.
-  damaged,          ///< It was accepted, and then sent an invalid frame or message.
+  wrong_member,    ///< The caller expected another member here.
+  unknown_member,  ///< Not in the member table: never added, or not yet known here.
+  removed_member,  ///< Its id can never come back.
+  other_data,      ///< Its data directory is not the one it joined with.
+  other_run,       ///< Another run of the same member still answers.
+  damaged,         ///< It was accepted, and then sent an invalid frame or message.
 };
 inline constexpr std::uint64_t refusal_reasons = 8;
 
@@ -83,11 +91,14 @@ inline constexpr std::size_t roster_bytes_max = 1'048'576;
 
 std::string encode(const Hello& hello);
 std::string encode(const Welcome& welcome);
+std::string encode(const Ping& ping);
 std::string encode(const Refusal& refusal);
 /// Asks for a Roster. It does not identify the caller.
 std::string encode_inquiry();
 std::string encode(const Roster& roster);
 std::optional<Hello> decode_hello(BytesView bytes);
+/// A missing field is 0.
+Ping decode_ping(BytesView bytes);
 bool is_inquiry(BytesView bytes);
 /// Unprintable characters of URLs are replaced.
 std::optional<Roster> decode_roster(BytesView bytes);

@@ -125,6 +125,9 @@ void PeerLink::connect() {
     next.insert_or_assign(peer.id, std::move(channels));
   }
   peers_ = std::move(next);
+  context_.channels.clear();
+  for (const auto& [id, channels] : peers_) context_.channels[id] = &channels->urgent;
+  context_.ports.loop.run_soon(*context_.run_checked);
   std::erase_if(context_.counts.peers, [this](const auto& counted) { return !peers_.contains(counted.first); });
 }
 
@@ -135,6 +138,11 @@ std::vector<PeerQueue> PeerLink::queues() const {
     all.push_back(channels->bulk.waiting());
   }
   return all;
+}
+
+const PeerIdentity* PeerLink::answering(MemberId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? nullptr : found->second->urgent.answering();
 }
 
 bool PeerLink::is_connected(MemberId peer) const {

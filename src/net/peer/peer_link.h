@@ -34,6 +34,8 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
 
   /// Whether messages of every size reach `peer` now, as far as this member can know.
   bool is_connected(MemberId peer) const;
+  /// See PeerChannel::answering().
+  const PeerIdentity* answering(MemberId peer) const;
   const PeerIdentity& self() const { return context_.self; }
   const PeerCounts& counts() const { return context_.counts; }
   /// For metrics: what is queued for each peer and lane.

@@ -75,8 +75,8 @@ inline Peer peer(std::uint64_t member, std::uint64_t data_id = 0) {
   return {MemberId(member), {"http://127.0.0.1:" + std::to_string(port_of(member))}, data_id, false};
 }
 
-inline PeerIdentity identity(std::uint64_t member, std::uint64_t incarnation = 1) {
-  return {MemberId(member), ClusterId(9), 100 + member, incarnation};
+inline PeerIdentity identity(std::uint64_t member, std::uint64_t incarnation = 1, std::uint64_t run_id = 0) {
+  return {MemberId(member), ClusterId(9), 100 + member, incarnation, run_id};
 }
 
 inline Envelope heartbeat(std::uint64_t from, std::uint64_t to, std::uint64_t round) {
@@ -96,8 +96,8 @@ struct Pair {
     one.listen(port_of(1));
     begin_two();
   }
-  void begin_two(std::uint64_t incarnation = 1) {
-    two = std::make_unique<Member>(world, network, identity(2, incarnation), limits_);
+  void begin_two(std::uint64_t incarnation = 1, std::uint64_t run_id = 0) {
+    two = std::make_unique<Member>(world, network, identity(2, incarnation, run_id), limits_);
     two->listen(port_of(2));
     two->link.set_peers({peer(1, 101)});
   }

@@ -66,7 +66,7 @@ StorageStatus check_empty(const Configuration& member) {
     if (!names) return names.error();
     for (const std::string& name : names.value()) {
       if (name == "lost+found" || name == "lock") continue;
-      return StorageError{flag + (" \"" + directory) + "\" not empty; remove it, or choose another one"};
+      return StorageError{flag + (" \"" + directory) + "\" not empty; move it away, or choose another one"};
     }
   }
   return Done{};

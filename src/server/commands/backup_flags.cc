@@ -30,6 +30,8 @@ constexpr BackupFlag backup_flags[] = {
      "The member's data directory; a new one is NAME.metastore by default."},
     {"wal-dir", BackupFlag::of_server, of_restore | of_migrate | of_save | of_revert,
      "Directory of its log, if not within --data-dir."},
+    {"salvage", BackupFlag::boolean, of_save,
+     "Save the newest consistent state of damaged files, which are only read."},
     {"etcd-version", BackupFlag::text, of_revert, "3.5, 3.6 or 3.7; the default is the one that the member came from."},
     {"name", BackupFlag::of_server, of_restore | of_migrate, "Name of the new member."},
     {"initial-advertise-peer-urls", BackupFlag::of_server, of_restore | of_migrate, "Peer URLs of the new member."},
@@ -172,6 +174,7 @@ Result<BackupCommand, Exit> parse_backup_command(std::span<const std::string_vie
 
   command.source_wal_dir = texts["from-wal-dir"];
   command.etcd_version = texts["etcd-version"];
+  command.salvages = booleans["salvage"];
   command.is_dry_run = booleans["dry-run"];
   command.skips_hash_check = booleans["skip-hash-check"];
   if (texts.contains("write-out")) command.format = texts["write-out"];

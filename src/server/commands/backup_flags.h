@@ -21,6 +21,7 @@ struct BackupCommand {
   std::string format = "simple";
   std::string etcd_version;  ///< Empty: the one that the member came from.
   bool skips_hash_check = false;
+  bool salvages = false;
   bool is_dry_run = false;
   std::uint64_t bump = 0;
   Configuration member;  ///< The member whose data directory is made or read.

@@ -13,7 +13,10 @@
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
 #include "backup/snapshot_writer.h"
+#include "core/host/port/remedy.h"
 #include "storage/lmdb/engine_lmdb.h"
+#include "storage/log_salvage.h"
+#include "storage/outdated.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {
@@ -105,6 +108,107 @@ StorageStatus write_snapshot(const backup::StoppedMember& member, port::Files& f
   return file.value()->sync();
 }
 
+struct Target {
+  port::Files& files;
+  std::string name;
+};
+
+/// Returns where the saved state ends, as a line.
+StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& member, ProgressLines& progress) {
+  // The cluster may have acknowledged entries before this member learned of their commit.
+  if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
+  // As with etcdctl, the file gets its name when it is complete.
+  port::Files& files = target.files;
+  const std::string part = target.name + ".part";
+  StorageStatus status = files.exists(part) ? files.remove(part) : Done{};
+  if (status) status = write_snapshot(member, files, part, progress);
+  if (status) status = files.rename(part, target.name);
+  if (status) status = files.sync_directory("");
+  if (!status) {
+    const StorageStatus removed = files.exists(part) ? files.remove(part) : Done{};
+    return StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
+  }
+  const Image& image = member.image;
+  return "Revision " + std::to_string(image.applier->store().current_revision().value()) + ". The log ends at term " +
+         std::to_string(image.applied.term.value()) + ", index " + std::to_string(image.applied.index.value()) +
+         ". Of several members, take the one with the highest term, then the highest index.\n";
+}
+
+StorageResult<std::string> save_whole(const Configuration& configuration, const Target& target,
+                                      ProgressLines& progress) {
+  std::unique_ptr<PosixFiles> data;
+  auto member = read_for_snapshot(configuration, data, progress);
+  if (!member) return member.error();
+  return save_to(target, member.value(), progress);
+}
+
+/// Saves the state in the engine's file `base`, or none if that is empty, with the entries that continue it. The
+/// result is empty if there is no such state.
+StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data, const Configuration& configuration,
+                                        const Target& target, ProgressLines& progress) {
+  backup::StoppedMember member{.image = Image()};
+  if (!base.empty()) {
+    storage::EnginesLmdb engines(data, configuration.data_dir,
+                                 {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
+    auto engine = engines.open_to_read(base);
+    if (!engine) return engine.error();
+    member.engine = std::move(engine).value();
+    auto image = storage::load_image(*member.engine);
+    if (!image) return image.error();
+    if (image.value()) member.image = *std::move(image.value());
+  }
+  const bool is_apart = !configuration.wal_dir.empty();
+  const auto files = PosixFiles::open_existing(is_apart ? configuration.wal_dir : configuration.data_dir);
+  if (!files) return files.error();
+  auto log = storage::salvage_log(*files.value(), is_apart ? "" : storage::wal_directory, member.image.applied);
+  if (!log) return log.error();
+  member.tail = std::move(log.value().entries);
+  // A staged snapshot is complete only if the log has its mark (law 3).
+  if ((base == storage::staged_file && !log.value().has_mark) || (member.image.empty() && member.tail.empty()))
+    return std::string();
+
+  std::string report;
+  for (const std::string& sentence : log.value().damage) report += sentence + "\n";
+  report += "Entries from the checkpoint: " + std::to_string(member.image.applied.index.value()) +
+            ", from the log: " + std::to_string(member.tail.size()) + ".\n";
+  const auto saved = save_to(target, member, progress);
+  if (!saved) return saved.error();
+  report += saved.value();
+  if (const LogIndex end = member.image.applied.index; end < log.value().reached) {
+    report += "Entries " + std::to_string(end.next().value()) + " to " + std::to_string(log.value().reached.value()) +
+              " are lost, because the log has a hole.\n";
+  }
+  return report + "The state is whole up to that revision. Later writes may be lost, acknowledged ones too.\n";
+}
+
+/// Tries the newest base first. It takes no lock, because that would write to the directory.
+StorageResult<std::string> salvage(const Configuration& configuration, const Target& target, ProgressLines& progress) {
+  const auto opened = PosixFiles::open_existing(configuration.data_dir);
+  if (!opened) return opened.error();
+  PosixFiles& data = *opened.value();
+  if (PosixFiles::is_locked(data.full_path("lock"))) {
+    return StorageError{"another process is using " + configuration.data_dir +
+                        "; for a running member, use 'etcdctl snapshot save'"};
+  }
+  if (backup::is_swap_unfinished(data) || data.exists(storage::etcd_database)) {
+    return StorageError{configuration.data_dir + " has files of etcd; leave out --salvage"};
+  }
+  std::string notes = data.exists(storage::engine_file) ? "" : data.full_path(storage::engine_file) + " is missing.\n";
+  for (const std::string_view base : {storage::staged_file, storage::engine_file, std::string_view()}) {
+    if (!base.empty() && !data.exists(base)) continue;
+    const auto report = salvage_from(base, data, configuration, target, progress);
+    if (report && !report.value().empty()) return notes + report.value();
+    if (report) continue;
+    // Only damage is a reason to take an older state.
+    const std::size_t remedy = report.error().message.find(port::remedy_for_damage);
+    if (remedy == std::string::npos) return report.error();
+    notes += report.error().message.substr(0, remedy) + ".\n";
+  }
+  return StorageError{notes +
+                      "No consistent state is left: there is no whole checkpoint, and the log lacks its first entry. "
+                      "Keep the files, and use another member's data or a backup"};
+}
+
 }  // namespace
 
 StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLines& progress) {
@@ -115,6 +219,9 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   PosixFiles& files = *opened.value();
   if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
   if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
+  if (files.exists(storage::outdated_path)) {
+    return StorageError{"cannot revert " + data_dir + ": " + storage::outdated_error().message};
+  }
   StorageResult<std::string> version =
       command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;
   if (!version) return version;
@@ -142,28 +249,11 @@ StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines&
   if (name.empty()) return StorageError{"'" + command.source + "' is not the name of a file"};
   const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
   if (!directory) return directory.error();
-  port::Files& files = *directory.value();
-  std::unique_ptr<PosixFiles> data;
-  auto member = read_for_snapshot(command.member, data, progress);
-  if (!member) return member.error();
-  // The cluster may have acknowledged entries before this member learned of their commit.
-  if (const StorageStatus status = backup::apply_tail(member.value()); !status) return status.error();
-  const Image& image = member.value().image;
-
-  // As with etcdctl, the file gets its name when it is complete.
-  const std::string part = name + ".part";
-  StorageStatus status = files.exists(part) ? files.remove(part) : Done{};
-  if (status) status = write_snapshot(member.value(), files, part, progress);
-  if (status) status = files.rename(part, name);
-  if (status) status = files.sync_directory("");
-  if (!status) {
-    const StorageStatus removed = files.exists(part) ? files.remove(part) : Done{};
-    return StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
-  }
-  return "Revision " + std::to_string(image.applier->store().current_revision().value()) + ". The log ends at term " +
-         std::to_string(image.applied.term.value()) + ", index " + std::to_string(image.applied.index.value()) +
-         ". Of several members, take the one with the highest term, then the highest index.\nSnapshot saved at " +
-         command.source + "\n";
+  const Target target{*directory.value(), name};
+  const auto report =
+      command.salvages ? salvage(command.member, target, progress) : save_whole(command.member, target, progress);
+  if (!report) return report.error();
+  return report.value() + "Snapshot saved at " + command.source + "\n";
 }
 
 }  // namespace metastore::server

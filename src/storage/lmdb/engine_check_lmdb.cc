@@ -2,6 +2,7 @@
 
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,9 +11,11 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <deque>
+#include <new>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -39,12 +42,19 @@ constexpr std::size_t sentence_bytes_max = 2048;
 /// The child's output if the file can be trusted. Otherwise it writes the reason.
 constexpr std::string_view trusted = "trusted";
 
-[[noreturn]] void die_by_assertion(MDB_env*, const char* text) {
-  // Only the parent shows the child's output, as part of its error.
-  static_cast<void>(text);
-  std::signal(SIGABRT, SIG_DFL);
-  std::raise(SIGABRT);
+[[noreturn]] void die_by_assertion(MDB_env*, const char*) { std::abort(); }
+
+/// Writes the number of a signal that the reading has caused, as one byte. One from another process says nothing about
+/// the file.
+void report_crash(int number, siginfo_t* info, void*) {
+  const char byte = static_cast<char>(number);
+  if (info->si_code > 0 || info->si_pid == ::getpid()) ::_exit(::write(STDIN_FILENO, &byte, 1) == 1 ? 0 : 2);
   ::_exit(2);
+}
+
+std::string signal_name(int number) {
+  const char* const name = ::sigabbrev_np(number);
+  return name != nullptr ? "SIG" + std::string(name) : "signal " + std::to_string(number);
 }
 
 /// Writes the result of `check` into `out` and exits, without running any of the parent's code.
@@ -55,7 +65,11 @@ constexpr std::string_view trusted = "trusted";
   ::close_range(STDERR_FILENO + 1, ~0U, 0);
   constexpr rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
-  for (const int number : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) std::signal(number, SIG_DFL);
+  std::set_new_handler([] { ::_exit(2); });
+  struct sigaction on_crash{};
+  on_crash.sa_sigaction = report_crash;
+  on_crash.sa_flags = SA_SIGINFO;
+  for (const int number : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::sigaction(number, &on_crash, nullptr);
   const StorageStatus status = check(path);
   const std::string_view verdict =
       status ? trusted : std::string_view(status.error().message).substr(0, sentence_bytes_max);
@@ -254,9 +268,12 @@ StorageResult<Opened> open_for_check(const std::string& path, unsigned flags) {
 }  // namespace
 
 StorageStatus check(const std::string& path, CheckTime time) {
+  if (struct stat status{}; ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_size == 0)
+    return damaged(path, "it is empty");
   const std::size_t readers = time == CheckTime::at_boot ? readers_at_boot : readers_while_serving;
   const Stretches stretches = stretches_of(path);
-  const StorageResult<Opened> file = open_for_check(path, MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0));
+  const StorageResult<Opened> file =
+      open_for_check(path, MDB_RDONLY | MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0));
   if (!file) return file.error();
   Inspector inspector(file.value());
   if (const StorageStatus status = inspector.begin(); !status) return status;
@@ -301,10 +318,13 @@ StorageStatus check_in_child(const std::string& path) {
     if (errno != EINTR) return no_child("wait");
   }
   if (verdict == trusted) return Done{};
+  // Several threads may crash at once.
+  if (!verdict.empty() && verdict[0] > 0 && verdict[0] < ' ')
+    return damaged(path, "reading it ended in " + signal_name(verdict[0]));
   if (!verdict.empty()) return StorageError{verdict};
-  const char* const name = WIFSIGNALED(status) ? ::sigabbrev_np(WTERMSIG(status)) : nullptr;
-  return damaged(path,
-                 "reading it ended in " + (name != nullptr ? "SIG" + std::string(name) : std::string("a failure")));
+  return StorageError{"the check of " + path + " did not finish, because its process was killed" +
+                      (WIFSIGNALED(status) ? " by " + signal_name(WTERMSIG(status)) : "") +
+                      " or lacked memory. That says nothing about the file; check the memory limit, and start again"};
 }
 
 }  // namespace metastore::storage

@@ -29,9 +29,7 @@ namespace {
 
 constexpr std::string_view parent = "member";
 constexpr std::string_view directory = "member/db";
-constexpr std::string_view file_name = "member/db/data.mdb";
 constexpr std::string_view file_before = "member/db/next.tmp";
-constexpr std::string_view file_staged = "member/db/staged.mdb";
 /// The row of put_bump() is an empty file with this name and the revision. Releases up to 0.3 would refuse the row.
 /// They leave the file alone, also when they replace the checkpoint. A cluster's bump never changes.
 constexpr std::string_view bump_prefix = "bump-";
@@ -92,6 +90,16 @@ class EngineLmdb final : public port::Engine {
         path_(full_path(name)),
         options_(options),
         map_bytes_(map_bytes_for(size_of(path_))) {}
+
+  /// Opens an existing file after its check.
+  static StorageResult<std::unique_ptr<port::Engine>> checked(port::Files& files, std::string data_directory,
+                                                              std::string_view name, const EngineOptions& options) {
+    auto engine = std::make_unique<EngineLmdb>(files, std::move(data_directory), name, options);
+    StorageStatus status = options.checks_in_child ? check_in_child(engine->path_) : storage::check(engine->path_);
+    if (status) status = engine->load();
+    if (!status) return status.error();
+    return std::unique_ptr<port::Engine>(std::move(engine));
+  }
 
   /// Makes the tables of a new file durable, with a format row for empty tables.
   StorageStatus create() {
@@ -163,20 +171,15 @@ class EngineLmdb final : public port::Engine {
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
     if (const StorageStatus status = drop_staged(); !status) return status.error();
-    auto engine = std::make_unique<EngineLmdb>(files_, data_directory_, file_staged, options_);
+    auto engine = std::make_unique<EngineLmdb>(files_, data_directory_, staged_file, options_);
     if (const StorageStatus status = engine->create(); !status) return status.error();
     if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
   StorageResult<std::unique_ptr<port::Engine>> staged() override {
-    if (!files_.exists(file_staged)) return std::unique_ptr<port::Engine>();
-    const std::string path = full_path(file_staged);
-    const StorageStatus checked = options_.checks_in_child ? check_in_child(path) : metastore::storage::check(path);
-    if (!checked) return checked.error();
-    auto engine = std::make_unique<EngineLmdb>(files_, data_directory_, file_staged, options_);
-    if (const StorageStatus status = engine->load(); !status) return status.error();
-    return std::unique_ptr<port::Engine>(std::move(engine));
+    if (!files_.exists(staged_file)) return std::unique_ptr<port::Engine>();
+    return checked(files_, data_directory_, staged_file, options_);
   }
 
   StorageStatus check() override { return metastore::storage::check(path_, CheckTime::while_serving); }
@@ -185,15 +188,15 @@ class EngineLmdb final : public port::Engine {
     staged.reset();
     // A defragmentation begins again.
     copy_.reset();
-    if (const StorageStatus status = files_.rename(file_staged, file_name); !status) return status;
+    if (const StorageStatus status = files_.rename(staged_file, engine_file); !status) return status;
     if (const StorageStatus status = files_.sync_directory(directory); !status) return status;
     map_bytes_ = map_bytes_for(size_of(path_));
     return load();
   }
 
   StorageStatus drop_staged() override {
-    if (!files_.exists(file_staged)) return Done{};
-    return files_.remove(file_staged);
+    if (!files_.exists(staged_file)) return Done{};
+    return files_.remove(staged_file);
   }
 
   std::uint64_t file_bytes() override { return size_of(path_); }
@@ -296,7 +299,7 @@ class EngineLmdb final : public port::Engine {
     StorageStatus status = copy->status;
     // The new file is checked as at boot before it replaces the old one.
     if (status) status = copy->engine->check();
-    if (status) status = files_.rename(file_before, file_name);
+    if (status) status = files_.rename(file_before, engine_file);
     if (!status) {
       const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
       return status.error().message + (removed ? "" : "; " + removed.error().message);
@@ -316,9 +319,14 @@ class EngineLmdb final : public port::Engine {
   }
 
   StorageResult<Opened> open(unsigned flags = 0) const {
+    if (options_.is_read_only) flags |= MDB_RDONLY;
     StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path_, map_bytes_, flags);
     if (!environment) return environment.error();
     Opened opened{.environment = std::move(environment).value()};
+    if (options_.is_read_only) {
+      if (const int code = find_tables(opened); code != 0) return failed("open", path_, code);
+      return opened;
+    }
     // Creates missing tables: all tables of a new file, or tables that a newer build has added.
     Transaction transaction;
     int code = ::mdb_env_set_flags(opened.environment->get(), MDB_NOSYNC, options_.syncs ? 0 : 1);
@@ -409,10 +417,16 @@ StorageStatus read_table(const std::string& path, Table table, port::RowVisitor&
   return all ? rows.read(table, found, all.value(), visitor) : all.error();
 }
 
+StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open_to_read(std::string_view name) {
+  EngineOptions options = options_;
+  options.is_read_only = true;
+  return EngineLmdb::checked(files_, directory_, name, options);
+}
+
 StorageStatus EnginesLmdb::create() {
   EngineLmdb engine(files_, directory_, file_before, options_);
   if (const StorageStatus status = engine.create(); !status) return status;
-  if (const StorageStatus status = files_.rename(file_before, file_name); !status) return status;
+  if (const StorageStatus status = files_.rename(file_before, engine_file); !status) return status;
   return files_.sync_directory(directory);
 }
 
@@ -425,16 +439,10 @@ StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open() {
   if (files_.exists(file_before)) {
     if (const StorageStatus status = files_.remove(file_before); !status) return status.error();
   }
-  if (!files_.exists(file_name)) {
+  if (!files_.exists(engine_file)) {
     if (const StorageStatus status = create(); !status) return status.error();
   }
-  const std::string path = full_path(file_name);
-  if (const StorageStatus status = options_.checks_in_child ? check_in_child(path) : check(path); !status) {
-    return status.error();
-  }
-  auto engine = std::make_unique<EngineLmdb>(files_, directory_, file_name, options_);
-  if (const StorageStatus status = engine->load(); !status) return status.error();
-  return std::unique_ptr<port::Engine>(std::move(engine));
+  return EngineLmdb::checked(files_, directory_, engine_file, options_);
 }
 
 }  // namespace metastore::storage

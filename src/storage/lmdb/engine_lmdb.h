@@ -14,12 +14,16 @@
 
 namespace metastore::storage {
 
+inline constexpr std::string_view engine_file = "member/db/data.mdb";
+inline constexpr std::string_view staged_file = "member/db/staged.mdb";
+
 struct EngineOptions {
   /// The map begins a little larger than the file and grows up to this size (Limits::engine_file_bytes_max).
   std::uint64_t file_bytes_max = 0;
   /// Whether a forked child reads the file first. Only tests that do not damage the file may turn this off.
   bool checks_in_child = true;
   bool syncs = true;  ///< False: checkpoints are not durable (--unsafe-no-fsync).
+  bool is_read_only = false;
 };
 
 class EnginesLmdb final : public port::Engines {
@@ -29,10 +33,11 @@ class EnginesLmdb final : public port::Engines {
       : files_(files), directory_(std::move(directory)), options_(options) {}
 
   port::StorageResult<std::unique_ptr<port::Engine>> open() override;
+  /// Checks and opens the file `name` of the data directory, which may be on a read-only disk. Changes nothing.
+  port::StorageResult<std::unique_ptr<port::Engine>> open_to_read(std::string_view name);
 
  private:
   port::StorageStatus create();
-  std::string full_path(std::string_view path) const { return directory_ + "/" + std::string(path); }
 
   port::Files& files_;
   const std::string directory_;

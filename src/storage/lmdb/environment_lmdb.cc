@@ -2,8 +2,8 @@
 
 #include <cstring>
 
+#include "core/host/port/remedy.h"
 #include "storage/posix/remedy_posix.h"
-#include "storage/remedy.h"
 
 namespace metastore::storage {
 
@@ -11,7 +11,7 @@ using port::StorageError;
 using port::StorageResult;
 
 StorageError damaged(const std::string& path, std::string_view what) {
-  return StorageError{path + " is damaged: " + std::string(what) + remedy_for_damage};
+  return StorageError{path + " is damaged: " + std::string(what) + port::remedy_for_damage};
 }
 
 StorageError failed(std::string_view operation, const std::string& path, int code) {
@@ -45,9 +45,24 @@ StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string&
   return environment;
 }
 
+int Environment::find_pages(const Transaction& transaction) {
+  MDB_dbi names = 0;
+  Cursor cursor;
+  MDB_val name{};
+  MDB_val item{};
+  int code = ::mdb_dbi_open(transaction.get(), nullptr, 0, &names);
+  if (code == 0) code = cursor.open(transaction, names);
+  if (code == 0) code = cursor.last(name, item);
+  // LMDB fills a page from its end, and the few names of tables take less than the smallest page of any kernel.
+  constexpr std::uintptr_t smallest_page_bytes = 4'096;
+  page_boundary_ = (reinterpret_cast<std::uintptr_t>(name.mv_data) | (smallest_page_bytes - 1)) + 1;
+  return code == MDB_NOTFOUND ? 0 : code;
+}
+
 std::uint64_t Environment::offset_of(const MDB_val& key, const void* item) const {
   // A page begins with its own number.
-  const std::uintptr_t page = reinterpret_cast<std::uintptr_t>(key.mv_data) & ~(page_bytes_ - 1);
+  const auto place = reinterpret_cast<std::uintptr_t>(key.mv_data);
+  const std::uintptr_t page = place - ((place - page_boundary_) & (page_bytes_ - 1));
   std::uint64_t number = 0;
   std::memcpy(&number, reinterpret_cast<const void*>(page), sizeof number);
   return number * page_bytes_ + (reinterpret_cast<std::uintptr_t>(item) - page);
@@ -71,6 +86,7 @@ int find_tables(Opened& file) {
   Transaction transaction;
   int code = transaction.begin(*file.environment, MDB_RDONLY);
   if (code == 0) code = open_tables(transaction, 0, file.handles);
+  if (code == 0) code = file.environment->find_pages(transaction);
   // Handles outlive only a transaction that is committed.
   return code == 0 ? transaction.commit() : code;
 }

@@ -34,6 +34,8 @@ struct TableHandles {
   MDB_dbi of(Table table) const { return rows[static_cast<std::size_t>(table)]; }
 };
 
+class Transaction;
+
 class Environment {
  public:
   /// Creates the file if it does not exist, unless `flags` has MDB_RDONLY.
@@ -47,10 +49,14 @@ class Environment {
   const std::string& path() const { return path_; }
   std::uint64_t page_bytes() const { return page_bytes_; }
   /// Where an item lies in the file. It reads only the page of `key`, which a cursor has returned with it.
+  /// Requires: find_pages() since the map last grew.
   std::uint64_t offset_of(const MDB_val& key, const void* item) const;
   std::uint64_t page_of(const MDB_val& key, const void* item) const {
     return offset_of(key, item) >> std::countr_zero(page_bytes_);
   }
+  /// Finds where pages begin in the map. A file keeps the page size of the kernel that made it, but the map is aligned
+  /// only to the pages of the running one.
+  int find_pages(const Transaction& transaction);
   /// Requires: no transaction is open.
   int grow_map(std::uint64_t map_bytes) { return ::mdb_env_set_mapsize(environment_, map_bytes); }
 
@@ -60,6 +66,7 @@ class Environment {
   const std::string path_;
   MDB_env* const environment_;
   std::uint64_t page_bytes_ = 0;
+  std::uintptr_t page_boundary_ = 0;  ///< The address of one in the map.
 };
 
 /// Aborts the transaction unless it was committed.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/host/port/remedy.h"
 #include "core/mvcc/hash.h"
 
 namespace metastore::storage {
@@ -17,8 +18,10 @@ StorageResult<Summary> Rows::format() const {
   if (code == MDB_NOTFOUND) return damaged(path_, "it has no format row");
   if (code != 0) return failed("read", path_, code);
   Result<Summary, std::string> summary = decode_format(to_view(item));
-  if (!summary) return port::StorageError{path_ + " cannot be served: " + summary.error()};
-  return summary.value();
+  if (summary) return summary.value();
+  const bool is_damage = summary.error().ends_with("damaged");
+  return port::StorageError{path_ + " cannot be served: " + summary.error() +
+                            (is_damage ? port::remedy_for_damage : "")};
 }
 
 StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor, BytesView end) {

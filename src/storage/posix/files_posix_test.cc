@@ -134,21 +134,20 @@ TEST_CASE("an error names the operation, the path, the system's error and what t
   REQUIRE(files.ok());
   const std::string& root = directory.path();
   CHECK(files.value()->open("x", port::OpenMode::read).error().message ==
-        "cannot open " + root + "/x: No such file or directory; fix that, or choose another data directory");
+        "cannot open " + root + "/x: No such file or directory; fix that, or correct the path");
   REQUIRE(files.value()->open("x", port::OpenMode::create).ok());
   CHECK(files.value()->open("x", port::OpenMode::create).error().message ==
         "cannot create " + root + "/x: File exists; fix that and start again");
   CHECK(files.value()->list("x").error().message ==
-        "cannot open the directory " + root + "/x: Not a directory; fix that, or choose another data directory");
+        "cannot open the directory " + root + "/x: Not a directory; fix that, or correct the path");
   CHECK(files.value()->remove("y").error().message ==
-        "cannot remove " + root + "/y: No such file or directory; fix that, or choose another data directory");
+        "cannot remove " + root + "/y: No such file or directory; fix that, or correct the path");
   const BytesView part = "bytes";
   auto read_only = files.value()->open("x", port::OpenMode::read);
   CHECK(read_only.value()->write_at(5, {&part, 1}).error().message ==
         "cannot write at offset 5 of " + root + "/x: Bad file descriptor; fix that and start again");
   CHECK(PosixFiles::open_existing(root + "/none").error().message ==
-        "cannot open the directory " + root +
-            "/none: No such file or directory; fix that, or choose another data directory");
+        "cannot open the directory " + root + "/none: No such file or directory; fix that, or correct the path");
 }
 
 }  // namespace

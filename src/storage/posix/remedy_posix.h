@@ -14,7 +14,8 @@ inline const char* remedy_for(int error) {
       return "; make room on its disk and start again";
     case EIO:
       // LMDB also reports EIO if a full disk accepted only a part of a write.
-      return "; its disk is full or broken: make room or replace it, and start again";
+      return "; its disk is full or broken: make room and start again, or move all files to a good disk. If some "
+             "cannot be read, 'metastore snapshot save --salvage' saves the rest";
     case EROFS:
     case EACCES:
     case EPERM:
@@ -29,7 +30,7 @@ inline const char* remedy_for(int error) {
     case EISDIR:
     case ELOOP:
     case ENAMETOOLONG:
-      return "; fix that, or choose another data directory";
+      return "; fix that, or correct the path";
     default:
       return "; fix that and start again";
   }

@@ -8,7 +8,7 @@ namespace metastore {
 
 Calls::Calls(const Config& config, mvcc::Holds& holds)
     : waiting(config.request_timeout()),
-      reads(config.incarnation),
+      reads(config.id_base()),
       watches(config.limits, config.watch_progress_interval, config.seed, holds),
       large_answers(config.limits, holds) {}
 

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/kv/origin.h"
 #include "core/kv/response.h"
 
 namespace metastore {
@@ -26,6 +27,7 @@ Bytes without_keys(BytesView time_to_live) {
 }  // namespace
 
 void LeaderCalls::send(Instant now, Effects& effects) {
+  if (!state_.is_leader()) newest_of_.clear();
   const std::pair leader(state_.raft.leader(), state_.raft.term());
   const bool is_other = std::exchange(asked_, leader) != leader;
   std::erase_if(sent_, [&](auto& call) {
@@ -50,10 +52,11 @@ void LeaderCalls::send(Instant now, Effects& effects) {
     if (call.caller.kind == auth::Caller::Kind::token) caller.proven_at = auth::ageless;
     call.asked_at = now;
     const Bytes message = call.leaves_keys_out ? without_keys(call.message.view()) : call.message;
+    const Bytes called = kv::with_caller(message.view(), caller);
     state_.send(state_.raft.leader(), LeaderCall{.term = state_.raft.term(),
                                                  .id = ++last_call_,
                                                  .method = Bytes::copy_of(kv::name(call.method)),
-                                                 .message = kv::with_caller(message.view(), caller)});
+                                                 .message = kv::with_run_id(called.view(), state_.config.run_id)});
     sent_.emplace(last_call_, std::move(call));
   }
 }
@@ -100,7 +103,7 @@ std::optional<ClientRequest> LeaderCalls::accept(MemberId from, const LeaderCall
   // A member that asked the wrong leader asks again once it knows the right one.
   if (!method.has_value() || !state_.is_leader() || call.term != state_.raft.term()) return std::nullopt;
   // A copied or superseded call may have been answered already. Serving it now would renew the lease too late.
-  std::uint64_t& newest = newest_of_[from];
+  std::uint64_t& newest = newest_of_[kv::sender_of(from, call.message.view())];
   if (call.id <= newest) return std::nullopt;
   newest = call.id;
   const RequestId id((std::uint64_t{1} << 63) | ++last_peer_call_);

@@ -31,8 +31,7 @@ class LeaderCalls {
     METASTORE_FIELDS(key, method, message, caller, asked_at, leaves_keys_out);
   };
 
-  LeaderCalls(ReplicaState& state, Calls& calls)
-      : state_(state), calls_(calls), last_call_(state.config.incarnation << 32) {}
+  LeaderCalls(ReplicaState& state, Calls& calls) : state_(state), calls_(calls), last_call_(state.config.id_base()) {}
 
   /// As a follower: queues the call. It is sent at the end of the turn, or as soon as a leader is known.
   void ask(Call call) { unsent_.push_back(std::move(call)); }
@@ -70,7 +69,7 @@ class LeaderCalls {
   };
   std::map<RequestId, PeerCall> peer_calls_;  ///< Calls that were accepted and not answered yet.
   std::uint64_t last_peer_call_ = 0;
-  std::map<MemberId, std::uint64_t> newest_of_;  ///< The newest call id of each member. Ids rise across its restarts.
+  std::map<std::uint64_t, std::uint64_t> newest_of_;  ///< As the leader: the newest call id, by kv::sender_of().
   METASTORE_FIELDS(unsent_, sent_, last_call_, asked_, peer_calls_, last_peer_call_, newest_of_);
 };
 

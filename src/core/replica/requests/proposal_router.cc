@@ -97,7 +97,7 @@ void ProposalRouter::forward(Instant now, Proposal proposal) {
 }
 
 void ProposalRouter::send_forward(Instant now, const Proposals::HandedOn& handed_on) {
-  const kv::Origin origin{state_.config.member, state_.config.incarnation, handed_on.sequence};
+  const kv::Origin origin{state_.config.member, state_.config.incarnation, handed_on.sequence, state_.config.run_id};
   ProposalForward forward{.term = handed_on.term, .incarnation = origin.incarnation, .sequence = origin.sequence};
   forward.type = handed_on.proposal.type;
   forward.data = kv::with_origin(handed_on.proposal.command.view(), origin);
@@ -126,7 +126,7 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
   if (!state_.raft.accepts_proposals() || forward.term != state_.raft.term()) return;
   if (forwarded_in_ != state_.raft.term()) forwarded_.clear();
   forwarded_in_ = state_.raft.term();
-  auto& newest = forwarded_[from];
+  auto& newest = forwarded_[kv::sender_of(from, forward.data.view())];
   const std::pair number(forward.incarnation, forward.sequence);
   if (number <= newest) return;
   newest = number;
@@ -178,9 +178,8 @@ std::optional<Waiting::Key> ProposalRouter::take(const raft::Entry& entry) {
 std::optional<std::uint64_t> ProposalRouter::own_sequence(const raft::Entry& entry) const {
   if (!proposals_.has_handed_on()) return std::nullopt;
   const std::optional<kv::Origin> origin = kv::origin_of(entry.data.view());
-  if (!origin || origin->member != state_.config.member || origin->incarnation != state_.config.incarnation) {
-    return std::nullopt;
-  }
+  if (!origin || origin->member != state_.config.member) return std::nullopt;
+  if (origin->incarnation != state_.config.incarnation || origin->run_id != state_.config.run_id) return std::nullopt;
   return origin->sequence;
 }
 

@@ -24,7 +24,11 @@ class ProposalRouter {
  public:
   ProposalRouter(ReplicaState& state, Calls& calls, const Reconfiguration& changes,
                  const CheckpointSchedule& checkpoints)
-      : state_(state), calls_(calls), changes_(changes), checkpoints_(checkpoints) {}
+      : state_(state),
+        calls_(calls),
+        changes_(changes),
+        checkpoints_(checkpoints),
+        proposals_(state.config.counter_base()) {}
 
   /// Appends, forwards or holds a command or a membership change.
   void append(Instant now, Proposal proposal, Effects& effects);
@@ -85,8 +89,8 @@ class ProposalRouter {
   std::vector<Proposal> held_;      ///< Wait until they can be appended or forwarded.
   std::vector<Proposal> deferred_;  ///< Membership changes that the leader refused because an earlier one is under way.
   Instant deferred_until_;
-  /// As the leader of term `forwarded_in_`: the newest (incarnation, sequence) of each member's proposals.
-  std::map<MemberId, std::pair<std::uint64_t, std::uint64_t>> forwarded_;
+  /// As the leader of term `forwarded_in_`: the newest (incarnation, sequence) of proposals, by kv::sender_of().
+  std::map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> forwarded_;
   Term forwarded_in_;
   Instant proposed_at_;
   Instant repeats_at_ = Instant::never();

@@ -27,6 +27,9 @@ struct Proposal {
 
 class Proposals {
  public:
+  /// Sequence numbers follow `base`.
+  explicit Proposals(std::uint64_t base = 0) : last_sequence_(base) {}
+
   /// Requires: (term, index) rise from call to call; an index may fall only with a larger term.
   void add(LogIndex index, Term term, Proposal proposal);
   /// Adds a proposal that is forwarded to the leader of `term`. Returns its sequence number. Requires: terms never fall
@@ -67,7 +70,7 @@ class Proposals {
   };
   std::deque<Appended> appended_;
   std::deque<HandedOn> handed_on_;
-  std::uint64_t last_sequence_ = 0;
+  std::uint64_t last_sequence_;
   METASTORE_FIELDS(appended_, handed_on_, last_sequence_);
 };
 

@@ -31,8 +31,8 @@ struct Read {
 
 class Reads {
  public:
-  /// `incarnation` is part of every context, so that answers to a former run of this member are ignored (law 6).
-  explicit Reads(std::uint64_t incarnation) : last_context_(incarnation << 32) {}
+  /// Contexts follow `id_base`, so that answers to another run of this member are ignored (law 6).
+  explicit Reads(std::uint64_t id_base) : last_context_(id_base) {}
 
   void gather(Read read) { gathered_.push_back(std::move(read)); }
   bool has_gathered() const { return !gathered_.empty(); }

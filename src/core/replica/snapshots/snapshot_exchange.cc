@@ -12,7 +12,7 @@ namespace metastore {
 SnapshotExchange::SnapshotExchange(ReplicaState& state, CheckpointSchedule& checkpoints)
     : state_(state),
       checkpoints_(checkpoints),
-      sender_(state.config.member, state.config.incarnation, state.config.election_timeout, state.config.limits,
+      sender_(state.config.member, state.config.id_base(), state.config.election_timeout, state.config.limits,
               state.holds),
       receiver_(state.config.member, state.config.incarnation, state.config.limits, !state.config.is_redacted,
                 state.config.residence()) {}

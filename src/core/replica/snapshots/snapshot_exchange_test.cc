@@ -283,8 +283,8 @@ struct TwoLeaders {
   const Instant now = Instant::from_nanoseconds(0);
   kv::Applier applier;
   mvcc::Holds holds;
-  SnapshotSender first{sending, 1, Duration::seconds(1), limits, holds};
-  SnapshotSender second{MemberId(3), 1, Duration::seconds(1), limits, holds};
+  SnapshotSender first{sending, std::uint64_t{1} << 32, Duration::seconds(1), limits, holds};
+  SnapshotSender second{MemberId(3), std::uint64_t{1} << 32, Duration::seconds(1), limits, holds};
   SnapshotReceiver receiver{receiving, 1, limits};
   std::vector<std::uint64_t> offered;
 };

@@ -15,7 +15,7 @@ void SnapshotReceiver::on_offer(MemberId from, const raft::SnapshotOffer& offer)
       owes_reply_ = true;
       return;
     }
-    // Ignore offers that arrive late. A leader's image numbers rise, also across its restarts.
+    // Ignore offers that arrive late. A leader's image numbers rise within its term.
     const bool is_late = from == transfer_->from && offer.image < current.image;
     if (offer.term < current.term || (offer.term == current.term && is_late)) return;
   }

@@ -19,9 +19,9 @@ std::uint64_t checksum_of(std::uint64_t checksum_before, BytesView rows) {
   return checksum_before * 0x9e37'79b9'7f4a'7c15 + mvcc::hash_of(rows);
 }
 
-SnapshotSender::SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits,
+SnapshotSender::SnapshotSender(MemberId self, std::uint64_t id_base, Duration offer_interval, const Limits& limits,
                                mvcc::Holds& holds)
-    : self_(self), offer_interval_(offer_interval), limits_(limits), holds_(holds), last_image_(incarnation << 32) {}
+    : self_(self), offer_interval_(offer_interval), limits_(limits), holds_(holds), last_image_(id_base) {}
 
 Duration SnapshotSender::silence_max() const { return milliseconds(limits_.snapshot_silence_ms); }
 
@@ -52,7 +52,8 @@ bool SnapshotSender::on_reply(Instant now, MemberId peer, const raft::SnapshotRe
   if (!reply.wanted) return true;
   if (transfer.term != reply.term) return false;
   if (!std::exchange(transfer.is_wanted, true)) transfer.incarnation = reply.incarnation;
-  // The peer has restarted and lost its parts. The acknowledged ones are no longer in memory here.
+  // The peer has restarted and lost its parts. The acknowledged ones are no longer in memory here. A peer whose
+  // incarnation has not risen is ignored below, so its transfer ends in silence and another one begins.
   if (transfer.incarnation < reply.incarnation && transfer.acknowledged > 0) transfer.is_lost = true;
   if (transfer.incarnation > reply.incarnation || reply.parts > transfer.acknowledged + transfer.parts.size()) {
     return false;

@@ -27,7 +27,7 @@ std::uint64_t checksum_of(std::uint64_t checksum_before, BytesView rows);
 class SnapshotSender {
  public:
   /// `offer_interval`: an offer is repeated when no part was acknowledged for this long.
-  SnapshotSender(MemberId self, std::uint64_t incarnation, Duration offer_interval, const Limits& limits,
+  SnapshotSender(MemberId self, std::uint64_t id_base, Duration offer_interval, const Limits& limits,
                  mvcc::Holds& holds);
 
   /// Starts to send this image to `peer`, instead of any earlier one. Requires: `reader` has not read yet.

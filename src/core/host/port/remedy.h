@@ -1,0 +1,19 @@
+// What an operator can do about a member whose data is damaged or lost. All errors use these texts. They must be safe
+// to follow, for a lone member too: they never advise to delete data, or to start a member on an older copy.
+#ifndef METASTORE_CORE_HOST_PORT_REMEDY_H_
+#define METASTORE_CORE_HOST_PORT_REMEDY_H_
+
+namespace metastore::port {
+
+inline constexpr const char* replace_member =
+    "if the other members have a quorum, run 'etcdctl member remove' and 'member add' for this one, and start it on a "
+    "new, empty directory with --initial-cluster-state=existing";
+
+inline constexpr const char* remedy_for_damage =
+    "; nothing was changed. If other members have a quorum, remove this one from the cluster and add it again on a "
+    "new, empty directory. Otherwise keep these files, and restore a new cluster from another member's data, a backup, "
+    "or 'metastore snapshot save FILE --data-dir DIR --salvage'";
+
+}  // namespace metastore::port
+
+#endif  // METASTORE_CORE_HOST_PORT_REMEDY_H_
