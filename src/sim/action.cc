@@ -20,6 +20,9 @@ constexpr std::array<std::string_view, 5> member_changes = {"add_member", "add_l
 constexpr std::array<std::string_view, 8> lock_calls = {"lock",      "unlock",  "campaign", "proclaim",
                                                         "who_leads", "observe", "resign",   "cancel_call"};
 
+/// Names in the order of UseCopy::Kind.
+constexpr std::array<std::string_view, 4> copy_uses = {"copy_disk", "roll_back", "start_copy", "stop_copy"};
+
 std::string named(std::string_view name, std::uint64_t number) {
   return " " + std::string(name) + "=" + std::to_string(number);
 }
@@ -55,6 +58,9 @@ struct ActionPrinter {
            " fault=" + std::string(disk_faults[static_cast<std::size_t>(disk.fault)]) + named("after", disk.after);
   }
   std::string operator()(const SwapDisk& swap) const { return "swap_disk" + named("member", swap.member); }
+  std::string operator()(const UseCopy& use) const {
+    return std::string(copy_uses[static_cast<std::size_t>(use.kind)]) + named("member", use.member);
+  }
   std::string operator()(const StallDisk& stall) const {
     return "stall_disk" + named("member", stall.member) + " longer=" + duration_text(stall.longer) +
            flag("engine", stall.is_engine);
@@ -200,6 +206,9 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   if (verb == "stop") return Stop{words.take_count("member", 1)};
   if (verb == "break_disk") return parse_break(words);
   if (verb == "swap_disk") return SwapDisk{words.take_count("member", 1)};
+  if (const auto use = std::ranges::find(copy_uses, verb); use != copy_uses.end()) {
+    return UseCopy{words.take_count("member", 1), static_cast<UseCopy::Kind>(use - copy_uses.begin())};
+  }
   if (verb == "stall_disk") {
     return StallDisk{words.take_count("member", 1), words.take_duration("longer", Duration::seconds(1)),
                      words.take_flag("engine")};
@@ -258,7 +267,8 @@ bool is_fault(const Action& action) {
                           [](const Stop&) { return true; }, [](const BreakDisk&) { return true; },
                           [](const SwapDisk&) { return true; }, [](const StallDisk&) { return true; },
                           [](const Pause&) { return true; }, [](const JumpClock&) { return true; },
-                          [](const CutLinks&) { return true; }, [](const auto&) { return false; }},
+                          [](const UseCopy&) { return true; }, [](const CutLinks&) { return true; },
+                          [](const auto&) { return false; }},
                action.kind);
 }
 

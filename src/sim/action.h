@@ -83,6 +83,13 @@ struct SwapDisk {
   std::uint64_t member = 0;
 };
 
+/// An operator copies the data directory of a running member, and uses that copy later (faults/directory_copies.h).
+struct UseCopy {
+  enum class Kind : std::uint8_t { take, roll_back, start, stop };
+  std::uint64_t member = 0;
+  Kind kind = Kind::take;
+};
+
 /// The next job of the disk, for the log or for the engine, takes longer by this time.
 struct StallDisk {
   std::uint64_t member = 0;
@@ -211,7 +218,7 @@ struct CallLockService {
 using ActionKind =
     Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
             MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
-            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService>;
+            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService, UseCopy>;
 
 struct Action {
   Instant at;

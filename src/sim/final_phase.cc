@@ -94,6 +94,8 @@ void FinalPhase::break_rest() {
   if (machines_.size() == 1 || weights == std::array<std::uint32_t, rest_kinds>{} ||
       faults_.cluster_operator.may_change())
     return;
+  // Such a member may stop at any moment.
+  if (std::ranges::any_of(machines_, [](const auto& machine) { return machine->has_forgotten(); })) return;
   const std::vector<std::vector<MemberId>> known = configurations();
   // Before any member has started, all would seem dispensable.
   if (known.empty()) return;

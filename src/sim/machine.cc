@@ -8,6 +8,7 @@
 #include "core/base/encoder.h"
 #include "core/base/field_codec.h"
 #include "sim/timeline.h"
+#include "storage/outdated.h"
 
 namespace metastore::sim {
 namespace {
@@ -100,7 +101,11 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     if (!facts_.contains("starting a new member")) ++failed_first_boots_;
     worker_ = engine_worker_ = nullptr;
     const std::string& message = booted.error().message;
-    around_.judge.take(disk_checker_.on_refused(around_.world.now(), message, damaged_path, has_working_disk()));
+    if (has_forgotten() && message == storage::outdated_error().message) {
+      is_admitted_ = false;
+    } else {
+      around_.judge.take(disk_checker_.on_refused(around_.world.now(), message, damaged_path, has_working_disk()));
+    }
     if (around_.trace.is_wanted()) {
       around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + message);
     }
@@ -108,6 +113,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     return clear();
   }
   member_ = std::move(booted).value();
+  if (is_outdated_) around_.judge.fail({"copies", around_.world.now(), "a member starts again on an outdated copy"});
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
   if (around_.plan.tuning.trace_bytes > 0) start_recorder(boot_name);
   subject_.id = id_;
@@ -170,6 +176,12 @@ void Machine::swap_disk() {
     const std::string name = "empty disk " + std::to_string(number_) + " " + std::to_string(boots_);
     disk_ = std::make_unique<Disk>(Prng(around_.plan.seed, name), around_.plan.crash_weights);
   }
+}
+
+void Machine::roll_back(const FilesSim& copy) {
+  forgotten_ = replica().raft().last_index();
+  kill();
+  files().copy_from(copy);
 }
 
 void Machine::drain() {
@@ -266,6 +278,8 @@ void Machine::dismiss() {
 
 void Machine::member_failed(const port::StorageError& error) {
   run_.has_failed = true;
+  is_outdated_ = has_forgotten() && error.message == storage::outdated_error().message;
+  if (is_outdated_) return;
   around_.judge.take(disk_checker_.on_failure(around_.world.now(), error.message, has_working_disk()));
 }
 
@@ -290,6 +304,9 @@ void Machine::on_effects(const Effects& effects) {
   around_.hash.add(effects_record, number_, encoded_);
   const ReplicaStatus status = member_->replica().status();
   member_judge_.on_turn(status, effects);
+  const bool has_caught_up = std::min(status.commit_index, replica().raft().persisted_index()) >= forgotten_;
+  if (has_forgotten() && has_caught_up && !replica().raft().unfinished_write() && !effects.log_loss)
+    forgotten_ = LogIndex();
   if (!effects.image_steps.empty()) run_.has_image_step = true;
   if (std::any_of(effects.log_writes.begin(), effects.log_writes.end(), marks_snapshot))
     run_.has_begun_installing = true;
@@ -335,6 +352,7 @@ void Machine::count(Counts& counts) const {
 
   if (around_.plan.machines() == 1) return;
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  if (around_.plan.rollbacks > 0) counts.add("judged: copies, members that stopped as outdated", is_outdated_);
   const std::uint64_t older_boots = around_.plan.tuning.older_boots;
   counts.add("fault: members upgraded", older_boots > 0 && boots_ > older_boots && !is_newcomer_);
   counts.add("fault: messages between members lost", messages().lost);

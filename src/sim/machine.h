@@ -88,6 +88,10 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 
   /// Replaces the disk by an empty one, or the empty one by the original disk. Requires: is_down().
   void swap_disk();
+  /// Kills the process, and replaces its files by an older copy. Requires: !is_down().
+  void roll_back(const FilesSim& copy);
+  /// Whether its log lacks entries that it had before a rollback.
+  bool has_forgotten() const { return forgotten_ != LogIndex(); }
   bool is_on_own_disk() const { return own_disk_ == nullptr; }
   /// Delays the next job of the disk, for the log or for the engine, by `stall`. Requires: !is_down().
   void stall(Duration stall, bool is_engine) { (is_engine ? engine_worker_ : worker_)->stall_next(stall); }
@@ -132,12 +136,17 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::vector<std::vector<MemberId>> configurations() const;
   /// Whether it knows the data ids of all members. Requires: !is_down().
   bool knows_all_members() const;
+  server::MemberOptions options(const MemberSettings& settings) const;
   FilesSim& files() { return disk_->files; }
   bool has_working_disk() const { return files().powered() && !files().has_broken(); }
   const FilesSim& files() const { return disk_->files; }
   /// Runs the member's own checks, which walk over all its state. Requires: !is_down().
   void check_invariants() const { member_->replica().check_invariants(); }
   const MessageFaultCounts& messages() const { return message_faults_.counts(); }
+  bool holds_vote_for(MemberId candidate) const { return message_faults_.holds_vote_for(candidate); }
+  /// Requires, for both: !is_down().
+  const Replica& replica() const { return member_->replica(); }
+  const net::PeerLink& peer_link() const { return member_->peer_link(); }
   /// Adds its rows.
   void count(Counts& counts) const;
 
@@ -177,7 +186,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void on_effects(const Effects& effects) override;
   void log(const std::vector<LogLine>& lines) override;
 
-  server::MemberOptions options(const MemberSettings& settings) const;
   void clear();
   void start_recorder(const std::string& boot_name);
 
@@ -208,6 +216,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::vector<Peer> initial_peers_;
   bool is_newcomer_;  ///< Its member was not in the initial cluster.
   std::vector<MemberId> former_;
+  LogIndex forgotten_;        ///< The end of its log before a rollback; 0 once it has those entries again.
+  bool is_outdated_ = false;  ///< Its member has stopped for that.
   Run run_;
   Drained drained_{run_.is_drained};
   std::vector<std::vector<MemberId>> last_configurations_;

@@ -27,7 +27,7 @@ if part != 'threads'
     'action.cc', 'drawn_limits.cc', 'engine_sim.cc', 'final_phase.cc', 'judge.cc', 'machine.cc', 'plan.cc',
     'plan_text.cc', 'playing.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'timeline.cc', 'tuning.cc',
     'verdict.cc', 'words.cc', 'access/access_checker.cc', 'access/access_model.cc', 'access/auth_workload.cc',
-    'access/users.cc', 'backups/backup_call.cc',
+    'access/users.cc', 'speed_plan.cc', 'faults/clone.cc', 'faults/directory_copies.cc', 'backups/backup_call.cc',
     'backups/backup_client.cc', 'backups/restored_cluster.cc', 'clients/client.cc',
     'clients/client_transport.cc', 'clients/clients.cc', 'clients/http2_line.cc', 'clients/lease_client.cc',
     'clients/lock_caller.cc', 'clients/lock_client.cc', 'clients/recipe_steps.cc', 'clients/request_text.cc',

@@ -89,6 +89,7 @@ struct MessageFaultRates {
   std::uint32_t repeated_permille = 0;
   std::uint32_t late_permille = 0;  ///< Late by up to `late_max`, as are repeated messages.
   Duration late_max;
+  bool loses_reminders = false;  ///< As under a leader of version 0.3, which sends none.
 };
 
 /// Faults of messages between members, and of the network between them.
@@ -124,6 +125,8 @@ struct Plan {
   std::uint64_t backups = 0;                   ///< Snapshot calls, from which clusters are restored.
   std::uint64_t sender_losses = 0;             ///< Leaders that die while a member receives their snapshot.
   std::uint64_t depositions = 0;               ///< Deposed leaders that reach only members without their entries.
+  std::uint64_t rollbacks = 0;                 ///< Members that go back to an older copy of their directory.
+  std::uint64_t clones = 0;                    ///< Second processes on such a copy.
   Duration hold_max;                           ///< How long a lock client holds a lock or a leadership.
   bool writes_on = false;                      ///< After the faults, writes continue until no member lags behind.
   bool is_over_http2 = false;                  ///< Requests travel as HTTP/2 bytes over simulated sockets.

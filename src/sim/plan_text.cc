@@ -44,6 +44,9 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("backups", plan.backups);
   field("sender_losses", plan.sender_losses);
   field("depositions", plan.depositions);
+  field("rollbacks", plan.rollbacks);
+  field("clones", plan.clones);
+  field("loses_reminders", plan.peers.messages.loses_reminders);
   field("writes_on", plan.writes_on);
   field("http2", plan.is_over_http2);
   field("think_max", plan.think_max);

@@ -58,6 +58,10 @@ class ElectionChecker {
                                             const MoveContext& context);
   /// The member's run is over.
   void on_crash(MemberId member) { lives_.erase(member); }
+  /// No member can remember the votes that its disk has lost.
+  void on_rollback(MemberId member, Term since) {
+    std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == member && vote.first.second >= since; });
+  }
 
   std::uint64_t leaders() const { return leaders_.size(); }
   std::uint64_t votes() const { return votes_.size(); }

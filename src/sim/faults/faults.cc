@@ -13,7 +13,8 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
       elect_during_install(stage.plan, stage.world, machines, nemeses, cluster_operator, leader_transfer,
                            stage.actions),
       sender_loss(stage.plan, stage.world, machines, nemeses),
-      deposed_leader(stage.plan, stage.world, machines, partitions) {}
+      deposed_leader(stage.plan, stage.world, machines, partitions),
+      copies(stage, network, machines, nemeses) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
   if (machine.settle()) {
@@ -21,6 +22,7 @@ void Faults::see(Machine& machine, std::size_t index) {
   } else if (machine.take_image_step()) {
     nemeses[index]->on_image_step();
   }
+  copies.see(machine);
   if (machine.take_offer()) sender_loss.on_offer(index + 1);
   if (machine.take_installing()) elect_during_install.on_installing(index + 1);
   if (machine.take_leadership()) split_brain.on_leader(index + 1);
@@ -34,6 +36,7 @@ void Faults::retire() {
   elect_during_install.retire();
   sender_loss.retire();
   deposed_leader.retire();
+  copies.retire();
   for (const auto& nemesis : nemeses) nemesis->retire();
 }
 
@@ -46,6 +49,7 @@ void Faults::count(Counts& counts) const {
   elect_during_install.count(counts);
   sender_loss.count(counts);
   deposed_leader.count(counts);
+  copies.count(counts);
 }
 
 }  // namespace metastore::sim

@@ -8,6 +8,7 @@
 
 #include "sim/clients/client.h"
 #include "sim/faults/deposed_leader.h"
+#include "sim/faults/directory_copies.h"
 #include "sim/faults/disasters.h"
 #include "sim/faults/elect_during_install.h"
 #include "sim/faults/leader_transfer.h"
@@ -40,6 +41,7 @@ struct Faults {
   ElectDuringInstall elect_during_install;
   SenderLoss sender_loss;
   DeposedLeader deposed_leader;
+  DirectoryCopies copies;
 };
 
 }  // namespace metastore::sim

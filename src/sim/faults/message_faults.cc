@@ -1,5 +1,6 @@
 #include "sim/faults/message_faults.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::sim {
@@ -28,7 +29,8 @@ void MessageFaults::send(std::vector<Envelope> messages) {
   std::vector<Envelope> on_time;
   for (Envelope& message : messages) {
     ++counts_.sent;
-    if (prng_.chance(faults_.lost_permille, 1000)) {
+    const bool is_withheld = faults_.loses_reminders && holds_alternative<LogReminder>(message.message);
+    if (is_withheld || prng_.chance(faults_.lost_permille, 1000)) {
       ++counts_.lost;
       continue;
     }
@@ -57,6 +59,12 @@ void MessageFaults::hold(Envelope message) {
   const std::uint64_t number = next_late_++;
   Late& late = *late_.emplace(number, std::make_unique<Late>(*this, number, std::move(message))).first->second;
   late.ticket = world_.after(prng_.between(Duration(), faults_.late_max), late);
+}
+
+bool MessageFaults::holds_vote_for(MemberId candidate) const {
+  return std::ranges::any_of(late_, [&](const auto& late) {
+    return late.second->message.to == candidate && holds_alternative<raft::VoteReply>(late.second->message.message);
+  });
 }
 
 void MessageFaults::close() {

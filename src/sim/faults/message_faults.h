@@ -47,6 +47,7 @@ class MessageFaults final : public port::PeerExecutor {
   /// The peer is found at `url`, whatever the member table says.
   void redirect(MemberId peer, std::string url) { urls_[peer] = std::move(url); }
 
+  bool holds_vote_for(MemberId candidate) const;
   const MessageFaultCounts& counts() const { return counts_; }
 
  private:

@@ -203,7 +203,7 @@ void Nemesis::start(const Boot& boot) {
   undo(*damage);
   if (!machine_.is_down()) {
     ++counts.accepted;
-  } else if (machine_.files().powered() && !machine_.files().has_broken()) {
+  } else if (machine_.has_working_disk() && machine_.is_admitted()) {
     note("the damage is repaired");
     ++(damage->path.starts_with("member/wal/") ? counts.log_refused
        : is_of_engine(damage->path)            ? counts.engine_refused

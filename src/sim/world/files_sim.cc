@@ -267,6 +267,17 @@ std::vector<std::string> FilesSim::names_in(std::string_view directory) const {
   return names;
 }
 
+void FilesSim::copy_from(const FilesSim& other) {
+  inodes_.clear();
+  next_inode_ = other.next_inode_;
+  for (const auto& [id, inode] : other.inodes_) {
+    Inode& copy = *(inodes_[id] = std::make_unique<Inode>());
+    copy.is_directory = inode->is_directory;
+    copy.names = copy.durable_names = inode->names;
+    copy.image.set_contents(inode->image.seen());
+  }
+}
+
 std::vector<std::string> FilesSim::all_files() const {
   std::vector<std::string> files;
   std::vector<std::string> directories = {""};

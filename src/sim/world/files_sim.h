@@ -81,6 +81,8 @@ class FilesSim final : public port::Files {
   bool breaks_read(std::string_view reader) { return breaks(DiskFault::read_error, reader); }
   const DiskFaultCounts& fault_counts() const { return fault_counts_; }
 
+  /// Replaces all files by those that programs see in `other`, durably. Requires: no file is open.
+  void copy_from(const FilesSim& other);
   /// The paths of all files, sorted.
   std::vector<std::string> all_files() const;
   /// The current names in a directory, sorted; empty if it does not exist. Does not count as an operation.
