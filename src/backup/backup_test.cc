@@ -278,12 +278,13 @@ TEST_CASE("a key whose lease is missing is kept, with a note") {
   CHECK(database.notes.size() == 1);
 }
 
-TEST_CASE("alarms and the remaining times of leases survive a snapshot") {
+TEST_CASE("alarms and leases survive a snapshot, and leases get their whole time") {
   kv::Applier state;
   state.alarms().raise({kv::AlarmType::nospace, MemberId(3)});
   REQUIRE(state.lessor().restore(LeaseId(-4), 600, 70));
   MemoryDisk disk;
   REQUIRE(disk.restore(state).ok());
+  state.lessor().note({LeaseId(-4), 0}, Instant());
   CHECK(load_bytes(disk.snapshot(100)).value().state->hash() == state.hash());
 }
 

@@ -55,12 +55,12 @@ Buckets small_buckets(const Image& image) {
   return all;
 }
 
-/// etcd's leasepb.Lease.
-Bytes lease_message(std::uint64_t id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
+/// etcd's leasepb.Lease, without the remaining time. etcd would renew the lease only for that time, for ever, unless
+/// its gate LeaseCheckpoint is on. Source: Renew() in etcd's server/lease/lessor.go.
+Bytes lease_message(std::uint64_t id, std::int64_t ttl_seconds) {
   return kv::build_message([&](auto& out) {
     out.varint(1, id);
     out.varint(2, ttl_seconds);
-    out.varint(3, remaining_seconds);
   });
 }
 
@@ -89,9 +89,9 @@ StorageStatus write_database(const Image& image, port::RecordSource* values, con
   BoltWriter writer;
   Buckets all = small_buckets(image);
   for (const auto& [name, rows] : more) all[name].insert(rows.begin(), rows.end());
-  image.applier->lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
+  image.applier->lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t) {
     const std::uint64_t number = kv::to_varint(id);
-    all[buckets::lease].emplace(NumberKey(number).view(), lease_message(number, ttl_seconds, remaining_seconds).view());
+    all[buckets::lease].emplace(NumberKey(number).view(), lease_message(number, ttl_seconds).view());
   });
   all.try_emplace(buckets::lease);
   // The first pages are known only at the end.
@@ -131,9 +131,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
     storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       // There may be many leases, and they take less memory as pages than in an image.
       if (table == Table::leases) {
-        Decoder in(value);
-        const std::int64_t ttl_seconds = in.i64();
-        writer_.add(key, lease_message(*decode_number(key), ttl_seconds, in.at_end() ? 0 : in.i64()).view());
+        writer_.add(key, lease_message(*decode_number(key), Decoder(value).i64()).view());
       } else if (const Status<std::string> status = image.take(table, key, value); !status) {
         return StorageError{status.error()};
       }

@@ -16,7 +16,7 @@ void check(BytesView bytes, std::uint64_t bump) {
     PROPERTY(database.error().message.find('\n') == std::string::npos);
     return;
   }
-  const kv::Applier& state = *database.value().state;
+  kv::Applier& state = *database.value().state;
   MemoryDisk disk;
   if (const port::StorageStatus status = disk.restore(state); !status) {
     PROPERTY(status.error().message.starts_with("a user or role has a name"));
@@ -27,6 +27,8 @@ void check(BytesView bytes, std::uint64_t bump) {
   const kv::Applier& recovered = *recovery.value().recovered.image->applier;
   recovered.store().check_invariants();
   PROPERTY(recovered.hash() == state.hash());
+  // A snapshot has no remaining times.
+  for (const LeaseId id : state.lessor().list()) state.lessor().note({id, 0}, Instant());
   const port::StorageResult<Database> again = load_bytes(disk.snapshot(1'000));
   PROPERTY(again.ok() && again.value().state->hash() == state.hash());
 }

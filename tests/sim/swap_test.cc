@@ -301,6 +301,17 @@ TEST_CASE("the incarnation rises through a revert and a second conversion") {
   CHECK(disk.start().value().identity == storage::Identity{77, incarnation + 1});
 }
 
+TEST_CASE("a revert gives a lease its whole time") {
+  Etcd etcd;
+  etcd.add_applied(kv::encode_command(proposal, kv::Method::lease_grant, kv::with_lease("", LeaseId(5), 60).view()));
+  etcd.add(kv::encode_lease_checkpoint(proposal, {{LeaseId(5), 7}}));
+  etcd.commit();
+  Disk disk(etcd);
+  REQUIRE(disk.start().ok());
+  REQUIRE(disk.revert().ok());
+  CHECK(disk.start().value().recovered.image->applier->hash() == etcd.image.applier->hash());
+}
+
 TEST_CASE("the members are those of etcd's log, without the changes that etcd skips") {
   Etcd etcd;
   etcd.image.members.restore(member_of(8));

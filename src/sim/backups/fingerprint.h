@@ -23,6 +23,15 @@ struct Fingerprint {
   /// Without the member table, which a restore replaces.
   explicit Fingerprint(const Replica& replica)
       : Fingerprint(replica.store(), replica.hash() - replica.members().hash()) {}
+  /// What a backup of the replica must hold: each lease has its whole time.
+  static Fingerprint of_backup(const Replica& replica) {
+    const lease::Lessor& noted = replica.applier().lessor();
+    lease::Lessor whole;
+    noted.all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t) { ASSERT(whole.restore(id, ttl_seconds, 0)); });
+    Fingerprint expected(replica);
+    expected.state += whole.hash() - noted.hash();
+    return expected;
+  }
   bool operator==(const Fingerprint&) const = default;
 
   std::uint64_t state;  ///< Revisions, current keys, leases, alarms, users and roles.

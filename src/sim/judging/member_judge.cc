@@ -120,7 +120,7 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   announce_compactions(effects);
   for (const LogLine& line : effects.log_lines) {
     if (line.message == "sending database snapshot to client")
-      judge_.backed_up().emplace(status.applied_index, replica);
+      judge_.backed_up().emplace(status.applied_index, Fingerprint::of_backup(replica));
   }
   judge_twin(twin_.on_effects(effects, replica, wall_now()));
   if (const std::optional<Finding>& finding = twin_.finding())
