@@ -14,6 +14,7 @@
 #include "server/logging/log_lines.h"
 #include "server/metrics/debug_variables.h"
 #include "storage/outdated.h"
+#include "storage/packed_size.h"
 
 namespace metastore::server {
 namespace {
@@ -59,10 +60,9 @@ raft::LogWrite first_write(const MemberOptions::NewCluster& cluster) {
 port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Image>& image, std::uint64_t bytes_min,
                                         port::Logger& log) {
   if (bytes_min == 0) return Done{};
-  const auto free_bytes = engine.unused_bytes();
-  if (!free_bytes) return free_bytes.error();
-  // The file may have compacted records, whose erases waited for the flight recorder. Recovery has freed them.
-  const std::uint64_t unused = free_bytes.value() + (image ? image->applier->store().freed_bytes() : 0);
+  const auto reclaimable = image ? storage::reclaimable_bytes(engine, image->applier->store()) : engine.unused_bytes();
+  if (!reclaimable) return reclaimable.error();
+  const std::uint64_t unused = reclaimable.value();
   const bool is_due = unused >= bytes_min;
   log.log({{LogLevel::info,
             is_due ? "starting defragment" : "Skipping defragmentation",
@@ -215,6 +215,11 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   config.has_engine = ports_.storage.has_value();
   // The checkpointer executes erases in later slices.
   config.erases_wait = config.has_engine;
+  if (const auto& image = recovery.recovered.image) {
+    const auto reclaimable = storage::reclaimable_bytes(*recovery.engine, image->applier->store());
+    if (!reclaimable) return BootError{reclaimable.error().message};
+    config.unused_file_bytes = reclaimable.value();
+  }
   config.data_id = recovery.identity.data_id;
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
   config.seed = drawn[0];

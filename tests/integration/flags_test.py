@@ -138,6 +138,28 @@ class Machine(Members):
         self.until(shrinks)
         self.assertEqual(1_000_003, len(etcdctl(member.endpoint, "get", "k")[1]))
 
+    def test_status_shows_after_a_restart_what_defragment_gives_back_and_the_quota_ignores_it(self):
+        member = self.member().start()
+        file = pathlib.Path(member.data_directory, "member/db/data.mdb")
+
+        def unused():
+            status = json.loads(etcdctl(member.endpoint, "endpoint", "status", "-w", "json")[1])[0]["Status"]
+            return status["dbSize"] - status["dbSizeInUse"]
+        for _ in range(5):
+            etcdctl(member.endpoint, "put", "k", stdin="v" * 1_000_000)
+        self.until(lambda: file.stat().st_size > 5_000_000)
+        etcdctl(member.endpoint, "compact", "--physical", "6")
+        # A snapshot begins with a checkpoint.
+        etcdctl(member.endpoint, "snapshot", "save", f"{member.directory}/db")
+        member.terminate()
+        member.arguments.append("--quota-backend-bytes=2000000")
+        self.assertEqual(0, etcdctl(member.start().endpoint, "put", "other", "v")[0])
+        promised, before = unused(), file.stat().st_size
+        etcdctl(member.endpoint, "defrag")
+        self.assertGreater(promised, 3_500_000)
+        self.assertAlmostEqual(before - file.stat().st_size, promised, delta=400_000)
+        self.assertEqual(0, unused())
+
 
 class CorruptionChecks(Members):
     def test_members_compare_their_states_at_the_start_and_after_a_compaction(self):

@@ -67,6 +67,7 @@ struct Config {
   Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.
   std::int64_t quota_bytes = default_quota_bytes;  ///< Limits the size of the encoded state. Negative: no limit.
   bool heals_quota = false;                        ///< NOSPACE is cleared once enough is free (see SpaceAlarm).
+  std::uint64_t unused_file_bytes = 0;             ///< What Defragment would give back at the start; for dbSize.
   Retention retention;                             ///< How much history automatic compaction keeps.
   /// Refuse a membership change that leaves too few started or connected voters (etcd: Cluster).
   bool strict_reconfig_check = true;
@@ -99,7 +100,8 @@ struct Config {
                    election_timeout, pre_vote, has_engine, erases_wait, is_redacted, advances_first_election,
                    compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
                    prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
-                   quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits);
+                   quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits,
+                   unused_file_bytes);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -303,7 +303,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   state_.applied_index = image.applied.index;
   parts_.peers.on_replaced();
   parts_.checkpoints.on_replaced();
-  parts_.space.on_size();
+  parts_.space.on_file(0);
   parts_.compactions.on_replaced();
   calls_.watches.on_replaced(state_.store());
   effects.log_lines.push_back({LogLevel::info,

@@ -238,6 +238,7 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   const StorageResult<std::string> suffix =
       backup::revert(files, std::move(member).value(), version.value(), &progress);
   if (!suffix) return StorageError{"cannot revert " + data_dir + ": " + suffix.error().message};
+  files.adopt_locks();
   return summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
          ".\nMetaStore's files are kept as " + kept_files(files, suffix.value()) +
          ". Delete them once etcd serves, and never put them back.\n";

@@ -24,7 +24,7 @@ class SpaceAlarm {
         calls_(calls),
         proposals_(proposals),
         quota_(state.config.quota_bytes, state.config.heals_quota) {
-    on_size();
+    on_file(state.config.unused_file_bytes);
   }
 
   const Quota& quota() const { return quota_; }
