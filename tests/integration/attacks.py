@@ -59,7 +59,8 @@ class Attack:
 def attacked(server, attack, name, rounds, healthy):
     """Runs `attack.name`. Returns the growth of the server's memory in bytes, and which share of its normal rate a
     client keeps. `healthy` makes PUTS puts as that client and returns their duration. A machine's speed varies over
-    time. So with SECONDS the client runs in turns alone and during the attack, and the medians are compared."""
+    time. So with SECONDS the client runs in turns alone and during the attack, and the medians are compared.
+    Without SECONDS the share is None."""
     before = server.resident()
     with open(f"/proc/{server.process.pid}/clear_refs", "w") as peak:
         peak.write("5")
@@ -91,7 +92,7 @@ def attacked(server, attack, name, rounds, healthy):
             attacker.join()
             attack.close()
     growth = server.resident("VmHWM") - before
-    share = statistics.median(alone) / statistics.median(beside) if alone else 1
+    share = statistics.median(alone) / statistics.median(beside) if alone else None
     rates = f", {PUTS / statistics.median(alone):.0f} puts/s alone, {share:.2f} of it beside" if alone else ""
     print(f"{name}: {growth >> 20} MiB, {done[0]} rounds{rates}", flush=True)
     return growth, share

@@ -245,7 +245,8 @@ class Hostile(unittest.TestCase):
         growth, kept = attacked(self.server, Attack(self.server.client_port), name, rounds, self.healthy)
         self.assertIsNone(self.server.process.poll())
         self.assertLessEqual(growth, GROWTH_MAX)
-        self.assertGreaterEqual(kept, share)
+        if attacks.SECONDS:
+            self.assertGreaterEqual(kept, share)
 
     def test_random_bytes(self):
         self.under("random_bytes", 3)

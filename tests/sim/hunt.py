@@ -62,7 +62,6 @@ def swarm(simulator: Path, words: list[str], hashes: Path | None) -> tuple[list[
                 print(line, end="", flush=True)
     if hashes:
         hashes.write_text("".join(line for line in lines if line.startswith("seed=")))
-    # The swarm also fails for a row of its table that stayed at zero. Here that is no failure.
     total = re.search(r"^(?:PASS|FAIL) seeds=([1-9]\d*) range=(\S+)", "".join(lines), re.MULTILINE)
     if not total and not failures and process.returncode != 0:
         sys.exit(f"no seed has ended; the simulator's exit status is {process.returncode}")

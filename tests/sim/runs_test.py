@@ -110,13 +110,14 @@ class Runs(unittest.TestCase):
 
 
 class ManySeeds(unittest.TestCase):
-    def test_a_swarm_counts_what_it_tried_and_fails_if_something_never_happened(self):
+    def test_the_fixed_range_reaches_every_row_and_other_ranges_need_not(self):
         result = run("swarm", "--seeds", "1..300")
         self.assertEqual(result.returncode, 0, result.stdout)
+        self.assertNotIn("<- never", result.stdout)
         self.assertIn("judged: O4 replies", result.stdout)
         self.assertIn("fault: downgrades  <- absent", result.stdout)
         few = run("swarm", "--seeds", "1..2")
-        self.assertEqual(few.returncode, 1)
+        self.assertEqual(few.returncode, 0)
         self.assertIn("<- never", few.stdout)
 
 

@@ -251,26 +251,24 @@ TEST_CASE("a stream without credit gets and buffers nothing, and continues later
   driver.hub.open(stream);
   driver.watch({.key = "a"});
   driver.flush();
+  std::int64_t next = 2;
+  const auto flush = [&] {
+    for (const auto& response : driver.flush()) {
+      for (const auto& event : response.events()) CHECK(event.kv().mod_revision() == next++);
+    }
+  };
   for (int i = 0; i < 50; ++i) {
     driver.put("a", std::string(60, 'v'));
-    driver.flush();
+    flush();
   }
   CHECK(driver.sent_bytes[stream] < 300);
 
   SUBCASE("once it drains") {
-    std::vector<std::int64_t> revisions;
-    for (std::int64_t next = 2; next < 52;) {
+    for (int i = 0; i < 50; ++i) {
       driver.hub.drained(stream, 200);
-      for (const auto& response : driver.flush()) {
-        for (const auto& event : response.events()) revisions.push_back(event.kv().mod_revision());
-      }
-      next = revisions.empty() ? next : revisions.back() + 1;
+      flush();
     }
-    // The first event was sent before this loop began.
-    for (std::size_t i = 0; i < revisions.size(); ++i) {
-      CHECK(revisions[i] == static_cast<std::int64_t>(i) + 52 - static_cast<std::int64_t>(revisions.size()));
-    }
-    CHECK(revisions.back() == 51);
+    CHECK(next == 52);
   }
   SUBCASE("unless what it misses is compacted") {
     driver.compact(40);

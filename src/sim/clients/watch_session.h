@@ -34,9 +34,10 @@ class WatchedRecords {
 
 struct WatchEvent {
   bool is_delete = false;
-  const KeyValue* kv = nullptr;        ///< A delete has only key and mod_revision.
-  const KeyValue* previous = nullptr;  ///< May be null.
-  std::uint64_t response = 0;          ///< The response's number on its stream. Its fragments share it.
+  const KeyValue* kv = nullptr;                ///< A delete has only key and mod_revision.
+  const KeyValue* previous = nullptr;          ///< May be null.
+  std::uint64_t response = 0;                  ///< The response's number on its stream. Its fragments share it.
+  std::int64_t newest_compaction = INT64_MAX;  ///< When it arrived. A later one cannot have taken its previous value.
 };
 
 /// The member claimed, after `events_before` events, that it had sent everything up to `revision`.

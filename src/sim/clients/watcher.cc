@@ -202,6 +202,7 @@ void Watcher::act() {
     }
     is_slow = false;
     if (!has_concluded()) decide(AskProgress{id_});
+    judge_silence();
   } else if (prng_.chance(1, 40)) {
     return decide(CloseStream{id_});
   } else if (prng_.chance(1, 20)) {
@@ -215,6 +216,17 @@ void Watcher::act() {
     if (prng_.chance(1, 2) && watches_asked_ < watches_a_stream_max) decide(draw_watch());
   }
   decide(ReadStream{id_, !is_slow});
+}
+
+void Watcher::judge_silence() {
+  const auto wants_progress = [](const Watch& watch) { return watch.session->wants_progress; };
+  if (!has_concluded() || std::ranges::none_of(watches_, wants_progress)) return;
+  // An interval with events has no notification. The third one covers jitter and slow clocks.
+  const Plan& plan = stage_.plan;
+  const Duration bound = plan.watch_progress_interval * 3 +
+                         (plan.disk.work_max + plan.disk.stall + plan.network.delay_max) * 4 + concluded_pause;
+  if (stage_.world.now() <= std::max(heard_at_, stage_.final_since) + bound) return;
+  stage_.judge.fail({"O5", stage_.world.now(), name_ + ": no progress notification for three intervals"});
 }
 
 void Watcher::close() {
@@ -261,6 +273,7 @@ void Watcher::take_news() {
 
 void Watcher::on_message(WatchMessage message) {
   ++responses_;
+  heard_at_ = stage_.world.now();
   // Only the response that ends a watch for a compaction has no revision.
   if (message.revision != 0 && message.revision < revision_) {
     return stage_.judge.fail({"O5", stage_.world.now(), name_ + ": the revision in the headers of a stream falls"});
@@ -322,6 +335,7 @@ void Watcher::on_message(WatchMessage message) {
   if (message.is_fragment) ++session.fragments;
   for (WatchEvent& event : message.events) {
     event.response = whole.response;
+    event.newest_compaction = stage_.history.newest_compaction();
     session.events.push_back(event);
   }
 }

@@ -71,6 +71,8 @@ class Watcher final : private port::Task {
   /// Requests a watch that must be refused, or cancels one that does not exist.
   void make_mistake();
   void act();
+  /// Once the faults have ended, a watch that has caught up must get the progress that it asked for.
+  void judge_silence();
   void close();
   bool has_stream() const { return call_ != nullptr && !call_->is_over(); }
   void take_news();
@@ -95,6 +97,7 @@ class Watcher final : private port::Task {
   std::optional<std::int64_t> resume_at_;
   LockClient* lock_client_ = nullptr;  ///< The lock client to notify, if this watcher belongs to one.
   std::optional<Fragments> fragments_;
+  Instant heard_at_;  ///< Of the last response.
   std::uint64_t responses_ = 0;
   std::int64_t revision_ = 0;        ///< The largest revision in the headers of this stream.
   std::uint64_t watches_asked_ = 0;  ///< On this stream.

@@ -146,7 +146,8 @@ class WatchCheck {
     }
     if (event.previous != nullptr) return *event.previous == *before ? "" : what + ": the previous value is wrong";
     // The previous value may have been compacted.
-    return newest_compaction_ >= event.kv->mod_revision ? "" : what + ": the previous value is missing";
+    const std::int64_t compacted = std::min(newest_compaction_, event.newest_compaction);
+    return compacted >= event.kv->mod_revision ? "" : what + ": the previous value is missing";
   }
 
   const WatchSession& session_;

@@ -131,6 +131,11 @@ TEST_CASE("every wrong progress, previous value and compaction is reported") {
   };
   CHECK(verdict_of(without_one) == "the previous value is missing");
   CHECK(verdict_of(without_one, 5) == "");
+  const auto before_the_compaction = [&](WatchSession& session) {
+    without_one(session);
+    session.events[2].newest_compaction = 3;
+  };
+  CHECK(verdict_of(before_the_compaction, 5) == "the previous value is missing");
   const auto compacted = [](WatchSession& session) {
     session.events.resize(1);
     session.progress.clear();

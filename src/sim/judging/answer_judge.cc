@@ -40,13 +40,21 @@ void AnswerJudge::on_turn(const Effects& effects) {
   }
   fetches_ += effects.fetches.size();
   for (const RequestId id : unfinished_) {
-    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && fetches_ == 0 &&
+    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && !awaits_fetch(id) &&
         effects.wake_at >= subject_.loop->now() + quiet_period) {
       fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
   has_installed_ = false;
   freed_bytes_ = subject_.replica().store().freed_bytes();
+}
+
+bool AnswerJudge::awaits_fetch(RequestId id) const {
+  using enum mvcc::Holder::Kind;
+  const auto waits_as = [&](mvcc::Holder::Kind kind) {
+    return subject_.replica().holds().is_waiting({kind, id.value()});
+  };
+  return fetches_ > 0 && (waits_as(answer) || waits_as(small_answer) || waits_as(outbox));
 }
 
 void AnswerJudge::on_chunk(const Chunk& chunk) {

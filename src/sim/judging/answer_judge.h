@@ -32,6 +32,8 @@ class AnswerJudge {
     std::uint64_t freed_before = 0;  ///< By the store, when the stream was opened.
   };
 
+  /// Whether this call itself lacks a value, and the disk is at work.
+  bool awaits_fetch(RequestId id) const;
   void on_chunk(const Chunk& chunk);
   void on_end(RequestId id, std::optional<ErrorCode> error);
   void fail(RequestId id, const std::string& what);

@@ -222,15 +222,13 @@ class Swarm {
     if (options_.are_hashes_wanted) std::fputs(table_.hashes().c_str(), stdout);
     const bool is_one = seeds_.first == seeds_.last;
     if (!is_one) std::fputs(table_.rows().c_str(), stdout);
-    // A fault that never happens was not tested. This does not apply to a single seed or to a random start.
-    const std::uint64_t never = is_one || is_fresh() ? 0 : table_.zeros();
-    const bool has_passed = ended_ > 0 && failed_ + never == 0;
+    const bool has_passed = ended_ > 0 && failed_ == 0;
     if (is_one) return has_passed ? 0 : 1;
     std::printf("%s seeds=%llu range=%llu..%llu failed=%llu never=%llu %s wall_seconds=%s\n",
                 has_passed ? "PASS" : "FAIL", static_cast<unsigned long long>(ended_),
                 static_cast<unsigned long long>(seeds_.first),
                 static_cast<unsigned long long>(std::min(next_seed_.peek() - 1, seeds_.last)),
-                static_cast<unsigned long long>(failed_), static_cast<unsigned long long>(never),
+                static_cast<unsigned long long>(failed_), static_cast<unsigned long long>(table_.zeros()),
                 table_.totals().c_str(), milliseconds_as_seconds(milliseconds_since(began_)).c_str());
     return has_passed ? 0 : 1;
   }
