@@ -18,34 +18,34 @@ if have_grpc and etcd.found()
   grpc_client = executable('grpc_client', 'grpc_client.cc', dependencies: [stub_dep, cold_dep], build_by_default: false)
   sessions = files('sessions/kv.txt', 'sessions/txn.txt', 'sessions/compact.txt', 'sessions/cluster.txt',
     'sessions/lease.txt', 'sessions/watch.txt', 'sessions/alarm.txt', 'sessions/auth.txt')
-  foreach engine : ['lmdb', 'memory']
+  foreach engine, suite : {'lmdb': 'integration', 'memory': 'slow'}
     test('etcdctl session, ' + engine, python_test, args: [integration[0], metastore, etcd.full_path(), sessions],
-      env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 120)
+      env: ['METASTORE_TEST_ENGINE=' + engine], suite: suite, timeout: 120)
     test('differential, ' + engine, grpc_python, args: [differential, etcd.full_path()],
-      env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 180)
+      env: ['METASTORE_TEST_ENGINE=' + engine], suite: suite, timeout: 180)
     # With the memory engine, the tests that restart a member do not exist.
     foreach name, script : {'cluster': files('cluster_test.py'), 'membership': files('membership_test.py'),
       'snapshots': files('snapshot_test.py')}
       test(name + ', ' + engine, python_test, args: [script, metastore, grpc_client],
-        env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 180)
+        env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'slow', timeout: 180)
     endforeach
     test('process, ' + engine, python_test, args: [integration[1], metastore, grpc_client],
-      env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 120)
+      env: ['METASTORE_TEST_ENGINE=' + engine], suite: suite, timeout: 120)
   endforeach
   test('auth', python_test, args: [files('auth_test.py'), metastore, etcd.full_path()],
     suite: 'integration', timeout: 120)
   test('durability', python_test, args: [integration[2], metastore, etcd.full_path(), grpc_client],
-    suite: 'integration', timeout: 120)
+    suite: 'slow', timeout: 120)
   test('tls', python_test, args: [files('tls_test.py'), metastore, grpc_client, load_client], suite: 'integration',
     timeout: 180, priority: 1)
   backup_test = [files('backup_test.py'), metastore, load_client]
-  test('backups', python_test, args: backup_test + [etcd.full_path(), '2000'], suite: 'integration', timeout: 300)
+  test('backups', python_test, args: backup_test + [etcd.full_path(), '2000'], suite: 'slow', timeout: 300)
   foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
     test('backups, etcd ' + name, python_test, args: backup_test + [tools, '100000'], suite: 'ecosystem', timeout: 900)
   endforeach
   foreach name, tools : {'3.4': etcd.full_path(), '3.7': meson.project_source_root() / 'tests/bench/etcd'}
     test('conversions, etcd ' + name, python_test, args: [files('conversion_test.py'), metastore, load_client, tools],
-      suite: name == '3.4' ? 'integration' : 'ecosystem', timeout: 900)
+      suite: name == '3.4' ? 'slow' : 'ecosystem', timeout: 900)
     test('swaps, etcd ' + name, python_test, args: [files('swap_test.py'), metastore, tools], suite: 'ecosystem',
       timeout: 900)
   endforeach
@@ -54,22 +54,22 @@ if have_grpc and etcd.found()
   test('metrics', python_test, args: [integration[5], metastore, etcd.full_path(), metrics_absent],
     suite: 'integration', timeout: 120)
   test('broken machine', python_test, args: [integration[6], metastore, etcd.full_path(), grpc_client],
-    suite: 'integration', timeout: 180)
+    suite: 'slow', timeout: 180)
 else
   test('beside etcd and with gRPC', skip, args: 'they need the package libgrpc++-dev and build/etcd',
     suite: 'integration')
 endif
-test('large answers', grpc_python, suite: 'integration', timeout: 180,
+test('large answers', grpc_python, suite: 'slow', timeout: 180,
   args: [python_test.full_path(), files('large_answers_test.py'), metastore, descriptors])
-test('hostile', python_test, args: [integration[4], metastore, load_client], suite: 'integration', timeout: 180)
-test('backpressure', python_test, args: [files('backpressure_test.py'), metastore, load_client], suite: 'integration',
+test('hostile', python_test, args: [integration[4], metastore, load_client], suite: 'slow', timeout: 180)
+test('backpressure', python_test, args: [files('backpressure_test.py'), metastore, load_client], suite: 'slow',
   timeout: 180)
-test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'integration',
+test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'slow',
   timeout: 180)
 test('accounting', python_test, args: [files('accounting_test.py'), metastore], suite: 'integration', timeout: 300)
 test('flags', python_test, args: [files('flags_test.py'), metastore], suite: 'integration', timeout: 180)
 test('http', python_test, args: [files('http_test.py'), metastore], suite: 'integration', timeout: 300)
-test('traces', python_test, args: [files('trace_test.py'), metastore, metastore_sim, load_client], suite: 'integration',
+test('traces', python_test, args: [files('trace_test.py'), metastore, metastore_sim, load_client], suite: 'slow',
   timeout: 180)
 test('explain', python_test, args: [files('explain_test.py'), metastore, metastore_sim, load_client],
   suite: 'integration', timeout: 300)
@@ -97,5 +97,5 @@ crowd = executable('crowd', 'crowd.cc', include_directories: root_inc,
   dependencies: [api_dep, script_dep, openssl_dep, cold_dep], build_by_default: false)
 foreach engine : ['lmdb', 'memory']
   test('crowd, ' + engine, python_test, args: [files('crowd_test.py'), metastore, crowd],
-    env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'integration', timeout: 180)
+    env: ['METASTORE_TEST_ENGINE=' + engine], suite: 'slow', timeout: 180)
 endforeach
