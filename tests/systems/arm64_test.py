@@ -17,9 +17,17 @@ from servers import Cluster, Server, etcdctl, eventually
 AMD64_RELEASE, ARM64_RELEASE, ARM64_BUILD, ARM64_LIBRARIES = (Path(sys.argv.pop(1)).resolve() for _ in range(4))
 # Around each size of a page.
 VALUE_BYTES = (1, 400, 4_000, 4_200, 16_300, 16_500, 32_700, 33_000, 66_000, 1_000_000)
-SYSCONF = """#include <unistd.h>
+# The allocator gets the true size, because it relies on the alignment of mmap().
+SYSCONF = """#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <string.h>
+#include <unistd.h>
 long __sysconf(int name);
-long sysconf(int name) { return name == _SC_PAGESIZE ? PAGE_BYTES : __sysconf(name); }"""
+long sysconf(int name) {
+  Dl_info caller;
+  if (name != _SC_PAGESIZE || !dladdr(__builtin_return_address(0), &caller)) return __sysconf(name);
+  return strstr(caller.dli_fname, "libjemalloc") ? __sysconf(name) : PAGE_BYTES;
+}"""
 
 
 class Machine:
