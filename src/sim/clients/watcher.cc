@@ -51,7 +51,8 @@ void Watcher::run() {
                          : stage_.is_final ? final_pause
                                            : std::max(stage_.plan.think_max * 4, final_pause);
   turn_ = stage_.world.after(prng_.between(Duration::microseconds(1), pause), *this);
-  if (transport_->is_out_of_reach()) close();
+  // A stream that is not read never shows its end, and its member may have stopped for good.
+  if (transport_->is_out_of_reach() || (stage_.is_final && !transport_->is_open())) close();
   if (!has_stream()) transport_ = &transports_.next(*transport_, prng_);
   if (!transport_->is_open()) return;
   if (!has_stream()) {
