@@ -1,14 +1,25 @@
 #include "core/replica/catch_up_pace.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 namespace metastore {
 
+bool CatchUpPace::is_dispensable() const {
+  const std::vector<MemberId>& voters = state_.raft.conf_state().voters;
+  const auto is_there = [&](MemberId id) {
+    return id != state_.config.member && changes_.is_connected(id, Instant::never());
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(voters, is_there)) * 2 > voters.size();
+}
+
 void CatchUpPace::run(std::vector<Envelope>& messages) {
   constexpr std::uint64_t checkpoints_waiting_max = 4;
-  const bool delays = state_.raft.lacks_committed_entries() &&
-                      state_.store().unsaved_bytes() / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes;
+  const bool delays =
+      state_.raft.lacks_committed_entries() &&
+      state_.store().unsaved_bytes() / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes &&
+      is_dispensable();
   if (!delays && delayed_) messages.insert(messages.begin(), *std::exchange(delayed_, std::nullopt));
   for (Envelope& envelope : messages) {
     auto* const reply = get_if<raft::AppendReply>(&envelope.message);

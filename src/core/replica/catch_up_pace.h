@@ -1,7 +1,7 @@
 // Lets a follower catch up no faster than its engine writes. Until its checkpoint is durable, a large value is in
 // memory three times: in the log, in the store and in the engine's pages. So while too many changes wait, the follower
 // delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks committed
-// entries, which shows that the others form a majority without it.
+// entries, and the other voters that it is connected to form a majority without it.
 #ifndef METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 #define METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 
@@ -9,20 +9,24 @@
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/replica/members/reconfiguration.h"
 #include "core/replica/replica_state.h"
 
 namespace metastore {
 
 class CatchUpPace {
  public:
-  explicit CatchUpPace(const ReplicaState& state) : state_(state) {}
+  CatchUpPace(const ReplicaState& state, const Reconfiguration& changes) : state_(state), changes_(changes) {}
 
   /// Called with all messages of a turn, after its checkpoint was taken.
   void run(std::vector<Envelope>& messages);
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:
+  bool is_dispensable() const;
+
   const ReplicaState& state_;
+  const Reconfiguration& changes_;
   // Of the last acknowledgement that was sent unchanged.
   Term term_;
   LogIndex match_index_;

@@ -7,7 +7,7 @@
 namespace metastore {
 namespace {
 
-TEST_CASE("a follower catches up no faster than its engine writes") {
+TEST_CASE("a follower catches up no faster than its engine writes, unless the quorum needs it") {
   Config config = testing::test_config();
   config.limits.checkpoint_bytes = 1'000;
   config.limits.append_message_bytes_max = config.limits.append_window_bytes_max = 2'000;
@@ -21,6 +21,8 @@ TEST_CASE("a follower catches up no faster than its engine writes") {
     REQUIRE(cluster.run_until([&] { return cluster.at(leader).has_answered(id); }));
   }
   cluster.restart(follower);
+  const MemberId other(6 - leader - follower);
+  for (const MemberId peer : {MemberId(leader), other}) cluster.post(follower, PeerConnected{peer});
   const Replica& replica = cluster.at(follower).replica;
 
   // No checkpoint becomes durable.
@@ -32,7 +34,8 @@ TEST_CASE("a follower catches up no faster than its engine writes") {
   CHECK(replica.status().leader == MemberId(leader));
 
   // After the next heartbeat, the delayed acknowledgements leave without waiting for further ones.
-  cluster.settles = true;
+  SUBCASE("its checkpoints become durable") { cluster.settles = true; }
+  SUBCASE("the other follower fails") { cluster.post(follower, PeerUnreachable{other}); }
   const Revision revision = cluster.at(leader).replica.status().revision;
   CHECK(cluster.run_until([&] { return replica.status().revision == revision; }, config.heartbeat_interval * 2));
 }

@@ -38,7 +38,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       peers(state),
       prefetcher(state, calls.watches),
       values(state, checkpoints),
-      pace(state) {}
+      pace(state, changes) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now), calls_(state_.config, state_.holds), parts_(state_, calls_, now) {
