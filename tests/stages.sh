@@ -94,9 +94,7 @@ test_directory() {
 # The same seeds must end in the same hashes in every process, from every compiler and at every level of optimisation.
 hashes() {  # DIRECTORY SEEDS OUT [FLAG]
   local table=$3.table
-  # Rows that so few seeds leave at zero are not looked for here.
-  "$1/src/sim/metastore-sim" swarm --seeds "$2" --hashes "${@:4}" >"$table" || grep -q 'failed=0' "$table" ||
-    { cat "$table"; return 1; }
+  "$1/src/sim/metastore-sim" swarm --seeds "$2" --hashes "${@:4}" >"$table" || { cat "$table"; return 1; }
   grep '^seed=' "$table" >"$3"
 }
 
