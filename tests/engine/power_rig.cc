@@ -147,8 +147,11 @@ port::StorageResult<std::unique_ptr<port::File>> Disk::open(std::string_view, po
   return port::StorageError{"the rig's files can be opened only by system calls"};
 }
 
-port::StorageResult<std::vector<std::string>> Disk::list(std::string_view) {
-  return port::StorageError{"the rig has no directory listing"};
+port::StorageResult<std::vector<std::string>> Disk::list(std::string_view directory) {
+  std::vector<std::string> names;
+  names.reserve(names_.size());
+  for (const auto& [path, image] : names_) names.push_back(path.substr(directory.size() + 1));
+  return names;
 }
 
 port::StorageStatus Disk::rename(std::string_view from, std::string_view to) {

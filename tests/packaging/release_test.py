@@ -39,7 +39,8 @@ class Release(unittest.TestCase):
         run("tar", "xf", self.archive, "--strip-components=1", "-C", self.root)
 
     def confine(self, member):
-        member.wrapper = ["chroot", self.root]
+        # These variables would name the authorities of the machine, which the root lacks.
+        member.wrapper = ["env", "-u", "SSL_CERT_FILE", "-u", "SSL_CERT_DIR", "chroot", self.root]
         member.data_directory = "/" + member.name
 
     def test_the_archive_has_a_checksum_the_version_of_its_server_and_notices(self):
