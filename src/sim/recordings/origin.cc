@@ -47,6 +47,7 @@ Plan Origin::plan(std::uint64_t seed, bool has_faults) {
   forked.limits.wal_segment_bytes = drawn.limits.wal_segment_bytes;
   forked.heartbeat_interval = config.heartbeat_interval;
   forked.election_timeout = config.election_timeout;
+  forked.watch_progress_interval = config.watch_progress_interval;
   forked.checkpoint_interval = config.checkpoint_interval;
   forked.tuning = {.judges_recordings = true};
   forked.is_over_http2 = false;
