@@ -2,7 +2,7 @@
 its log stays short, and clients are served. Some attacks need a valid hello: they replay recorded ones. A member of
 another cluster and an etcd process connect by themselves.
 
-Usage: hostile_peer_test.py METASTORE LOAD_CLIENT [--seconds SECONDS] [TEST...]"""
+Usage: hostile_peer_test.py METASTORE LOAD_CLIENT [TEST...]"""
 
 import json
 import os
@@ -15,7 +15,7 @@ import time
 import unittest
 
 import attacks
-from attacks import ARGUMENTS, PUTS, attacked
+from attacks import PUTS, attacked
 from frames import greeting
 from hostile_test import call
 from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports
@@ -173,7 +173,7 @@ class HostilePeers(unittest.TestCase):
 
     def under(self, name, rounds):
         attack = Attack(self.victim.peer_port, self.dead_hellos, self.foreign_hellos)
-        growth, _ = attacked(self.victim, attack, name, rounds, self.healthy)
+        growth = attacked(self.victim, attack, name, rounds, self.healthy)
         self.assertIsNone(self.victim.process.poll())
         self.assertLessEqual(growth, GROWTH_MAX)
         self.check_log()
@@ -248,4 +248,4 @@ class LateRequest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=ARGUMENTS)
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -1,10 +1,9 @@
 """Hostile clients against the real process. During each attack its memory stays bounded, and a healthy client sees no
 error.
 
-Usage: hostile_test.py METASTORE LOAD_CLIENT [--seconds SECONDS] [TEST...]
+Usage: hostile_test.py METASTORE LOAD_CLIENT [TEST...]
 
-With SECONDS each attack lasts that long, and the healthy client must keep half of its normal rate. Without it, an
-attack is a number of rounds, and nothing depends on time."""
+`./dev bench attacks` measures how fast that client is."""
 
 import json
 import os
@@ -17,7 +16,7 @@ import time
 import unittest
 
 import attacks
-from attacks import ARGUMENTS, PUTS, attacked
+from attacks import PUTS, attacked
 from frames import PREFACE, field, frame, greeting, head, literal
 from servers import HOST, Server, etcdctl
 
@@ -199,7 +198,7 @@ class Attack(attacks.Attack):
 
 
 class Hostile(unittest.TestCase):
-    server = None
+    server: Server
 
     @classmethod
     def setUpClass(cls):
@@ -220,14 +219,14 @@ class Hostile(unittest.TestCase):
         cls.healthy()
 
     @classmethod
-    def healthy(cls):
+    def healthy(cls, count=PUTS):
         """The duration of a healthy client's puts. All must succeed."""
-        puts = [f"requests={PUTS}", "in_flight=16", "keys=1000", "value=40"]
+        puts = [f"requests={count}", "in_flight=16", "keys=1000", "value=40"]
         done = subprocess.run([LOAD_CLIENT, cls.server.endpoint, "put", *puts], capture_output=True, text=True,
                               timeout=170, check=False)
         assert done.returncode == 0, done.stderr
         report = json.loads(done.stdout)
-        assert (report["errors"], report["revisions"]) == (0, PUTS), report
+        assert (report["errors"], report["revisions"]) == (0, count), report
         # Without compaction, the history of these puts would grow like an attack's memory.
         probe = json.loads(cls.patiently("get", "none", "--consistency=s", "-w", "json"))
         cls.patiently("compact", str(probe["header"]["revision"]))
@@ -241,12 +240,10 @@ class Hostile(unittest.TestCase):
         assert code == 0, err
         return out
 
-    def under(self, name, rounds, share=0.5):
-        growth, kept = attacked(self.server, Attack(self.server.client_port), name, rounds, self.healthy)
+    def under(self, name, rounds):
+        growth = attacked(self.server, Attack(self.server.client_port), name, rounds, self.healthy)
         self.assertIsNone(self.server.process.poll())
         self.assertLessEqual(growth, GROWTH_MAX)
-        if attacks.SECONDS:
-            self.assertGreaterEqual(kept, share)
 
     def test_random_bytes(self):
         self.under("random_bytes", 3)
@@ -279,8 +276,7 @@ class Hostile(unittest.TestCase):
         self.under("calls_without_end", 3)
 
     def test_watches_without_end(self):
-        # Hundreds of watchers get every put, which costs the server more than the put itself.
-        self.under("watches_without_end", 3, share=0.1)
+        self.under("watches_without_end", 3)
 
     def test_transactions_of_lists(self):
         self.under("transactions_of_lists", 3)
@@ -323,4 +319,4 @@ class Descriptors(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    unittest.main(argv=ARGUMENTS)
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
