@@ -211,10 +211,7 @@ class Server {
   }
 
   Step boot_member() {
-    MemberOptions options = configuration_.member;
-    options.new_cluster = bootstrap_.new_cluster;
-    options.config.initial_peers = bootstrap_.initial_peers;
-    options.initial_peers_cluster = bootstrap_.initial_peers_cluster;
+    MemberOptions options = bootstrap_.added_to(configuration_.member);
     options.sessions.limits = net::with_room_for_files(options.sessions.limits);
     set_addresses(configuration_, encryption_, options);
     auto member = LocalMember::boot(options, ports());

@@ -117,6 +117,13 @@ Result<Bootstrap, std::string> found(const Configuration& configuration, const s
 
 }  // namespace
 
+MemberOptions Bootstrap::added_to(MemberOptions options) const {
+  options.new_cluster = new_cluster;
+  options.config.initial_peers = initial_peers;
+  options.initial_peers_cluster = initial_peers_cluster;
+  return options;
+}
+
 std::optional<net::PeerInquiry::Subject> inquiry(const Configuration& configuration, bool has_data) {
   net::PeerInquiry::Subject subject{.urls = urls_of_others(configuration), .wanted = {}, .patience = patience};
   if (subject.urls.empty() || configuration.member.forces_new_cluster) return std::nullopt;

@@ -20,6 +20,8 @@ struct Bootstrap {
   std::optional<MemberOptions::NewCluster> new_cluster;
   std::vector<Peer> initial_peers;
   ClusterId initial_peers_cluster;
+
+  MemberOptions added_to(MemberOptions options) const;
 };
 
 /// Which members to ask, and for how long. Nothing if no member is to be asked.

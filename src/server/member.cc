@@ -326,7 +326,8 @@ void LocalMember::run() {
     is_stopping_ = true;
     gateway_.end_shutdown();
     host_.post(Stopping{});
-    return ports_.loop.run_soon(*this);
+    // The replica must have had its turn, in which a leader begins to hand over.
+    return ports_.loop.run_at(*this, now + drain_glance);
   }
   const bool owes_nothing = ports_.clients == nullptr || replica().status().is_idle;
   const bool is_free = owes_nothing && !replica().status().is_handing_over;

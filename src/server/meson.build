@@ -1,8 +1,8 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, replica_dep, login_dep, peer_dep, backup_dep]
 member_lib = static_library('member',
-  'member.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc', 'metrics/constant_metrics.cc',
-  'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
+  'bootstrap.cc', 'member.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc',
+  'metrics/constant_metrics.cc', 'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
 
@@ -15,7 +15,7 @@ if part != 'pure'
     include_directories: root_inc)
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
-    'bootstrap.cc', 'init_system_posix.cc', 'process_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc',
+    'init_system_posix.cc', 'process_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc',
     'flags/config_file.cc', 'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc',
     'flags/environment.cc', 'flags/feature_gates.cc', 'flags/flags.cc',
     'flags/former_flags.cc', 'flags/initial_cluster.cc',

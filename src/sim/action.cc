@@ -91,6 +91,8 @@ struct ActionPrinter {
     for (const auto& [from, to] : cut.links) out += " " + std::to_string(from) + ">" + std::to_string(to);
     return out;
   }
+  std::string operator()(const ForceCluster& force) const { return "force_cluster" + named("member", force.member); }
+  std::string operator()(const Convert&) const { return "convert"; }
   std::string operator()(const Mend&) const { return "mend"; }
   std::string operator()(const OpenStream& open) const {
     return "open_stream" + named("watcher", open.watcher) + named("member", open.member) +
@@ -232,6 +234,8 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
     return SaveSnapshot{words.take_count("member", 1), words.take_duration("pause", Duration())};
   if (verb == "admit") return Admit{words.take_count("member", 1)};
   if (verb == "cut") return parse_cut(words);
+  if (verb == "force_cluster") return ForceCluster{words.take_count("member", 1)};
+  if (verb == "convert") return Convert{};
   if (verb == "mend") return Mend{};
   if (verb == "open_stream") {
     return OpenStream{words.take_count("watcher", 1), words.take_count("member", 1), words.take_flag("eager"),
@@ -267,7 +271,8 @@ bool is_fault(const Action& action) {
                           [](const Stop&) { return true; }, [](const BreakDisk&) { return true; },
                           [](const SwapDisk&) { return true; }, [](const StallDisk&) { return true; },
                           [](const Pause&) { return true; }, [](const JumpClock&) { return true; },
-                          [](const UseCopy&) { return true; }, [](const CutLinks&) { return true; },
+                          [](const UseCopy&) { return true; }, [](const ForceCluster&) { return true; },
+                          [](const Convert&) { return true; }, [](const CutLinks&) { return true; },
                           [](const auto&) { return false; }},
                action.kind);
 }

@@ -90,6 +90,14 @@ struct UseCopy {
   Kind kind = Kind::take;
 };
 
+/// All other members are lost for good, and this one starts with --force-new-cluster.
+struct ForceCluster {
+  std::uint64_t member = 0;
+};
+
+/// All members are killed. Their directories are reverted to etcd's, and converted again.
+struct Convert {};
+
 /// The next job of the disk, for the log or for the engine, takes longer by this time.
 struct StallDisk {
   std::uint64_t member = 0;
@@ -136,7 +144,7 @@ struct SaveSnapshot {
   Duration pause;  ///< Between two reads of the client.
 };
 
-/// Prepares an added member to start: it gets the list of the other members.
+/// Lets an added member start, or gives up one that was removed before its first start.
 struct Admit {
   std::uint64_t member = 0;
 };
@@ -218,7 +226,7 @@ struct CallLockService {
 using ActionKind =
     Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
             MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
-            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService, UseCopy>;
+            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService, UseCopy, ForceCluster, Convert>;
 
 struct Action {
   Instant at;

@@ -38,7 +38,11 @@ void FinalPhase::begin() {
 void FinalPhase::on_event(bool has_happened) {
   if (auto violation = liveness_.on_event(stage_.world.now(), has_happened))
     stage_.judge.fail(with_recoverability(*violation));
-  if (has_begun()) judge();
+  if (checkup_.has_begun()) {
+    is_over_ = checkup_.go_on();
+  } else if (has_begun()) {
+    judge();
+  }
 }
 
 void FinalPhase::judge() {
@@ -57,8 +61,9 @@ void FinalPhase::judge() {
       if (!machine->is_down()) machine->check_invariants();
     }
     if (stage_.history.is_complete()) stage_.judge.conclude(stage_.history);
-    is_over_ = true;
-    return;
+    clients_.stop();
+    is_over_ = !stage_.plan.has_checkup;
+    return checkup_.begin(final_bound());
   }
   if (auto violation = liveness_.on_served(stage_.world.now(), served))
     stage_.judge.fail(with_recoverability(*violation));
@@ -66,7 +71,9 @@ void FinalPhase::judge() {
 }
 
 bool FinalPhase::has_everything_been_told() const {
-  return std::all_of(clients_.watchers.begin(), clients_.watchers.end(),
+  // A backup cannot turn to another member.
+  return (!rest_.empty() || clients_.backup_client.is_idle()) &&
+         std::all_of(clients_.watchers.begin(), clients_.watchers.end(),
                      [](const auto& watcher) { return watcher->has_concluded(); });
 }
 

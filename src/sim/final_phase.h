@@ -1,5 +1,5 @@
 // The end of a run (O8). The faults end, for all members or first for a quorum, which must serve all clients within a
-// bound. Then all members must catch up, and the whole history is judged.
+// bound. Then all members must catch up, the whole history is judged, and the checkup follows.
 #ifndef METASTORE_SIM_FINAL_PHASE_H_
 #define METASTORE_SIM_FINAL_PHASE_H_
 
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sim/checkers/liveness.h"
+#include "sim/checkup/checkup.h"
 #include "sim/clients/clients.h"
 #include "sim/faults/faults.h"
 #include "sim/machine.h"
@@ -43,6 +44,7 @@ class FinalPhase {
   /// Adds the result of O9 to the message of an O8 violation.
   Violation with_recoverability(Violation violation) const;
   std::optional<Recovery> recovery() const;
+  const Checkup& checkup() const { return checkup_; }
   /// Adds the rows of runs with several machines.
   void count(Counts& counts) const;
 
@@ -74,6 +76,7 @@ class FinalPhase {
   Faults& faults_;
   Clients& clients_;
   LivenessChecker liveness_;
+  Checkup checkup_{stage_, transports_, machines_};
   std::vector<std::size_t> rest_;  ///< Machines that stay broken while a quorum of the others serves.
   std::array<std::uint64_t, rest_kinds> rest_counts_ = {};
   LogIndex behind_;               ///< The commit index when all faults had ended.

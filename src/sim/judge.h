@@ -23,11 +23,13 @@
 #include "sim/checkers/retention.h"
 #include "sim/checkers/service.h"
 #include "sim/checkers/violation.h"
+#include "sim/drawn_limits.h"
 #include "sim/history/durability.h"
 #include "sim/history/hashes.h"
 #include "sim/history/history.h"
 #include "sim/history/leases.h"
 #include "sim/history/locks.h"
+#include "sim/history/refusals.h"
 #include "sim/history/serializability.h"
 #include "sim/history/watches.h"
 #include "sim/judging/promptness.h"
@@ -67,6 +69,14 @@ inline ServiceTerms service_terms(const Plan& plan) {
           .way_max = write + network.delay_max,
           .queue_max = write * static_cast<std::int64_t>(writes),
           .disk_max = slow_write(plan)};
+}
+
+inline GatewayTerms gateway_terms(const Plan& plan) {
+  // A request is held as JSON and in buffers too. A restart may have changed the limit.
+  const std::uint64_t budget =
+      plan.reconfigure_percent > 0 ? lowest_drawn("clients_bytes_max") : plan.limits.clients_bytes_max;
+  return {plan.uses_sockets ? budget / 4 : UINT64_MAX,
+          plan.patience_max + plan.election_timeout * 8 + Duration::seconds(5)};
 }
 
 /// The limits as they hold for the requests that a member prefers.

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
 #include "core/base/field_codec.h"
+#include "core/base/limit_line.h"
 #include "sim/timeline.h"
 #include "storage/outdated.h"
 
@@ -46,9 +47,50 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
 
 Machine::~Machine() { clear(); }
 
+bool Machine::has_data() const {
+  const auto is_segment = [](const std::string& name) { return name.ends_with(".wal"); };
+  return std::ranges::any_of(files().names_in(storage::wal_directory), is_segment);
+}
+
+server::Configuration Machine::flags(const MemberSettings& settings) const {
+  const bool is_older = boots_ < around_.plan.tuning.older_boots && !is_newcomer_;
+  server::Configuration flags =
+      configuration_of(around_.plan, settings, {number_, !is_newcomer_ && !has_data(), is_older});
+  flags.member.forces_new_cluster = is_forced_;
+  return flags;
+}
+
+void Machine::inquire(port::Task& done) {
+  inquiry_.reset();
+  const auto subject = server::inquiry(flags(settings_of(around_.plan, 0)), has_data());
+  // If no peer answers a member on an empty disk, the peer link must keep it out.
+  const bool is_unanswered = !is_on_own_disk() && ++empty_starts_ % 3 != 0;
+  if (!subject || is_unanswered || !(around_.plan.inquires || is_newcomer_)) return done.run();
+  around_.network.light(number_);
+  inquiry_.emplace(around_.world, *network_, *subject, done);
+}
+
+std::optional<server::MemberOptions> Machine::bootstrap(const MemberSettings& settings) {
+  const server::Configuration configuration = flags(settings);
+  const auto planned =
+      server::plan_bootstrap(configuration, has_data(), inquiry_ ? inquiry_->asking.roster() : std::nullopt);
+  // A peer that lags may still list a former member at this URL.
+  const bool is_other = planned && planned.value().new_cluster && planned.value().new_cluster->self != id_;
+  if (planned && !is_other) return planned.value().added_to(configuration.member);
+  const std::string why = is_other ? "a peer lists another member at its URL" : planned.error();
+  ++refused_bootstraps_;
+  around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "does not start: " + why);
+  if (is_on_own_disk() && around_.plan.newcomers == 0)
+    around_.judge.fail({"O11", around_.world.now(), "a start was refused: " + why});
+  return std::nullopt;
+}
+
 void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   ASSERT(is_down() && files().powered());
   ASSERT(is_admitted_);
+  const MemberSettings settings = settings_of(around_.plan, configuration);
+  const std::optional<server::MemberOptions> options = bootstrap(settings);
+  if (!options) return;
   ++boots_;
   around_.network.light(number_);
   around_.history.booted(number_, around_.world.now());
@@ -62,7 +104,6 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   loop_->lag_by(around_.plan.tuning.task_lag);
   Origin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
   if (origin != nullptr) loop_->start_at(origin->now);
-  const MemberSettings settings = settings_of(around_.plan, configuration);
   auto worker =
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "worker " + boot_name), around_.plan.disk);
   worker_ = worker.get();
@@ -76,25 +117,26 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     return made;
   };
   std::optional<server::StoragePorts> storage;
-  storage.emplace(server::StoragePorts{.files = disk_->files,
-                                       .engines = disk_->engines,
-                                       .log_worker = std::move(worker),
-                                       .engine_worker = std::move(engine_worker),
-                                       .light_fetch_worker = fetch_worker(0),
-                                       .bulk_fetch_worker = fetch_worker(1)});
+  auto& place = around_.plan.is_in_memory ? idle_storage_ : storage;
+  place.emplace(server::StoragePorts{.files = disk_->files,
+                                     .engines = disk_->engines,
+                                     .log_worker = std::move(worker),
+                                     .engine_worker = std::move(engine_worker),
+                                     .light_fetch_worker = fetch_worker(0),
+                                     .bulk_fetch_worker = fetch_worker(1)});
   login::CryptoPorts crypto{crypto_, around_.plan.signs_tokens ? &crypto_ : nullptr};
   crypto.workers.push_back(
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
   around_.judge.access().on_boot(number_);
-  auto booted = server::LocalMember::boot(options(settings),
-                                          {.loop = *loop_,
+  auto booted =
+      server::LocalMember::boot(*options, {.loop = *loop_,
                                            .storage = std::move(storage),
                                            .crypto = std::move(crypto),
                                            .network = *network_,
                                            .logger = *this,
                                            .supervisor = *this,
                                            .observer = this,
-                                           .clients = around_.plan.is_over_http2 ? nullptr : &transport_,
+                                           .clients = around_.plan.uses_sockets ? nullptr : &transport_,
                                            .peers = &message_faults_,
                                            .forked = origin != nullptr ? std::move(origin->replica) : nullptr});
   if (!booted) {
@@ -113,9 +155,10 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     return clear();
   }
   member_ = std::move(booted).value();
+  is_forced_ = false;
   if (is_outdated_) around_.judge.fail({"copies", around_.world.now(), "a member starts again on an outdated copy"});
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
-  if (around_.plan.tuning.trace_bytes > 0) start_recorder(boot_name);
+  if (around_.plan.tuning.trace_bytes > 0 && !idle_storage_) start_recorder(boot_name);
   subject_.id = id_;
   subject_.is_on_own_disk = is_on_own_disk();
   subject_.member = member_.get();
@@ -124,6 +167,7 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   member_judge_.on_booted(settings, boots_);
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
+  if (is_calm_) calm_down();
 }
 
 void Machine::start_recorder(const std::string& boot_name) {
@@ -146,8 +190,6 @@ void Machine::admit(MemberId id) {
   id_ = id;
   is_admitted_ = is_newcomer_ = true;
 }
-
-std::string peer_url_of(std::uint64_t number) { return "http://127.0.0.1:" + std::to_string(peer_port(number)); }
 
 std::vector<std::vector<MemberId>> Machine::configurations() const {
   if (is_down()) return last_configurations_;
@@ -187,6 +229,8 @@ void Machine::roll_back(const FilesSim& copy) {
 void Machine::drain() {
   ASSERT(!is_down() && !run_.is_draining);
   run_.is_draining = true;
+  transport_.expect_breaks();
+  around_.history.set(History::Spell::stopping, number_, true, around_.world.now());
   member_->drain(drained_);
 }
 
@@ -242,12 +286,21 @@ bool Machine::settle() {
   const bool is_over = !files().powered() || run_.is_drained || run_.has_failed;
   if (!is_over) return false;
   if (!files().powered()) darken(around_, number_);
-  if (run_.is_drained && run_.is_removed) {
-    is_admitted_ = false;
-    former_.push_back(id_);
-  }
-  clear();
+  run_.is_drained&& run_.is_removed ? give_up() : clear();
   return true;
+}
+
+void Machine::give_up() {
+  is_admitted_ = false;
+  former_.push_back(id_);
+  clear();
+}
+
+void Machine::calm_down() {
+  is_calm_ = true;
+  message_faults_.drop_late();
+  if (is_down()) return;
+  for (WorkerSim* worker : {worker_, engine_worker_, fetch_workers_[0], fetch_workers_[1]}) worker->end_stalls();
 }
 
 void Machine::clear() {
@@ -256,6 +309,7 @@ void Machine::clear() {
     member_judge_.on_stopping(!around_.network.is_dark(number_));
   }
   disk_checker_.on_down();
+  around_.history.set(History::Spell::stopping, number_, false, around_.world.now());
   if (worker_ != nullptr) stalls_ += worker_->stalls();
   worker_ = engine_worker_ = nullptr;
   around_.world.cancel(resumption_);
@@ -319,6 +373,8 @@ void Machine::on_effects(const Effects& effects) {
 
 void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
+    if (line.message == limit_message && get_as<std::string>(line.fields.front().value) == "clients_bytes_max")
+      transport_.expect_breaks();
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }
@@ -347,11 +403,14 @@ void Machine::count(Counts& counts) const {
   };
   counts.add("mark: a torn end of the log was cut off", logged("cut off a torn end of the log"));
   counts.add("mark: the power went before there was a member", failed_first_boots_);
+  if (around_.plan.tuning.heals_quota)
+    counts.add("mark: alarms that ended by themselves", logged("enough of the quota is free; disarming alarm"));
   counts.add("mark: checkpoints written", disk_->engines.counts().checkpoints);
   counts.add("mark: boots from a checkpoint", disk_->engines.counts().reopened);
 
   if (around_.plan.machines() == 1) return;
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  counts.add("mark: starts that the bootstrap refused", refused_bootstraps_);
   if (around_.plan.rollbacks > 0) counts.add("judged: copies, members that stopped as outdated", is_outdated_);
   const std::uint64_t older_boots = around_.plan.tuning.older_boots;
   counts.add("fault: members upgraded", older_boots > 0 && boots_ > older_boots && !is_newcomer_);
@@ -365,44 +424,6 @@ void Machine::count(Counts& counts) const {
   counts.add("mark: members that updated one", logged("updated member"));
   counts.add("mark: members that removed one", logged("removed member"));
   counts.add("mark: members that left", former_.size());
-}
-
-server::MemberOptions Machine::options(const MemberSettings& settings) const {
-  const std::string name = "m" + std::to_string(number_);
-  server::MemberOptions options;
-  options.config.name = name;
-  options.config.client_urls = {"http://127.0.0.1:" + std::to_string(transport_.port())};
-  options.config.heartbeat_interval = settings.heartbeat_interval;
-  options.config.election_timeout = settings.election_timeout;
-  options.config.checkpoint_interval = settings.checkpoint_interval;
-  options.config.watch_progress_interval = around_.plan.watch_progress_interval;
-  options.config.limits = options.sessions.limits = settings.limits;
-  options.config.quota_bytes = around_.plan.quota_bytes;
-  options.config.retention = {.period = around_.plan.retention_period, .revisions = around_.plan.retention_revisions};
-  const Tuning& tuning = around_.plan.tuning;
-  options.config.advances_first_election = tuning.advances_first_election;
-  options.config.compaction_pause = tuning.compaction_pause;
-  options.config.checkpoint_records = tuning.checkpoint_records;
-  options.config.corruption_checks = {tuning.checks_at_start, tuning.check_interval, tuning.compaction_check_interval};
-  options.config.is_unhealthy_in_defragment = tuning.is_unhealthy_in_defragment;
-  options.config.prefers_revocations = tuning.prefers_revocations;
-  options.config.has_fast_keep_alives = tuning.has_fast_keep_alives;
-  if (boots_ <= tuning.older_boots && !is_newcomer_) {
-    options.config.version =
-        published_version(around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release);
-  }
-  options.config.keeps_copies = true;
-  options.config.is_redacted = around_.plan.origin != nullptr && around_.plan.origin->is_redacted;
-  options.config.token_ttl = around_.plan.token_ttl;
-  options.logins = {.trusts_common_names = true, .signed_token_ttl = around_.plan.token_ttl};
-  options.new_cluster = {.self = id_, .cluster = ClusterId(0x5171), .members = {}};
-  options.config.initial_peers = initial_peers_;
-  for (std::uint64_t number = 1; number <= around_.plan.members && !is_newcomer_; ++number) {
-    options.new_cluster->members.push_back({.id = member_id(number), .name = {}, .peer_urls = {peer_url_of(number)}});
-  }
-  options.peer_addresses = {{"127.0.0.1", peer_port(number_)}};
-  options.client_addresses = {{"127.0.0.1", transport_.port()}};
-  return options;
 }
 
 std::optional<std::uint64_t> leading_machine(const std::vector<std::unique_ptr<Machine>>& machines) {

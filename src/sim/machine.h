@@ -15,11 +15,13 @@
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "recorder/recorder.h"
+#include "server/bootstrap.h"
 #include "server/member.h"
 #include "sim/checkers/disks.h"
 #include "sim/clients/client_transport.h"
 #include "sim/engine_sim.h"
 #include "sim/faults/message_faults.h"
+#include "sim/flags.h"
 #include "sim/judge.h"
 #include "sim/judging/member_judge.h"
 #include "sim/plan.h"
@@ -38,9 +40,6 @@
 namespace metastore::sim {
 
 class Timeline;
-
-/// The peer URL of the member on the machine with this number.
-std::string peer_url_of(std::uint64_t number);
 
 class Machine final : private port::Supervisor, private port::Observer, private port::Logger {
  public:
@@ -64,8 +63,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 
   /// The member was added to the cluster, and may be started on a disk of its own. Requires: !is_admitted().
   void admit(MemberId id);
-  /// The peers that the process gets when it starts, as an inquiry would return them.
-  void set_initial_peers(std::vector<Peer> others) { initial_peers_ = std::move(others); }
   MemberId id() const { return id_; }
   /// The URL on which its member listens to peers.
   std::string peer_url() const { return peer_url_of(number_); }
@@ -73,9 +70,18 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool is_admitted() const { return is_admitted_; }
   /// The member was removed, and is asked to stop for good. Requires: !is_down().
   void dismiss();
+  /// The member is killed, and never starts again.
+  void give_up();
   /// The former members of this machine, which were removed and have stopped.
   const std::vector<MemberId>& former() const { return former_; }
 
+  /// Asks the other members, as a process does before it boots, and then runs `done`. That may be at once.
+  void inquire(port::Task& done);
+  /// Forgets the inquiry and its answer.
+  void end_inquiry() { inquiry_.reset(); }
+  /// The next start has --force-new-cluster.
+  void force() { is_forced_ = true; }
+  bool has_data() const;
   /// Starts the process. Requires: is_down(), is_admitted(), and the power is on. The process may be down again
   /// afterwards, because the power or the disk failed, or because it refused the damaged file `damaged_path` by name.
   /// `configuration`: see settings_of().
@@ -108,6 +114,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// down.
   bool settle();
   bool is_down() const { return member_ == nullptr; }
+  /// Whether it accepts the connections of clients.
+  bool is_ready() const { return run_.is_ready; }
   bool is_draining() const { return run_.is_draining; }
   /// Whether the member has begun to stage or install a part of a snapshot since the last call.
   bool take_image_step() { return std::exchange(run_.has_image_step, false); }
@@ -119,6 +127,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool take_leadership() { return std::exchange(run_.has_begun_to_lead, false); }
   /// From now on, none of its messages to peers is lost, repeated or late.
   void heal() { message_faults_.heal(); }
+  void drop_late_messages() { message_faults_.drop_late(); }
+  /// Drops those too, and its disk stalls no more.
+  void calm_down();
 
   /// The state of its member for the service checker, without `speaks_to`. Requires: !is_down().
   RunningMember running_member() const { return member_judge_.running_member(); }
@@ -136,7 +147,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::vector<std::vector<MemberId>> configurations() const;
   /// Whether it knows the data ids of all members. Requires: !is_down().
   bool knows_all_members() const;
-  server::MemberOptions options(const MemberSettings& settings) const;
+  /// Of the next start.
+  server::Configuration flags(const MemberSettings& settings) const;
   FilesSim& files() { return disk_->files; }
   bool has_working_disk() const { return files().powered() && !files().has_broken(); }
   const FilesSim& files() const { return disk_->files; }
@@ -157,8 +169,16 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     EnginesSim engines{files};
   };
 
+  struct Inquiry {
+    Inquiry(World& world, port::Network& network, const net::PeerInquiry::Subject& subject, port::Task& done)
+        : loop(world, Prng(0, "inquiry")), asking(loop, {network, nullptr}, subject, done) {}
+    LoopSim loop;
+    net::PeerInquiry asking;
+  };
+
   /// What has happened since the member started.
   struct Run {
+    bool is_ready = false;
     bool is_removed = false;
     bool is_draining = false;
     bool is_drained = false;
@@ -181,11 +201,14 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   };
 
   void member_failed(const port::StorageError& error) override;
+  void member_ready() override { run_.is_ready = true; }
   void member_removed() override { dismiss(); }
   void on_input(const Input& input) override;
   void on_effects(const Effects& effects) override;
   void log(const std::vector<LogLine>& lines) override;
 
+  /// None if the answer of the inquiry forbids the start.
+  std::optional<server::MemberOptions> bootstrap(const MemberSettings& settings);
   void clear();
   void start_recorder(const std::string& boot_name);
 
@@ -203,6 +226,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   WorkerSim* worker_ = nullptr;  ///< Owned by the member, as are the next ones.
   WorkerSim* engine_worker_ = nullptr;
   std::array<WorkerSim*, 2> fetch_workers_{};
+  std::optional<server::StoragePorts> idle_storage_;  ///< Owns them if the member stores nothing.
   /// The trace is never read. The recorder runs because it changes what the engine holds at a restart.
   storage::MemoryFiles trace_files_;
   std::unique_ptr<recorder::Recorder> recorder_;
@@ -213,7 +237,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   Duration jumped_;
   MemberId id_;
   bool is_admitted_ = false;
-  std::vector<Peer> initial_peers_;
+  std::optional<Inquiry> inquiry_;
+  bool is_forced_ = false;
+  bool is_calm_ = false;
   bool is_newcomer_;  ///< Its member was not in the initial cluster.
   std::vector<MemberId> former_;
   LogIndex forgotten_;        ///< The end of its log before a rollback; 0 once it has those entries again.
@@ -226,6 +252,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   DiskChecker disk_checker_;
   std::uint64_t boots_ = 0;
   std::uint64_t failed_first_boots_ = 0;
+  std::uint64_t empty_starts_ = 0;
+  std::uint64_t refused_bootstraps_ = 0;
   std::uint64_t stalls_ = 0;
   std::map<std::string, std::uint64_t, std::less<>> facts_;
   std::string encoded_;  ///< Scratch.
@@ -234,9 +262,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 /// The machine whose member leads. If several do, the one with the latest term. A paused member may only believe that
 /// it leads.
 std::optional<std::uint64_t> leading_machine(const std::vector<std::unique_ptr<Machine>>& machines);
-
-/// The id of the initial member on the machine with this number.
-constexpr MemberId member_id(std::uint64_t number) { return MemberId(0x1000 + number); }
 
 }  // namespace metastore::sim
 

@@ -10,6 +10,7 @@
 #include "core/base/prng.h"
 #include "sim/draw_scaled.h"
 #include "sim/drawn_limits.h"
+#include "sim/profiles.h"
 #include "sim/reorder.h"
 
 namespace metastore::sim {
@@ -18,6 +19,8 @@ namespace {
 /// How much one member's timeouts may differ from those of the plan.
 constexpr std::int64_t timeout_percent_min = 90;
 constexpr std::int64_t timeout_percent_max = 130;
+/// See Plan::work_max.
+constexpr std::uint64_t usual_work = 60'000;
 
 /// In some seeds the quota is reached at some point, and no operator clears the alarm.
 std::int64_t draw_quota(std::uint64_t seed) {
@@ -114,7 +117,6 @@ void draw_workload(Plan& plan) {
   Prng prng(plan.seed, "plan workload");
   plan.operations = draw_scaled(prng, 800, 6'400);
   plan.clients = draw_scaled(prng, 1, 24);
-  plan.is_over_http2 = prng.chance(1, 8);
   plan.think_max = draw_scaled(prng, Duration::microseconds(50), Duration::seconds(1));
   plan.patience_min = draw_scaled(prng, Duration::milliseconds(20), Duration::seconds(5));
   plan.patience_max = plan.patience_min + draw_scaled(prng, Duration::milliseconds(1), Duration::seconds(10));
@@ -154,7 +156,7 @@ void draw_maintenance(Plan& plan) {
   plan.mix[static_cast<std::size_t>(Kind::hash_kv)] = prng.chance(1, 2) ? hashes : 0;
   plan.makes_room = plan.quota_bytes >= 0 && prng.chance(2, 3);
   const auto percent = static_cast<std::uint32_t>(prng.between(20, 95));
-  plan.traffic_percent = prng.chance(1, 4) ? percent : 0;
+  plan.traffic_percent = prng.chance(1, 8) ? percent : 0;
   plan.traffic_compaction_interval = draw_scaled(prng, Duration::milliseconds(100), Duration::seconds(10));
 }
 
@@ -168,6 +170,7 @@ void draw_auto_compaction(Plan& plan) {
     plan.retention_period = period;
   } else {
     plan.retention_revisions = revisions;
+    plan.limits.retention_look_ms = draw_scaled(prng, 100, 10'000);
   }
 }
 
@@ -203,16 +206,10 @@ PeerFaults draw_peers(std::uint64_t seed) {
   return peers;
 }
 
-std::uint64_t draw_members(std::uint64_t seed) {
-  constexpr std::uint64_t sizes[] = {1, 2, 3, 4, 5};
-  constexpr std::uint32_t weights[] = {32, 1, 20, 2, 3};
-  return sizes[Prng(seed, "plan members").weighted(weights, std::size(weights))];
-}
-
 /// Some clusters add and remove members.
 void draw_member_changes(Plan& plan) {
   Prng prng(plan.seed, "plan member changes");
-  if (plan.members == 1 || plan.is_over_http2 || prng.chance(1, 2)) return;
+  if (plan.members == 1 || plan.uses_sockets) return;
   plan.newcomers = 1 + prng.below(2);
   plan.member_changes = draw_scaled(prng, 2, 32);
   plan.member_change_interval_max = draw_scaled(prng, Duration::milliseconds(200), Duration::seconds(3));
@@ -226,7 +223,7 @@ void draw_member_changes(Plan& plan) {
 /// clients cannot send.
 void draw_leader_transfers(Plan& plan) {
   Prng prng(plan.seed, "plan successions");
-  if (plan.members == 1 || plan.is_over_http2 || prng.chance(1, 2)) return;
+  if (plan.members == 1 || plan.uses_sockets || prng.chance(1, 2)) return;
   plan.leader_transfers = draw_scaled(prng, 1, 16);
   plan.leader_transfer_interval_max = draw_scaled(prng, Duration::milliseconds(50), Duration::seconds(4));
 }
@@ -238,7 +235,7 @@ void draw_split_brains(Plan& plan, bool may_grow) {
   const bool is_any = prng.chance(plan.newcomers > 0 ? 3 : 1, 4);
   const bool is_alone = prng.chance(1, 4);
   const bool is_even = prng.chance(1, 2);
-  if (plan.members == 1 || plan.is_over_http2 || !is_any) return;
+  if (plan.members == 1 || plan.uses_sockets || !is_any) return;
   plan.split_brains = draw_scaled(prng, 2, 16);
   plan.split_brain_interval_max = draw_scaled(prng, Duration::milliseconds(50), Duration::seconds(2));
   // Mending one cut mends all, so there is mostly only one source of cuts.
@@ -291,7 +288,7 @@ void draw_losses_of_leaders(Plan& plan) {
 /// that.
 void draw_short_log(Plan& plan) {
   Prng prng(plan.seed, "plan short log");
-  if (plan.machines() == 1 || prng.chance(2, 3)) return;
+  if (plan.machines() == 1) return;
   plan.writes_on = prng.chance(1, 2);
   plan.limits.log_entries_kept = draw_scaled(prng, 1, plan.writes_on ? 8 : 64);
   // A member can catch up only if the leader may keep the entries that follow its snapshot (docs/limitations.md).
@@ -302,10 +299,9 @@ void draw_short_log(Plan& plan) {
 
 void draw_users(Plan& plan) {
   Prng prng(plan.seed, "plan users");
-  if (plan.is_over_http2 || !prng.chance(1, 4)) return;
+  if (plan.uses_sockets) return;
   plan.users = 1 + prng.below(4);
   plan.user_think_max = std::max(plan.think_max, Duration::milliseconds(5)) * prng.between(1, 8);
-  plan.signs_tokens = prng.chance(1, 3);
   plan.token_ttl = draw_scaled(prng, Duration::milliseconds(500), Duration::seconds(300));
 }
 
@@ -314,10 +310,24 @@ void draw_readers(Plan& plan) {
   if (prng.chance(1, 2)) plan.reading_pause_max = draw_scaled(prng, Duration::milliseconds(1), Duration::seconds(2));
 }
 
-/// Adapts timeouts so that this many members can elect a leader, and gives each of them less to do.
-Plan with_members(Plan plan, std::uint64_t members) {
-  plan.members = members;
-  if (members == 1) return plan;
+void draw_sockets(Plan& plan) {
+  Prng prng(plan.seed, "plan sockets");
+  plan.uses_sockets = true;
+  plan.calls_a_connection = draw_scaled(prng, 1, 16);
+  if (prng.chance(1, 2)) plan.client_window_bytes = static_cast<std::uint32_t>(draw_scaled(prng, 4'096, 65'535));
+  if (prng.chance(1, 4)) plan.http1_percent = static_cast<std::uint32_t>(prng.between(10, 50));
+}
+
+/// The size of the largest request also limits the fragments of watch responses.
+void fit_requests(Plan& plan, Prng& prng) {
+  if (prng.chance(1, 2)) plan.limits.txn_ops_max = std::min<std::uint64_t>(plan.limits.txn_ops_max, 4);
+  const std::uint64_t largest = std::max<std::uint64_t>(plan.limits.txn_ops_max * 3, 10) * (plan.value_bytes_max + 300);
+  plan.limits.request_bytes_max = std::min(plan.limits.request_bytes_max, largest);
+  plan.limits.receive_slack_bytes = 1;
+}
+
+/// Adapts timeouts so that the members can elect a leader, and gives each of them less to do.
+void fit_timeouts(Plan& plan) {
   // A vote must be written, sent and answered within an election timeout, or no leader is ever elected.
   const Duration round = plan.disk.work_max * 2 + plan.disk.report_max * 2 + plan.peers.network.delay_max * 2;
   const std::int64_t ticks = plan.election_timeout.nanoseconds() / plan.heartbeat_interval.nanoseconds();
@@ -326,14 +336,24 @@ Plan with_members(Plan plan, std::uint64_t members) {
   plan.operations = std::max<std::uint64_t>(plan.operations / 2, 200);
   plan.think_max = std::min(plan.think_max, Duration::milliseconds(200));
   plan.election_timeout = plan.heartbeat_interval * ticks;
-  return plan;
+}
+
+/// Faults end with the requests. So they must come sooner if the clients are fast.
+void fit_faults(Plan& plan) {
+  const auto rounds = static_cast<std::int64_t>(std::min<std::uint64_t>(plan.operations, 2'000) / plan.clients);
+  const Duration load = (plan.think_max + plan.disk.work_max + plan.network.delay_max) * rounds / 2;
+  const Duration longest = load / 2 + plan.election_timeout * static_cast<std::int64_t>(plan.members * 2);
+  for (Duration* interval : {&plan.fault_interval_max, &plan.disaster_interval_max, &plan.peers.cut_interval_max}) {
+    *interval = std::min(*interval, longest);
+  }
 }
 
 }  // namespace
 
-Plan draw_plan(std::uint64_t seed, std::uint64_t members) {
-  Plan plan;
-  plan.seed = seed;
+Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profile_name) {
+  const Profile& profile = profile_name.empty() ? draw_profile(seed) : *find_profile(profile_name);
+  Prng prng(seed, "plan of the profile");
+  Plan plan{.seed = seed, .profile = profile.name, .work_max = usual_work, .has_checkup = true, .inquires = true};
   draw_workload(plan);
   draw_lock_clients(plan);
   draw_faults(plan);
@@ -341,37 +361,35 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members) {
   plan.quota_bytes = draw_quota(seed);
   draw_maintenance(plan);
   draw_auto_compaction(plan);
-  Prng clocks(seed, "plan clocks");
-  if (clocks.chance(1, 2)) plan.clock_pace_ppm = static_cast<std::uint32_t>(draw_scaled(clocks, 10, 100'000));
-  Prng watchers(seed, "plan watchers");
-  if (watchers.chance(2, 3)) plan.watchers = draw_scaled(watchers, 1, 6);
-  if (watchers.chance(1, 3)) {
-    // The size of the largest request also limits the fragments of watch responses.
-    if (watchers.chance(1, 2)) plan.limits.txn_ops_max = std::min<std::uint64_t>(plan.limits.txn_ops_max, 4);
-    plan.limits.request_bytes_max = plan.limits.txn_ops_max * 3 * (plan.value_bytes_max + 300);
-    plan.limits.receive_slack_bytes = 1;
-  }
+  if (prng.chance(1, 2)) plan.clock_pace_ppm = static_cast<std::uint32_t>(draw_scaled(prng, 10, 100'000));
+  if (prng.chance(2, 3)) plan.watchers = draw_scaled(prng, 1, 6);
   plan.network = draw_network(seed);
   plan.peers = draw_peers(seed);
+  plan.tuning = draw_tuning(seed);
+  plan.signs_tokens = Prng(seed, "plan tokens").chance(1, 3);
   draw_disasters(plan);
   draw_pauses(plan);
   draw_oddities(plan);
   draw_rest(plan);
-  plan = with_members(std::move(plan), members > 0 ? members : draw_members(seed));
-  draw_member_changes(plan);
+  draw_backups(plan);
+  draw_readers(plan);
+  plan.members = members > 0 ? members : 1 + prng.weighted(profile.sizes.data(), profile.sizes.size());
+  if (prng.chance(profile.sockets_percent, 100)) draw_sockets(plan);
+  if (prng.chance(profile.users_percent, 100)) draw_users(plan);
+  if (prng.chance(profile.changes_percent, 100)) draw_member_changes(plan);
   draw_leader_transfers(plan);
   // With few voters, the vote of each new member is soon needed.
-  if (members == 0 && plan.newcomers > 0 && Prng(seed, "plan few members").chance(1, 4)) plan.members = 2;
+  if (members == 0 && plan.newcomers > 0 && prng.chance(1, 4)) plan.members = 2;
   draw_split_brains(plan, members == 0);
   draw_relapses(plan);
   draw_elections_during_install(plan);
   draw_losses_of_leaders(plan);
   draw_copies(plan);
-  draw_backups(plan);
-  draw_short_log(plan);
-  draw_readers(plan);
-  draw_users(plan);
-  plan.tuning = draw_tuning(seed);
+  if (prng.chance(profile.short_log_percent, 100)) draw_short_log(plan);
+  profile.shape(plan, prng);
+  if (prng.chance(1, 3)) fit_requests(plan, prng);
+  if (plan.machines() > 1) fit_timeouts(plan);
+  fit_faults(plan);
   return plan;
 }
 
@@ -394,6 +412,7 @@ Plan without_faults(Plan plan) {
   plan.newcomers = plan.member_changes = plan.split_brains = plan.leader_transfers = plan.elections_during_install =
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
+  plan.forced_clusters = plan.conversions = 0;
   plan.writes_on = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();

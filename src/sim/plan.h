@@ -105,6 +105,7 @@ struct Origin;
 
 struct Plan {
   std::uint64_t seed = 0;
+  std::string_view profile;  ///< From which the settings were drawn (profiles.h).
   std::uint64_t members = 1;
   std::uint64_t newcomers = 0;       ///< Standby machines, on which added members start.
   std::uint64_t member_changes = 0;  ///< Additions, promotions and removals that the operator requests.
@@ -113,6 +114,12 @@ struct Plan {
   bool is_scripted = false;
 
   std::uint64_t operations = 0;  ///< Requests of all clients together.
+  /// Clients send fewer if the run would exceed about so many events before its final phase. 0: no bound.
+  std::uint64_t work_max = 0;
+  bool has_checkup = false;
+  bool inquires =
+      false;  ///< Initial members ask their peers before they start, which takes time. Added ones always do.
+  bool is_in_memory = false;  ///< --engine=memory. No member may restart.
   std::uint64_t clients = 0;
   std::uint64_t watchers = 0;
   std::uint64_t lease_clients = 0;     ///< Clients that keep leases alive.
@@ -127,15 +134,20 @@ struct Plan {
   std::uint64_t depositions = 0;               ///< Deposed leaders that reach only members without their entries.
   std::uint64_t rollbacks = 0;                 ///< Members that go back to an older copy of their directory.
   std::uint64_t clones = 0;                    ///< Second processes on such a copy.
-  Duration hold_max;                           ///< How long a lock client holds a lock or a leadership.
-  bool writes_on = false;                      ///< After the faults, writes continue until no member lags behind.
-  bool is_over_http2 = false;                  ///< Requests travel as HTTP/2 bytes over simulated sockets.
-  Duration think_max;                          ///< A client pauses for up to this time between two requests.
-  Duration reading_pause_max;                  ///< Half of the long replies are read with pauses of up to this time.
-  Duration patience_min;                       ///< The time until a request's deadline.
+  std::uint64_t forced_clusters = 0;
+  std::uint64_t conversions = 0;
+  Duration hold_max;                              ///< How long a lock client holds a lock or a leadership.
+  bool writes_on = false;                         ///< After the faults, writes continue until no member lags behind.
+  bool uses_sockets = false;                      ///< Requests travel as bytes over simulated sockets.
+  std::uint32_t http1_percent = 0;                ///< Those of them that use HTTP/1.1 in place of gRPC.
+  std::uint64_t calls_a_connection = 1;           ///< Unary calls at once, with HTTP/2.
+  std::uint32_t client_window_bytes = 1'048'576;  ///< Of each stream.
+  Duration think_max;                             ///< A client pauses for up to this time between two requests.
+  Duration reading_pause_max;                     ///< Half of the long replies are read with pauses of up to this time.
+  Duration patience_min;                          ///< The time until a request's deadline.
   Duration patience_max;
 
-  std::uint64_t users = 0;  ///< Besides root. The first clients act as these users, unless requests travel as HTTP/2.
+  std::uint64_t users = 0;  ///< Besides root. The first clients act as these users, unless requests use sockets.
   Duration user_think_max = Duration::milliseconds(100);  ///< Between two logins, or changes of users and roles.
   bool signs_tokens = false;                              ///< Tokens are JWTs.
   Duration token_ttl = Duration::seconds(300);
@@ -201,7 +213,7 @@ struct Plan {
   Duration entry_time() const {
     return disk.work_max + disk.stall * disk.stall_chance / 1000 + peers.network.delay_max * 2;
   }
-  bool has_users() const { return users > 0 && keys > 0 && !is_over_http2; }
+  bool has_users() const { return users > 0 && keys > 0 && !uses_sockets; }
   std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }
 };
@@ -223,8 +235,8 @@ Duration slow_write(const Plan& plan);
 /// The shortest time to live of a lease: one and a half election timeouts, in whole seconds.
 std::int64_t shortest_ttl_seconds(Duration election_timeout);
 
-/// Draws everything that the seed decides. The number of members is drawn, too, unless it is given.
-Plan draw_plan(std::uint64_t seed, std::uint64_t members = 0);
+/// Draws everything that the seed decides. The number of members and the profile are drawn, too, unless they are given.
+Plan draw_plan(std::uint64_t seed, std::uint64_t members = 0, std::string_view profile_name = "");
 
 /// The length of a pause, mostly longer than an election.
 Duration draw_pause(const Plan& plan, Prng& prng);

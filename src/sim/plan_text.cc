@@ -22,6 +22,28 @@ void visit_network(const std::string& prefix, AnyNetwork& network, Field&& field
   field(prefix + "window_bytes", network.window_bytes);
 }
 
+template <typename AnyTuning, typename Field>
+void visit_tuning(AnyTuning& tuning, Field&& field) {
+  field("advances_first_election", tuning.advances_first_election);
+  field("compaction_pause", tuning.compaction_pause);
+  field("checkpoint_records", tuning.checkpoint_records);
+  field("task_lag", tuning.task_lag);
+  field("checks_at_start", tuning.checks_at_start);
+  field("check_interval", tuning.check_interval);
+  field("compaction_check_interval", tuning.compaction_check_interval);
+  field("trace_bytes", tuning.trace_bytes);
+  field("judges_recordings", tuning.judges_recordings);
+  field("is_unhealthy_in_defragment", tuning.is_unhealthy_in_defragment);
+  field("prefers_revocations", tuning.prefers_revocations);
+  field("has_fast_keep_alives", tuning.has_fast_keep_alives);
+  field("heals_quota", tuning.heals_quota);
+  field("skips_pre_vote", tuning.skips_pre_vote);
+  field("skips_reconfig_check", tuning.skips_reconfig_check);
+  field("defragments_at_start", tuning.defragments_at_start);
+  field("max_learners", tuning.max_learners);
+  field("older_boots", tuning.older_boots);
+}
+
 /// Calls `field` with the name and the value of every setting that a seed decides.
 template <typename AnyPlan, typename Field>
 void visit_fields(AnyPlan& plan, Field&& field) {
@@ -48,7 +70,16 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("clones", plan.clones);
   field("loses_reminders", plan.peers.messages.loses_reminders);
   field("writes_on", plan.writes_on);
-  field("http2", plan.is_over_http2);
+  field("http2", plan.uses_sockets);
+  field("http1_percent", plan.http1_percent);
+  field("calls_a_connection", plan.calls_a_connection);
+  field("client_window_bytes", plan.client_window_bytes);
+  field("forced_clusters", plan.forced_clusters);
+  field("conversions", plan.conversions);
+  field("work_max", plan.work_max);
+  field("checkup", plan.has_checkup);
+  field("inquires", plan.inquires);
+  field("in_memory", plan.is_in_memory);
   field("think_max", plan.think_max);
   field("users", plan.users);
   field("user_think_max", plan.user_think_max);
@@ -69,19 +100,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("clock_pace_ppm", plan.clock_pace_ppm);
   field("checkpoint_interval", plan.checkpoint_interval);
   field("watch_progress_interval", plan.watch_progress_interval);
-  field("advances_first_election", plan.tuning.advances_first_election);
-  field("compaction_pause", plan.tuning.compaction_pause);
-  field("checkpoint_records", plan.tuning.checkpoint_records);
-  field("task_lag", plan.tuning.task_lag);
-  field("checks_at_start", plan.tuning.checks_at_start);
-  field("check_interval", plan.tuning.check_interval);
-  field("compaction_check_interval", plan.tuning.compaction_check_interval);
-  field("trace_bytes", plan.tuning.trace_bytes);
-  field("judges_recordings", plan.tuning.judges_recordings);
-  field("is_unhealthy_in_defragment", plan.tuning.is_unhealthy_in_defragment);
-  field("prefers_revocations", plan.tuning.prefers_revocations);
-  field("has_fast_keep_alives", plan.tuning.has_fast_keep_alives);
-  field("older_boots", plan.tuning.older_boots);
+  visit_tuning(plan.tuning, field);
   field("quota_bytes", plan.quota_bytes);
   field("makes_room", plan.makes_room);
   field("traffic_percent", plan.traffic_percent);

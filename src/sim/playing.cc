@@ -19,6 +19,8 @@ void Simulation::perform(const ActionKind& action) {
       Overloaded{[&](const Ask& ask) { clients_.plain[ask.client]->perform(ask); },
                  [&](const CutLinks& cut) { faults_.partitions.perform(cut); },
                  [&](const UseCopy& use) { faults_.copies.perform(use); },
+                 [&](const ForceCluster& force) { faults_.interventions.perform(force); },
+                 [&](const Convert& convert) { faults_.interventions.perform(convert); },
                  [&](const Mend& mend) { faults_.partitions.perform(mend); },
                  [&](const ChangeMembers& change) { faults_.cluster_operator.perform(change); },
                  [&](const MoveLeader& move) { faults_.leader_transfer.perform(move); },

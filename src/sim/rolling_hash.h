@@ -16,10 +16,12 @@ class RollingHash {
   void add(std::uint8_t kind, std::uint64_t member, BytesView bytes);
   /// 32 hexadecimal digits.
   std::string text() const;
+  std::uint64_t bytes() const { return bytes_; }
 
  private:
   std::uint64_t high_ = 0;
   std::uint64_t low_ = 0;
+  std::uint64_t bytes_ = 0;
 };
 
 }  // namespace metastore::sim

@@ -8,6 +8,9 @@ namespace {
 /// The time after its deadline in which a request must get its reply.
 constexpr Duration reply_patience_beyond_request_timeout = Duration::seconds(1);
 
+/// So many bytes of inputs and effects take about the processor time of one event.
+constexpr std::uint64_t bytes_an_event = 600;
+
 Duration request_timeout(const Plan& plan) {
   Config config;
   config.election_timeout = election_timeout_max(plan);
@@ -25,7 +28,7 @@ Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_
       actions_(told_of_actions),
       stage_{plan_, world_, history_, workload_, judge_, trace_, actions_, plan_.operations},
       network_(world_, Prng(plan_.seed, "network"), plan_.network, plan_.peers.network),
-      transports_(world_, plan_, plan_.is_over_http2 ? &network_ : nullptr),
+      transports_(world_, plan_, plan_.uses_sockets ? &network_ : nullptr),
       faults_(stage_, network_, transports_, machines_),
       clients_(stage_, transports_, machines_) {
   if (plan_.origin != nullptr) {
@@ -47,6 +50,7 @@ Simulation::~Simulation() = default;
 bool Simulation::step() {
   if (is_over_) return false;
   const bool has_happened = world_.step();
+  stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
   for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
   clients_.backup_client.on_event();
   judge_service();
@@ -129,6 +133,8 @@ Counts Simulation::count() const {
   for (const auto& nemesis : faults_.nemeses) nemesis->count(counts);
   for (const auto& client : clients_.lock_clients) client->count(counts);
   transports_.count(counts);
+  faults_.interventions.count(counts);
+  final_phase_.checkup().count(counts);
   clients_.backup_client.count(counts);
   workload_.traffic().count(counts);
   history_.count(counts);
@@ -139,8 +145,8 @@ Counts Simulation::count() const {
   } else if (plan_.retention_revisions > 0) {
     counts.add("mark: compactions by retention, of revisions", compactions);
   }
-  counts.add("transport: decoded", plan_.is_over_http2 ? 0 : 1);
-  counts.add("transport: http2", plan_.is_over_http2 ? 1 : 0);
+  counts.add(plan_.uses_sockets ? "transport: seeds with sockets" : "transport: seeds without sockets", 1);
+  if (!plan_.profile.empty()) counts.add("profile: " + std::string(plan_.profile), 1);
   if (!has_several_machines) return counts;
 
   faults_.count(counts);

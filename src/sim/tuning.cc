@@ -20,6 +20,12 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.has_fast_keep_alives = prng.chance(1, 4);
   if (prng.chance(1, 4)) tuning.older_boots = 1 + prng.below(2);
   if (prng.chance(1, 4)) tuning.task_lag = prng.between(Duration(), Duration::microseconds(300));
+  tuning.judges_recordings = prng.chance(1, 8);
+  tuning.heals_quota = prng.chance(1, 2);
+  tuning.skips_pre_vote = prng.chance(1, 12);
+  tuning.skips_reconfig_check = prng.chance(1, 8);
+  tuning.defragments_at_start = prng.chance(1, 8);
+  if (prng.chance(1, 4)) tuning.max_learners = 2;
   return tuning;
 }
 

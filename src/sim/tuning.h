@@ -1,4 +1,4 @@
-// Settings of the members that change when they work, and never what they answer. All are off by default.
+// Settings of the members that most clusters leave alone. The defaults here are those of a scenario.
 #ifndef METASTORE_SIM_TUNING_H_
 #define METASTORE_SIM_TUNING_H_
 
@@ -18,10 +18,15 @@ struct Tuning {
   Duration check_interval;
   Duration compaction_check_interval;
   std::uint64_t trace_bytes = 0;   ///< --trace-size.
-  bool judges_recordings = false;  ///< Each member is also judged as a replay of its recording is. No seed draws it.
+  bool judges_recordings = false;  ///< Each member is also judged as a replay of its recording is.
   bool is_unhealthy_in_defragment = false;
   bool prefers_revocations = false;
   bool has_fast_keep_alives = false;
+  bool heals_quota = false;
+  bool skips_pre_vote = false;
+  bool skips_reconfig_check = false;
+  bool defragments_at_start = false;
+  std::uint64_t max_learners = 1;
   std::uint64_t older_boots =
       0;  ///< So many first starts of each founding member are of a release with fewer commands.
 };

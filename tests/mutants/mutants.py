@@ -1,30 +1,28 @@
 #!/usr/bin/env python3
-"""Builds the product with one wrong variant at a time, and checks that the tests notice it. See README.md."""
+"""Builds the product with wrong variants, and checks that the tests notice each. See README.md."""
 
 import argparse
+import collections
 import concurrent.futures
-import dataclasses
-import os
+import random
 import re
 import subprocess
 import sys
-import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
-from relink import relink
-from variants import ROOT, SCENARIOS, DoesNotApply, Variant, all_variants, changed_sources, product_sources
+from generated import generate
+from relink import BUILD, JOBS, SIMULATOR, relink
+from switches import can_switch, switched, turned_on
+from variants import ROOT, SCENARIOS, Variant, all_variants, changed_sources, product_sources
 
-BUILD = ROOT / "build" / "gcc"
-SIMULATOR = "src/sim/metastore-sim"
 PRODUCT = "src/metastore"
 RAFT_TEST = "src/core/raft/raft_test"
+FOLDER = ROOT / "build" / "mutants"
+SHARED = FOLDER / "written"
+SEEDS = 400
 CALM_SEEDS = 20
-SEEDS_MAX = 3000
-# How far a rotation searches if the recorded seed has changed its meaning.
-ROTATION_SEEDS = 100
-# A variant that one of so few seeds has killed is common. ROTATION_SEEDS must kill it again.
-COMMON_SEED_MAX = 4
 # How many variants with a scenario, and how many with a story, a rotation takes.
 ROTATION_SCRIPTS = 3
 
@@ -33,108 +31,97 @@ class Survived(Exception):
     pass
 
 
-class Stale(Exception):
-    pass
+def run(variant: Variant, *words: str | Path, **variables: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(words, capture_output=True, text=True, errors="replace",
+                          env=turned_on(variant.name) | variables)
 
 
-@dataclasses.dataclass(frozen=True)
-class Kill:
-    oracle: str
-    seed: int
-
-
-def first_failure(simulator: Path, first: int, last: int, *options: str) -> Kill | None:
-    with subprocess.Popen([simulator, "swarm", "--jobs", "1", "--seeds", f"{first}..{last}", *options], text=True,
-                          errors="replace", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as swarm:
-        for line in swarm.stdout or ():
-            if found := re.match(r"FAIL seed=(\d+) oracle=(.*) at=", line):
-                swarm.kill()
-                return Kill(found[2], int(found[1]))
-    return None
-
-
-def correct_run(variant: Variant, seed: int) -> str:
-    """The start of the seed's hash without the variant. While it stays the same, so does the meaning of the seed."""
-    done = subprocess.run([BUILD / SIMULATOR, "run", "--seed", str(seed), *variant.options], capture_output=True,
-                          text=True, errors="replace")
-    found = re.search(r"^PASS .* hash=(\w{8})", done.stdout, re.MULTILINE)
-    if not found:
-        raise Survived(f"seed {seed} fails without the variant, too")
-    return found[1]
+def failures(variant: Variant, simulator: Path, seeds: range, *options: str) -> Iterator[tuple[int, str]]:
+    """The seeds that fail, with their oracles."""
+    for seed in seeds:
+        done = run(variant, simulator, "run", "--seed", str(seed), "--cpu-seconds", "30", *options)
+        if done.returncode not in (0, 1):
+            raise Survived(f"the simulator does not take {' '.join(options)}")
+        if found := re.search(r"^FAIL seed=\d+ oracle=(.*) at=", done.stdout, re.MULTILINE):
+            yield seed, found[1]
 
 
 def kill_by_story(variant: Variant, raft_test: Path) -> str:
-    done = subprocess.run([raft_test, "--test-case=the stories *"], capture_output=True,
-                          env=os.environ | {"METASTORE_SCRIPT": Path(variant.story).stem})
-    if done.returncode == 0:
+    if run(variant, raft_test, "--test-case=the stories *", METASTORE_SCRIPT=Path(variant.story).stem).returncode == 0:
         raise Survived(f"the story {variant.story} passes")
     return f"story {variant.story}"
 
 
 def kill_by_scenario(variant: Variant, simulator: Path) -> str:
-    done = subprocess.run([simulator, "run", "--plan", SCENARIOS / variant.scenario], capture_output=True, text=True,
-                          errors="replace")
+    done = run(variant, simulator, "run", "--plan", SCENARIOS / variant.scenario)
     if done.returncode != 1 or "\nFAIL " not in done.stdout:
         raise Survived(f"the scenario {variant.scenario} does not fail")
     found = re.search(r"oracle=(.*) at=", done.stdout)
     oracle = found[1] if found else "an answer"
-    if not variant.needs_seed and oracle != variant.oracle:
+    if not variant.profile and oracle != variant.oracle:
         raise Survived(f"the scenario {variant.scenario} fails by {oracle}, not by {variant.oracle}")
     return f"{oracle} in {variant.scenario}"
 
 
-def kill_by_seed(variant: Variant, simulator: Path, is_rotation: bool, is_recorded: bool) -> str:
-    kill = first_failure(simulator, variant.seed, variant.seed, *variant.options) if variant.seed else None
-    if not kill and variant.run and correct_run(variant, variant.seed) == variant.run and is_rotation:
-        raise Survived(f"seed {variant.seed} is the same run as before, but {variant.oracle} no longer fails it")
-    last = ROTATION_SEEDS if is_rotation else SEEDS_MAX
-    kill = kill or first_failure(simulator, 1, last, *variant.options)
-    if not kill and is_rotation and variant.seed > COMMON_SEED_MAX:
-        raise Stale(f"seed {variant.seed} has changed its meaning; ./dev mutants --record {variant.name} finds another")
-    if not kill:
-        raise Survived(f"seeds 1..{last} pass")
-    run = correct_run(variant, kill.seed)
-    if is_recorded:
-        variant.record(oracle=kill.oracle, seed=kill.seed, run=run)
-    return f"{kill.oracle} at seed {kill.seed}"
+def kill_by_seed(variant: Variant, simulator: Path, last: int) -> str:
+    options = ["--profile", variant.profile, *variant.options]
+    others: collections.Counter[str] = collections.Counter()
+    for seed, oracle in failures(variant, simulator, range(1, last + 1), *options):
+        if oracle != variant.oracle:
+            others[oracle] += 1
+        elif any(failures(variant, BUILD / SIMULATOR, range(seed, seed + 1), *options)):
+            raise Survived(f"seed {seed} of {variant.profile} fails without the variant, too")
+        else:
+            return f"{oracle} at seed {seed} of {variant.profile}"
+    raise Survived(f"{variant.oracle} passes seeds 1..{last} of {variant.profile}; other failures: {dict(others)}")
 
 
-def kill(variant: Variant, folder: Path, options: argparse.Namespace) -> list[str]:
-    """How the variant dies. Everything that its file names must notice it."""
-    is_rotation = options.rotation is not None
-    wanted = {SIMULATOR: variant.needs_seed or variant.scenario, RAFT_TEST: variant.story, PRODUCT: variant.shown_by}
-    relink(BUILD, [target for target in wanted if wanted[target]], changed_sources(variant.change, product_sources()),
-           folder)
+def deaths(variant: Variant, folder: Path, options: argparse.Namespace) -> Iterator[str]:
+    """Everything that the variant's file names must notice it."""
     simulator = folder / Path(SIMULATOR).name
-    deaths = []
     if variant.story:
-        deaths.append(kill_by_story(variant, folder / Path(RAFT_TEST).name))
+        yield kill_by_story(variant, folder / Path(RAFT_TEST).name)
     if variant.scenario:
-        deaths.append(kill_by_scenario(variant, simulator))
-    if variant.needs_faults and not is_rotation and (noise := first_failure(simulator, 1, CALM_SEEDS, "--calm")):
-        raise Survived(f"it needs no fault: seed {noise.seed} fails with --calm")
-    if variant.needs_seed:
-        deaths.append(kill_by_seed(variant, simulator, is_rotation, options.record))
+        yield kill_by_scenario(variant, simulator)
+    if variant.needs_faults and options.calm:
+        for seed, _ in failures(variant, simulator, range(1, CALM_SEEDS + 1), "--calm", "--set", "checkup=0"):
+            raise Survived(f"it needs no fault: seed {seed} fails with --calm")
+    if variant.profile:
+        yield kill_by_seed(variant, simulator, options.seeds)
     if variant.shown_by:
-        done = subprocess.run([sys.executable, ROOT / variant.shown_by, folder / Path(PRODUCT).name],
-                              capture_output=True, text=True)
+        done = run(variant, sys.executable, ROOT / variant.shown_by, folder / Path(PRODUCT).name)
         if done.returncode != 0:
             raise Survived(f"{variant.shown_by} does not show it:\n{done.stderr}")
-        deaths.append(variant.shown_by)
-    return deaths
+        yield variant.shown_by
 
 
-def verdict(variant: Variant, options: argparse.Namespace) -> str:
-    began = time.monotonic()
-    kept = ROOT / "build" / "mutants" / variant.name
-    with tempfile.TemporaryDirectory(prefix="metastore-variant-") as folder:
+def build(variants: list[Variant], texts: dict[Path, str], folder: Path) -> Path:
+    wanted = {SIMULATOR: True, RAFT_TEST: any(one.story for one in variants),
+              PRODUCT: any(one.shown_by for one in variants)}
+    relink(BUILD, [target for target in wanted if wanted[target]], texts, folder, folder == SHARED)
+    return folder
+
+
+def check(variants: list[Variant], options: argparse.Namespace) -> int:
+    def verdict(variant: Variant) -> str:
+        began = time.monotonic()
         try:
-            deaths = kill(variant, kept if options.keep else Path(folder), options)
-        except Stale as reason:
-            return f"SKIPPED {variant.name}: {reason}"
-        except (Survived, DoesNotApply, subprocess.CalledProcessError) as reason:
+            folder = SHARED if variant in together else build([variant], texts[variant.name], FOLDER / variant.name)
+            killers = ", ".join(deaths(variant, folder, options))
+        except (Survived, subprocess.CalledProcessError) as reason:
             return f"FAILED {variant.name}: {reason}"
-    return f"PASSED {variant.name}: killed by {', '.join(deaths)} ({time.monotonic() - began:.0f} s)"
+        return f"PASSED {variant.name}: killed by {killers} ({time.monotonic() - began:.0f} s)"
+
+    texts = {one.name: changed_sources(one.change, product_sources()) for one in variants}
+    together = [one for one in variants if can_switch(texts[one.name], product_sources())]
+    if together:
+        build(together, switched({one.name: texts[one.name] for one in together}, product_sources()), SHARED)
+    failed = 0
+    with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
+        for future in concurrent.futures.as_completed([pool.submit(verdict, one) for one in variants]):
+            print(future.result(), flush=True)
+            failed += future.result().startswith("FAILED")
+    return 1 if failed else 0
 
 
 def rotation(variants: list[Variant], turn: int) -> list[Variant]:
@@ -150,10 +137,14 @@ def rotation(variants: list[Variant], turn: int) -> list[Variant]:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="a variant, or the part of its name before a dash")
-    parser.add_argument("--record", action="store_true", help="write the oracle and the seed into the variant's file")
-    parser.add_argument("--keep", action="store_true", help="keep the variant's programs in build/mutants/NAME")
+    parser.add_argument("--seeds", type=int, default=SEEDS, help="how many seeds a variant may survive")
+    parser.add_argument("--calm", action="store_true", help="also check that variants with needs_faults need them")
+    parser.add_argument("--generate", type=int, metavar="N", help="draw N mutants in place of the written ones")
+    parser.add_argument("--draw", type=int, default=random.randrange(10**6), help="the number that decides which")
     parser.add_argument("--rotation", type=int, metavar="TURN", help="the sample of ./dev test --deep")
     options = parser.parse_args()
+    if options.generate:
+        return generate(options.generate, options.draw, options.names)
     variants = all_variants()
     if options.names:
         named = {name: [one for one in variants if f"{one.name}-".startswith(f"{name}-")] for name in options.names}
@@ -162,12 +153,7 @@ def main() -> int:
         variants = [one for group in named.values() for one in group]
     if options.rotation is not None:
         variants = rotation(variants, options.rotation)
-    failed = 0
-    with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 1))) as pool:
-        for future in concurrent.futures.as_completed([pool.submit(verdict, one, options) for one in variants]):
-            print(future.result(), flush=True)
-            failed += future.result().startswith("FAILED")
-    return 1 if failed else 0
+    return check(variants, options)
 
 
 if __name__ == "__main__":

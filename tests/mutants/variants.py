@@ -29,22 +29,7 @@ class Variant:
     scenario: str = ""
     shown_by: str = ""
     oracle: str = ""
-    seed: int = 0
-    run: str = ""
-
-    @property
-    def needs_seed(self) -> bool:
-        """A variant with a story or a scenario needs no seed, unless it has one."""
-        return self.seed > 0 or not (self.story or self.scenario)
-
-    def record(self, **values: str | int) -> None:
-        """Sets these keys in its file."""
-        path = FOLDER / f"{self.name}.toml"
-        head, mark, changes = path.read_text(encoding="utf-8").partition("\n[[change]]")
-        for key, value in values.items():
-            head = re.sub(rf"(?m)^{key} = .*\n", "", head)
-            head += f'{key} = "{value}"\n' if isinstance(value, str) else f"{key} = {value}\n"
-        path.write_text(head + mark + changes, encoding="utf-8")
+    profile: str = ""
 
 
 def all_variants() -> list[Variant]:

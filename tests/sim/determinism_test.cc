@@ -35,8 +35,8 @@ TEST_CASE("the hash depends on every draw: one more client or a slower disk chan
 }
 
 TEST_CASE("the limits of a plan reach the gateway") {
-  Plan plan = draw_plan(1, 1);
-  plan.is_over_http2 = true;
+  Plan plan = draw_plan(1, 1, "single");
+  plan.uses_sockets = true;
   plan.operations = 100;
   Plan other = plan;
   other.limits.stream_window_bytes = 64;

@@ -83,6 +83,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--from", dest="first", type=positive, default=secrets.randbits(48))
     parser.add_argument("--shard", type=shard_of, default=(1, 1))
     parser.add_argument("--members", type=positive)
+    parser.add_argument("--profile")
     parser.add_argument("--no-shrink", action="store_true")
     parser.add_argument("--shrink-seconds", default="300", help=argparse.SUPPRESS)
     parser.add_argument("--twice", action="store_true")
@@ -103,6 +104,7 @@ def main() -> int:
     seeds = seeds_of(options.first, options.seeds, options.shard)
     settings = [word for setting in options.set for word in ("--set", setting)]
     settings += ["--members", str(options.members)] if options.members else []
+    settings += ["--profile", options.profile] if options.profile else []
     words = ["--seeds", f"{seeds[0]}..{seeds[-1]}", *settings]
     words += ["--seconds", str(options.seconds)] if options.seconds else []
     words += ["--twice"] if options.twice else []

@@ -23,8 +23,8 @@ std::uint64_t seeds() {
 
 /// A short run with a few requests of every kind, with values just large enough that segments are cut.
 Plan short_plan(std::uint64_t seed) {
-  Plan plan = draw_plan(seed, 1);
-  plan.is_over_http2 = false;
+  Plan plan = draw_plan(seed, 1, "single");
+  plan.uses_sockets = plan.has_checkup = false;
   plan.operations = 12;
   plan.clients = std::min<std::uint64_t>(plan.clients, 4);
   plan.lock_clients = 0;

@@ -36,7 +36,7 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
   std::size_t actions = 0;
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);
-    const Plan plan = draw_plan(seed, seed % 3 == 0 ? 3 : 1);
+    const Plan plan = draw_plan(seed, 0, seed % 4 == 0 ? "operator" : "");
     Listener listener;
     Simulation drawn(plan, false, &listener);
     listener.simulation = &drawn;

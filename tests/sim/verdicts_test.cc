@@ -11,9 +11,9 @@ namespace metastore::sim {
 namespace {
 
 TEST_CASE("O8 rejects a run in which no answer arrives after the faults have ended") {
-  Plan plan = draw_plan(1, 1);
+  Plan plan = draw_plan(1, 1, "single");
   plan.operations = 3;
-  plan.is_over_http2 = true;
+  plan.uses_sockets = true;
   // These would wake the loop every few milliseconds, for the simulated days that this takes.
   plan.watchers = 0;
   plan.retention_period = Duration();
@@ -29,9 +29,9 @@ TEST_CASE("O8 rejects a run in which no answer arrives after the faults have end
 }
 
 TEST_CASE("O8 rejects a run whose writes commit too late for their client, although other answers arrive") {
-  Plan plan = without_faults(draw_plan(1, 1));
+  Plan plan = without_faults(draw_plan(1, 1, "single"));
   plan.operations = 3;
-  plan.is_over_http2 = false;
+  plan.uses_sockets = false;
   plan.election_timeout = Duration::milliseconds(100);
   plan.disk.work_min = plan.disk.work_max = Duration::seconds(3);
   const Report report = Simulation(plan).run();
@@ -41,7 +41,7 @@ TEST_CASE("O8 rejects a run whose writes commit too late for their client, altho
 }
 
 TEST_CASE("the memory of a run grows with the records that watchers receive, not with how often they receive them") {
-  Plan plan = without_faults(draw_plan(1, 1));
+  Plan plan = without_faults(draw_plan(1, 1, "single"));
   plan.operations = 300;
   plan.clients = 1;
   plan.think_max = Duration::milliseconds(100);
@@ -83,7 +83,7 @@ struct Rig {
     return judge.violation()->message;
   }
 
-  const Plan plan = draw_plan(1, 1);
+  const Plan plan = draw_plan(1, 1, "single");
   World world;
   NetworkSim network{world, Prng(1, "network"), plan.network};
   std::vector<port::Credentials> credentials{1};

@@ -7,7 +7,9 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "mutants"))
+from generated import mutants_in
 from mutants import rotation
+from switches import can_switch, switched
 from variants import ROOT, SCENARIOS, STORIES, DoesNotApply, all_variants, changed_sources, product_sources
 
 VARIANTS = all_variants()
@@ -27,8 +29,7 @@ class Variants(unittest.TestCase):
         for variant in VARIANTS:
             with self.subTest(variant.name):
                 self.assertTrue(variant.fault and variant.trigger)
-                self.assertTrue(variant.story or (variant.oracle and (variant.scenario or variant.seed)))
-                self.assertEqual(bool(variant.seed), bool(variant.run))
+                self.assertTrue(variant.story or (variant.oracle and (variant.scenario or variant.profile)))
                 self.assertTrue(not variant.story or (STORIES / variant.story).is_file())
                 self.assertTrue(not variant.scenario or (SCENARIOS / variant.scenario).is_file())
 
@@ -57,6 +58,34 @@ class Changes(unittest.TestCase):
     def test_the_text_must_occur_once(self):
         for sources in {"a": "g();"}, {"a": "f(); f();"}, {"a": "f();", "b": "f();"}:
             self.assertRaises(DoesNotApply, self.changed, "f();", **sources)
+
+
+class Switches(unittest.TestCase):
+    TEXT = """struct A {
+  int f(int a) const {
+    g("}");  // if (no)
+    int b = 1;
+    if (auto c = h()) b = c;
+    if (b = 2; a < b) return 1;
+    ASSERT(a > 0);
+    return 2;
+  }
+  int size = 3;
+};
+"""
+
+    def test_a_changed_function_gets_a_second_body_and_a_changed_field_needs_its_own_build(self):
+        sources = {"a": self.TEXT}
+        self.assertFalse(can_switch({"a": self.TEXT.replace("3", "4")}, sources))
+        changed = {"a": self.TEXT.replace("return 2", "return 5")}
+        self.assertTrue(can_switch(changed, sources))
+        self.assertRegex(switched({"M": changed}, sources)["a"],
+                         r'(?s)const {if \(METASTORE_MUTANT\("M"\)\) {.*return 5;\s*} else {.*return 2;\s*}}')
+
+    def test_generated_mutants_leave_declarations_comments_and_assertions_alone(self):
+        self.assertEqual({("bound", "a <= b"), ("negate", "a < b"), ("drop", 'g("}");')},
+                         {(one.kind, (one.wrong or self.TEXT[one.start:one.stop]).strip())
+                          for one in mutants_in("a", self.TEXT)})
 
 
 if __name__ == "__main__":

@@ -36,6 +36,10 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     const kv::Request& request = calls_.reads.ready()[number].request;
     return kv::has_keys(request.method()) ? kv::first_key(request.method(), request.message()) : BytesView();
   };
+  const auto is_of_client = [this](const Read& read) {
+    const std::optional<RequestId> id = calls_.waiting.find(read.key);
+    return id.has_value() && !LeaderCalls::is_from_peer(*id);
+  };
   for (std::size_t warmed = 0; calls_.reads.has_ready() && bytes_left > 0; --warmed) {
     if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
     Read read = calls_.reads.take_next();
@@ -50,6 +54,9 @@ void Replica::serve_reads(Instant now, Effects& effects) {
       calls_.answer(read.key, *denial, effects);
     } else if (!read.leaders_answer.empty()) {
       calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
+    } else if (method == kv::Method::lease_time_to_live && !state_.is_leader() && is_of_client(read)) {
+      // This member has lost leadership since the call came, so the new leader must answer.
+      parts_.leader_calls.ask({read.key, method, Bytes::copy_of(read.request.message()), read.caller});
     } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
       parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
     } else if (awaits_values(read, effects)) {

@@ -58,12 +58,6 @@ std::string find_owner(const Configuration& configuration) {
 
 }  // namespace
 
-std::string joined(const std::vector<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) all += (all.empty() ? "" : ",") + text;
-  return all;
-}
-
 Result<Flags, std::string> without_short_form(Flags flags) {
   for (const char* flag : {"id", "port", "grpc-addr", "join"}) {
     if (flags.given.contains(flag) && !flags.given.contains("cluster")) {

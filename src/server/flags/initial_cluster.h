@@ -13,7 +13,11 @@
 namespace metastore::server {
 
 /// Joins `texts` with commas.
-std::string joined(const std::vector<std::string>& texts);
+inline std::string joined(const std::vector<std::string>& texts) {
+  std::string all;
+  for (const std::string& text : texts) all += (all.empty() ? "" : ",") + text;
+  return all;
+}
 
 /// Replaces --id, --cluster, --port, --grpc-addr and --join by the flags that they stand for. Returns `flags` unchanged
 /// if none of them is set. Errors: a sentence that says what to change, as below.

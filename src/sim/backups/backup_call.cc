@@ -16,12 +16,13 @@ BackupCall::BackupCall(Stage& stage, ClientTransport& transport, Duration pause,
       pause_(pause),
       applied_when_asked_(applied),
       restored_(restored),
-      call_(transport, kv::Method::snapshot, StreamCall::Terms(), news_) {
+      call_(transport, kv::Method::snapshot, CallTerms(), news_) {
   if (!call_.is_over()) call_.send("");
 }
 
 void BackupCall::on_news() {
-  if (!stage_.world.is_pending(read_ticket_)) read_ticket_ = stage_.world.after(pause_, reading_);
+  if (!stage_.world.is_pending(read_ticket_))
+    read_ticket_ = stage_.world.after(stage_.is_final ? Duration() : pause_, reading_);
 }
 
 void BackupCall::read() {

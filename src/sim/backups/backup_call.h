@@ -9,8 +9,8 @@
 #include <string>
 
 #include "sim/clients/client.h"
+#include "sim/clients/client_call.h"
 #include "sim/clients/client_transport.h"
-#include "sim/clients/stream_call.h"
 #include "sim/world/calling.h"
 
 namespace metastore::sim {
@@ -42,7 +42,7 @@ class BackupCall {
   World::Ticket read_ticket_;
   std::string file_;
   std::optional<std::uint64_t> remaining_bytes_;
-  StreamCall call_;
+  ClientCall call_;
 };
 
 }  // namespace metastore::sim

@@ -25,6 +25,7 @@ class BackupClient {
 
   /// Call this after each event. It spreads the plan's backups evenly over the workload.
   void on_event();
+  bool is_idle() const { return std::ranges::all_of(calls_, &BackupCall::is_over); }
   /// Gives up the oldest call if three are under way.
   void perform(const SaveSnapshot& save);
   /// Adds its rows.

@@ -54,7 +54,7 @@ class Story {
   }
 
   Story& learns(bool is_learner, std::int64_t when) {
-    history_.learns(1, is_learner, at(when));
+    history_.set(History::Spell::learner, 1, is_learner, at(when));
     return *this;
   }
 

@@ -37,6 +37,7 @@ class DurableLogs {
   const LogOutline& log_of(MemberId member) const { return disks_.at(member).log; }
   /// Whether this entry, or a checkpoint that covers it, is durable at this member.
   bool holds(MemberId member, LogIndex index, Term term) const;
+  bool holds_all_committed(MemberId member) const { return holds(member, committed_, committed_term_); }
 
   /// Returns "recoverable: ..." or "not recoverable: ...", given the members that run and can write. Each of the
   /// `configurations` (sets of voters) may be the one in force.

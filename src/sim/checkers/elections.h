@@ -62,6 +62,14 @@ class ElectionChecker {
   void on_rollback(MemberId member, Term since) {
     std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == member && vote.first.second >= since; });
   }
+  /// A conversion translates the entries.
+  void on_converted() { entries_.clear(); }
+  /// The lost members may have had terms and entries that the forced one does not know.
+  void on_forced() {
+    entries_.clear();
+    leaders_.clear();
+    committed_.clear();
+  }
 
   std::uint64_t leaders() const { return leaders_.size(); }
   std::uint64_t votes() const { return votes_.size(); }

@@ -41,7 +41,8 @@ std::optional<Violation> LivenessChecker::on_served(Instant now, const Served& s
   if (!served.is_written) return Violation{"O8", now, begin + "no write commits"};
   if (!served.is_read) return Violation{"O8", now, begin + "the newest revision cannot be read"};
   if (!served.have_leases_ended) return Violation{"O8", now, begin + "a lease does not"};
-  if (!served.have_watchers_been_told) return Violation{"O8", now, begin + "a watcher is not told everything"};
+  if (!served.have_watchers_been_told)
+    return Violation{"O8", now, begin + "a watcher or a backup is not told everything"};
   return Violation{"O8", now, begin + "a member stays behind"};
 }
 

@@ -49,7 +49,7 @@ TEST_CASE("O8 names the first missing step once the bound has passed without an 
     CHECK(said(checker.on_served(at(110), Served())).empty());
     CHECK(owed(served) == begin + "a member stays behind");
     served.have_watchers_been_told = false;
-    CHECK(owed(served) == begin + "a watcher is not told everything");
+    CHECK(owed(served) == begin + "a watcher or a backup is not told everything");
     served.have_leases_ended = false;
     CHECK(owed(served) == begin + "a lease does not");
     served.is_read = false;

@@ -25,6 +25,8 @@ class LogChecker {
   std::optional<Violation> on_entry(Instant now, MemberId member, Term term, LogIndex index, Term of);
   /// Called at the end of the turn, after its entries.
   void on_turn(MemberId member, Term term, bool is_leader);
+  /// A forced cluster may use the terms of its lost members again.
+  void on_forced() { leads_.clear(); }
   /// `member` crashed or stopped; its next run begins.
   void on_crash(MemberId member) { terms_.erase(member); }
 

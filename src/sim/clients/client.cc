@@ -8,6 +8,7 @@
 #include "sim/clients/client_transport.h"
 #include "sim/clients/lock_client.h"
 #include "sim/clients/wire.h"
+#include "sim/history/refusals.h"
 
 namespace metastore::sim {
 namespace {
@@ -18,6 +19,8 @@ constexpr Duration grace = Duration::seconds(1);
 constexpr Duration surveyor_patience = Duration::seconds(10);
 /// The surveyor backs off after so many errors in a row. Otherwise it would retry a million times in a stuck run.
 constexpr std::uint64_t surveyor_errors_max = 1'000;
+/// Hours of heartbeats would cost more than they show. The auditor then asks from the start.
+constexpr Duration auditor_silence_max = Duration::seconds(120);
 /// The longest pause before a client tries again to reach a member that is down.
 constexpr Duration reconnect_max = Duration::milliseconds(200);
 /// The same for a client that was told which member to ask.
@@ -48,15 +51,12 @@ Client::Client(Stage& stage, ClientTransports& transports, Role role, std::uint6
   if (!is_told() && role != Role::writer) pause();
 }
 
-Client::~Client() {
+Client::~Client() { stop(); }
+
+void Client::stop() {
+  call_.reset();
   stage_.world.cancel(turn_ticket_);
   stage_.world.cancel(patience_ticket_);
-}
-
-void Client::on_answer(Answer answer) {
-  ASSERT(operation_ != nullptr);
-  stage_.world.cancel(patience_ticket_);
-  finish(std::move(answer));
 }
 
 void Client::pause_for(Duration longest) {
@@ -92,7 +92,8 @@ void Client::ask() {
     return;
   }
   // A member must also end leases if it receives no requests.
-  if (role_ == Role::auditor && !std::exchange(has_been_silent_, true) && prng_.chance(1, 2)) {
+  if (role_ == Role::auditor && !std::exchange(has_been_silent_, true) && prng_.chance(1, 2) &&
+      stage_.silence < auditor_silence_max) {
     turn_ticket_ = stage_.world.after(stage_.silence, turn_);
     return;
   }
@@ -131,35 +132,41 @@ void Client::ask_as_told() {
 void Client::begin(Request request, Duration patience) {
   operation_ = &stage_.history.begin(id_, transport_->number(), std::move(request), stage_.world.now());
   stage_.judge.on_invoked(*operation_);
-  patience_ticket_ = stage_.world.after(patience + grace, patience_);
-  transport_->submit(*this, method_of(operation_->request), Bytes::copy_of(encode_request(operation_->request)),
-                     patience);
+  patience_ticket_ = stage_.world.after(patience + grace, finishing_);
+  const std::string message = encode_request(operation_->request);
+  constexpr std::uint64_t open_call_bytes = 2'048;  // What the gateway charges for a stream of HTTP/2.
+  operation_->request_bytes = open_call_bytes + message.size();
+  const CallTerms terms{.patience = patience, .user = id_ <= stage_.plan.user_clients() ? id_ : 0};
+  call_.emplace(*transport_, method_of(operation_->request), terms, finishing_).send(message);
 }
 
-void Client::give_up() {
-  transport_->abandon(*this);
-  finish({std::nullopt, ""});
+void Client::record(Operation& operation) {
+  const Instant now = stage_.world.now();
+  if (!call_->fault().empty()) stage_.judge.fail({"protocol", now, call_->fault() + ": " + describe(operation)});
+  if (!call_->is_over() || call_->error()) {
+    final_errors_ += stage_.is_final;
+    return stage_.history.end_failed(operation, call_->error().value_or(""), now);
+  }
+  final_errors_ = 0;
+  // Protobuf reads the messages of a RangeStream as one.
+  std::string message;
+  for (const std::string& part : call_->take_messages()) message += part;
+  std::optional<Response> response = decode_response(operation.request, message);
+  if (!response) return stage_.judge.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});
+  stage_.history.end_done(operation, std::move(*response), now);
+  learn(operation);
 }
 
-void Client::finish(Answer answer) {
+void Client::finish() {
   Operation& operation = *std::exchange(operation_, nullptr);
   const Instant now = stage_.world.now();
-  if (answer.message) {
-    std::optional<Response> response = decode_response(operation.request, answer.message->view());
-    if (response) {
-      stage_.history.end_done(operation, std::move(*response), now);
-      learn(operation);
-    } else {
-      stage_.judge.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});
-    }
-    final_errors_ = 0;
-  } else {
-    final_errors_ += stage_.is_final;
-    stage_.history.end_failed(operation, std::move(answer.error), now);
-  }
+  stage_.world.cancel(patience_ticket_);
+  record(operation);
+  call_.reset();
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client " + std::to_string(id_), describe(operation));
   stage_.workload.learn(operation);
   stage_.judge.on_returned(operation);
+  stage_.judge.take(check_refusal(stage_.history, operation, gateway_terms(stage_.plan)));
   if (lock_client_ != nullptr) lock_client_->on_answer(operation);
   if (is_told()) return ask_as_told();
   if (role_ != Role::writer || operation.ending != Ending::unknown) return pause();
@@ -199,6 +206,10 @@ std::optional<Request> Client::next_write() const {
 std::optional<Request> Client::next_request() {
   if (stage_.operations_left == 0) return std::nullopt;
   --stage_.operations_left;
+  if (const std::uint64_t most = stage_.plan.work_max; most > 0) {
+    const std::uint64_t affordable = stage_.plan.operations * (most - std::min(most, stage_.work)) / most;
+    stage_.operations_left = std::min(stage_.operations_left, affordable);
+  }
   return stage_.workload.draw(stage_.world.now());
 }
 

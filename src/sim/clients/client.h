@@ -13,6 +13,7 @@
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
 #include "sim/action.h"
+#include "sim/clients/client_call.h"
 #include "sim/clients/workload.h"
 #include "sim/history/history.h"
 #include "sim/judge.h"
@@ -27,12 +28,6 @@ class LockClient;
 class ClientTransport;
 class ClientTransports;
 
-/// The outcome of a request, as its client sees it.
-struct Answer {
-  std::optional<Bytes> message;  ///< The response, if there is one.
-  std::string error;             ///< Otherwise the error; "" if the connection broke.
-};
-
 /// What all clients of a run share.
 struct Stage {
   const Plan& plan;
@@ -43,6 +38,7 @@ struct Stage {
   TraceLog& trace;
   ActionLog& actions;
   std::uint64_t operations_left = 0;
+  std::uint64_t work = 0;  ///< See Plan::work_max.
   /// The workload has ended. The surveyor now reads what is still unknown, and the newest revision.
   bool is_final = false;
   Instant final_since = {};
@@ -82,8 +78,8 @@ class Client {
   /// actions.
   void perform(const Ask& ask);
   void report_to(LockClient& lock_client) { lock_client_ = &lock_client; }
-  /// Called by the transport for a request that it accepted.
-  void on_answer(Answer answer);
+  /// Gives up its request, and sends no more.
+  void stop();
 
  private:
   bool is_told() const { return role_ == Role::hand || (role_ == Role::worker && stage_.plan.is_scripted); }
@@ -92,8 +88,9 @@ class Client {
   void ask();
   void ask_as_told();
   void begin(Request request, Duration patience);
-  void give_up();
-  void finish(Answer answer);
+  /// Takes the answer, or gives up.
+  void finish();
+  void record(Operation& operation);
   std::optional<Request> next_request();
   std::optional<Request> next_survey();
   std::optional<Request> next_audit();
@@ -107,7 +104,7 @@ class Client {
   std::uint64_t id_;
   Prng prng_;
   Calling<&Client::ask> turn_{*this};
-  Calling<&Client::give_up> patience_{*this};
+  Calling<&Client::finish> finishing_{*this};
   World::Ticket turn_ticket_;
   World::Ticket patience_ticket_;
   struct Waiting {
@@ -117,6 +114,7 @@ class Client {
   std::deque<Waiting> waiting_;        ///< Requests that it was told to send.
   LockClient* lock_client_ = nullptr;  ///< The lock client that gets the answers, if any.
   Operation* operation_ = nullptr;
+  std::optional<ClientCall> call_;
   /// The gap that the surveyor found last. It reads a gap only if it still exists at the next check.
   std::int64_t gap_ = 0;
   bool has_concluded_ = false;

@@ -1,10 +1,11 @@
-// Carries requests from the clients to one member, and the replies back. In most seeds, decoded requests are posted
-// into the member's inbox, and replies come here instead of to its gateway. In the others, requests travel as HTTP/2
+// Carries requests from the clients to one member, and the replies back. In many seeds, decoded requests are posted
+// into the member's inbox, and replies come here instead of to its gateway. In the others, requests travel as
 // bytes over simulated sockets, through the member's own gateway.
 #ifndef METASTORE_SIM_CLIENTS_CLIENT_TRANSPORT_H_
 #define METASTORE_SIM_CLIENTS_CLIENT_TRANSPORT_H_
 
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -17,8 +18,7 @@
 #include "core/host/port/loop.h"
 #include "core/kv/method.h"
 #include "sim/clients/client.h"
-#include "sim/clients/http2_line.h"
-#include "sim/clients/stream_call.h"
+#include "sim/clients/client_call.h"
 #include "sim/world/counts.h"
 #include "sim/world/network_sim.h"
 #include "sim/world/world.h"
@@ -48,8 +48,6 @@ class ClientTransport final : public port::ClientExecutor {
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override;
 
-  /// Requires: is_open(), and no other request of this client is under way.
-  void submit(Client& client, kv::Method method, Bytes message, Duration patience);
   /// Sends a request as `user`, on a stream of its own if the method has streams. The reply is ignored, except for the
   /// token of a login. Requires: is_open(), and requests are posted.
   void submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user = 0);
@@ -57,33 +55,42 @@ class ClientTransport final : public port::ClientExecutor {
   std::uint64_t number() const { return number_; }
   /// The port on which the member listens for clients.
   int port() const { return port_; }
-  /// The network for HTTP/2 bytes; null if requests are posted.
+  /// Null if requests are posted.
   NetworkSim* network() const { return network_; }
-  const Limits& limits() const { return plan_.limits; }
-  /// Opens a streaming call, without the network. Requires: is_open().
-  RequestId open_stream(kv::Method method, const StreamCall::Terms& terms, StreamCall& call);
-  /// Posts an event of a stream. Requires: is_open().
+  const Plan& plan() const { return plan_; }
+  World& world() const { return world_; }
+
+  /// Posts a unary request or opens a stream. `call` may be null. Requires, for all three: is_open().
+  RequestId post_call(kv::Method method, Bytes message, const CallTerms& terms, ClientCall* call);
   void post(Event event) { inbox_->post(std::move(event)); }
-  /// The stream's call receives nothing more.
-  void forget(RequestId stream) { streams_.erase(stream); }
+  /// The call receives nothing more.
+  void cancel(RequestId id);
+  /// The way of an answer to its client; zero if sockets take that time.
+  Duration draw_delay();
+  /// Half of the long replies are read with pauses.
+  Duration draw_reading_pause_max();
+  Duration draw_reading_pause(Duration longest);
+
+  /// The member stops, or evicts clients for their memory. This holds until its next start.
+  void expect_breaks() { steady_since_ = Instant::never(); }
+  /// Whether a call that began then has a cause to lose its connection.
+  bool may_have_broken(Instant began) const;
+  bool draws_http1(const Exchange& exchange);
+  std::unique_ptr<port::Connection> connect() { return network_->connect(port_); }
+  /// Unary calls use the oldest connection that has room for them.
+  Http1Line& http1_line();
+  Http2Line& http2_line();
 
   /// From now on, all clients read their replies at once.
   void heal() { reading_pause_max_ = Duration(); }
   /// Adds this transport's rows.
   void count(Counts& counts) const;
 
-  /// The client gives up its request. No reply will reach it.
-  void abandon(Client& client);
-
  private:
   class Backlog;
-  class Delivery;
-  class Line;
-  class Reading;
 
-  /// Breaks the client's connection.
-  void break_off(RequestId id, std::uint64_t client);
-  void answer(RequestId id, Answer answer);
+  /// Breaks the connections of all posted calls.
+  void break_off();
 
   World& world_;
   const Plan& plan_;
@@ -98,15 +105,16 @@ class ClientTransport final : public port::ClientExecutor {
   port::Inbox* inbox_ = nullptr;
   const port::Loop* loop_ = nullptr;
   bool is_out_of_reach_ = false;
+  Instant steady_since_ = Instant::never();
   std::uint64_t next_request_ = 1;
   std::uint64_t parts_left_lying_ = 0;
   std::uint64_t backlogs_ = 0;
   std::unique_ptr<Backlog> backlog_;
-  std::map<RequestId, std::uint64_t> posted_;
-  std::map<RequestId, StreamCall*> streams_;
-  std::map<RequestId, std::unique_ptr<Reading>> readings_;         ///< Posted requests whose replies come in chunks.
-  std::map<std::uint64_t, std::unique_ptr<Delivery>> deliveries_;  ///< By client.
-  std::map<std::uint64_t, std::unique_ptr<Line>> lines_;           ///< By client.
+  std::map<RequestId, ClientCall*> posted_;
+  std::list<Http1Line> http1_lines_;
+  std::list<Http2Line> http2_lines_;
+  std::uint64_t http1_calls_ = 0;
+  std::uint64_t http2_calls_ = 0;
 };
 
 /// The transports of all members, in the order of their numbers.

@@ -36,6 +36,11 @@ void Clients::add_numbered(Stage& stage, ClientTransports& transports, LeaderTra
   }
 }
 
+void Clients::stop() {
+  for (Client* client : {plain.front().get(), &auditor, &writer}) client->stop();
+  for (const auto& watcher : watchers) watcher->stop();
+}
+
 bool Clients::are_idle() const {
   return std::all_of(plain.begin() + 1, plain.end(), [](const auto& client) { return client->is_idle(); });
 }

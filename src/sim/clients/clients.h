@@ -24,6 +24,8 @@ struct Clients {
   const Client& surveyor() const { return *plain.front(); }
   /// Whether all but the surveyor have their answers.
   bool are_idle() const;
+  /// Stops those that act in the final phase.
+  void stop();
 
   BackupClient backup_client;
   Users users;

@@ -1,53 +1,46 @@
-// One simulated client's HTTP/2 connection to a member, over simulated sockets. It connects on demand and passes bytes
-// both ways. Its owner interprets the calls.
+// A client's HTTP/2 connection to a member, over simulated sockets. It carries any number of gRPC calls at once.
 #ifndef METASTORE_SIM_CLIENTS_HTTP2_LINE_H_
 #define METASTORE_SIM_CLIENTS_HTTP2_LINE_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <utility>
 #include <vector>
 
 #include "api/grpc/http2_client.h"
-#include "core/host/port/loop.h"
 #include "core/host/port/network.h"
-#include "sim/world/network_sim.h"
+#include "sim/clients/exchange.h"
 
 namespace metastore::sim {
 
-/// The port at which the member with this number serves clients.
-constexpr int client_port(std::uint64_t number) { return 2369 + 10 * static_cast<int>(number); }
-constexpr int peer_port(std::uint64_t number) { return client_port(number) + 1; }
-
 class Http2Line final : private port::ConnectionUser {
  public:
-  /// `news` runs whenever data arrived or a call ended. It must not destroy this object.
-  Http2Line(NetworkSim& network, int port, port::Task& news) : network_(network), port_(port), news_(news) {}
+  Http2Line(std::unique_ptr<port::Connection> connection, std::uint32_t window_bytes);
 
-  /// The calls of a connection that works, as far as can be known. Connects if there is none.
-  api::Http2Client& calls();
-  void cancel(api::StreamId stream);
-  /// Sends one more message on a stream. Does nothing if the stream has ended.
-  void send(api::StreamId stream, Bytes message);
-  /// Sends the pending output of the calls. Must be called after each change to them.
-  void flush();
-  void pause_reading(bool is_paused);
-
-  std::vector<api::CallResult> take_results() { return std::exchange(results_, {}); }
-  std::vector<api::StreamMessage> take_received();
+  bool is_usable() const { return http2_.usable(); }
+  std::size_t calls() const { return exchanges_.size(); }
+  /// Requires: is_usable(). The exchange must stay until it is over or canceled.
+  void begin(Exchange& exchange);
+  /// These three do nothing if the call has ended.
+  void send(Exchange& exchange, BytesView message);
+  void end_requests(Exchange& exchange);
+  void cancel(Exchange& exchange);
+  void pause_reading(bool is_paused) { connection_->pause_reading(is_paused); }
 
  private:
   void on_bytes(BytesView bytes) override;
   void on_drained() override;
   void on_closed() override;
 
-  NetworkSim& network_;
-  const int port_;
-  port::Task& news_;
-  std::unique_ptr<api::Http2Client> http2_;
-  std::unique_ptr<port::Connection> connection_;
+  api::StreamId stream_of(const Exchange& exchange) const;
+  void flush();
+  void report();
+
+  api::Http2Client http2_;
+  const std::unique_ptr<port::Connection> connection_;
+  std::map<api::StreamId, Exchange*> exchanges_;
   std::vector<api::CallResult> results_;
-  bool is_writing_ = false;
+  bool can_write_ = true;
 };
 
 }  // namespace metastore::sim

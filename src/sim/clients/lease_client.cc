@@ -59,8 +59,8 @@ void LeaseClient::perform(const Renew& renew) {
   transport_ = &transports_.of(renew.member);
   if (!transport_->is_open()) return;
   if (!has_stream()) {
-    call_ = std::make_unique<StreamCall>(*transport_, kv::Method::lease_keep_alive,
-                                         StreamCall::Terms{.requires_leader = renew.requires_leader}, news_);
+    call_ = std::make_unique<ClientCall>(*transport_, kv::Method::lease_keep_alive,
+                                         CallTerms{.requires_leader = renew.requires_leader}, news_);
   }
   call_->read_on(true);
   asked_.push_back(&stage_.history.begin_keep_alive(renew.lease, transport_->number(), stage_.world.now()));

@@ -12,7 +12,7 @@
 #include "core/host/port/loop.h"
 #include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/stream_call.h"
+#include "sim/clients/client_call.h"
 #include "sim/world/calling.h"
 #include "sim/world/world.h"
 
@@ -52,7 +52,7 @@ class LeaseClient final : private port::Task {
   Prng leader_prng_;  ///< Decides which streams require a leader.
   Calling<&LeaseClient::take_news> news_{*this};
   World::Ticket turn_;
-  std::unique_ptr<StreamCall> call_;
+  std::unique_ptr<ClientCall> call_;
   std::deque<KeepAlive*> asked_;  ///< Requests on this stream that were not answered yet.
   std::int64_t lease_ = 0;        ///< The lease that it renews.
   std::int64_t gone_ = 0;

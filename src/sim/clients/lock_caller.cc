@@ -18,8 +18,8 @@ void LockCaller::perform(const CallLockService& action) {
   if (action.kind == CallLockService::Kind::cancel || !transport.is_open()) return;
   own_.key = action.name + "/" + server::hexadecimal(static_cast<std::uint64_t>(action.lease));
   own_.value = "call " + std::to_string(++calls_);
-  call_ = std::make_unique<StreamCall>(transport, method_of(action.kind),
-                                       StreamCall::Terms{.patience = action.patience}, news_);
+  call_ =
+      std::make_unique<ClientCall>(transport, method_of(action.kind), CallTerms{.patience = action.patience}, news_);
   KeyValue named = own_;
   if (action.is_late) named.create_revision = former_create_revision_;
   begin_record(named);
@@ -30,7 +30,7 @@ void LockCaller::begin_record(KeyValue own) {
   using enum CallLockService::Kind;
   if (last_.kind == proclaim || last_.kind == leader || last_.kind == observe) return;
   // Over the network, a call has failed and is cleaned up before its client knows that. So only its success counts.
-  if (last_.kind != campaign || stage_.plan.is_over_http2) own.value.clear();
+  if (last_.kind != campaign || stage_.plan.uses_sockets) own.value.clear();
   const LockCall::Kind kind = last_.kind == unlock   ? LockCall::Kind::unlock
                               : last_.kind == resign ? LockCall::Kind::resign
                                                      : LockCall::Kind::acquire;

@@ -10,7 +10,7 @@
 #include "core/host/port/loop.h"
 #include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/stream_call.h"
+#include "sim/clients/client_call.h"
 #include "sim/world/calling.h"
 
 namespace metastore::sim {
@@ -37,7 +37,7 @@ class LockCaller {
   ClientTransports& transports_;
   port::Task& ended_;
   Calling<&LockCaller::take_news> news_{*this};
-  std::unique_ptr<StreamCall> call_;
+  std::unique_ptr<ClientCall> call_;
   CallLockService last_;
   bool has_succeeded_ = false;
   HolderReport* report_ = nullptr;           ///< Of the latest call.

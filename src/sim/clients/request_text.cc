@@ -32,7 +32,7 @@ std::string value_text(const std::string& value) {
 std::string get_text(const Get& get) {
   return "range " + keys_text(get.keys) + number_text("limit", get.limit) + number_text("revision", get.revision) +
          flag_text("serializable", get.is_serializable) + flag_text("count_only", get.is_count_only) +
-         flag_text("keys_only", get.is_keys_only) +
+         flag_text("keys_only", get.is_keys_only) + flag_text("streamed", get.is_streamed) +
          flag_text(orders[static_cast<std::size_t>(get.sorted_by)], get.sorted_by != SortBy::key) +
          flag_text("descending", get.is_descending) + number_text("created_from", get.create_revision_min) +
          number_text("created_up_to", get.create_revision_max) + number_text("changed_from", get.mod_revision_min) +
@@ -82,6 +82,7 @@ Get take_get(WordReader& words) {
   for (std::size_t i = 0; i < orders.size(); ++i) {
     if (words.take_flag(orders[i])) get.sorted_by = static_cast<SortBy>(i);
   }
+  get.is_streamed = words.take_flag("streamed");
   get.is_descending = words.take_flag("descending");
   get.create_revision_min = words.take_number("created_from", 0);
   get.create_revision_max = words.take_number("created_up_to", 0);

@@ -28,6 +28,8 @@ Request Traffic::draw(Instant now) {
   }
   switch (prng_.below(8)) {
     case 0:
+      if (prng_.chance(1, 4)) return Get{.keys = objects(), .is_streamed = true};
+      [[fallthrough]];
     case 1:
       return Get{.keys = objects(), .limit = prng_.between(1, 8)};
     case 2:

@@ -81,6 +81,11 @@ void Watcher::retire() {
   turn_ = stage_.world.after(prng_.between(Duration(), final_pause), *this);
 }
 
+void Watcher::stop() {
+  stage_.world.cancel(turn_);
+  call_.reset();
+}
+
 AddWatch Watcher::draw_watch() {
   AddWatch watch{.watcher = id_, .keys = all_keys()};
   const auto key = [&] { return "key/" + std::to_string(prng_.below(stage_.plan.keys)); };
@@ -137,8 +142,8 @@ void Watcher::perform(const OpenStream& open) {
   if (call_ != nullptr) close();
   transport_ = &transports_.of(open.member);
   if (!transport_->is_open()) return;
-  call_ = std::make_unique<StreamCall>(*transport_, kv::Method::watch,
-                                       StreamCall::Terms{open.requires_leader, open.patience}, news_);
+  call_ = std::make_unique<ClientCall>(*transport_, kv::Method::watch, CallTerms{open.requires_leader, open.patience},
+                                       news_);
   is_slow_ = false;
   is_eager_ = open.is_eager;
   fragments_.reset();

@@ -15,7 +15,7 @@
 #include "core/host/port/loop.h"
 #include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/stream_call.h"
+#include "sim/clients/client_call.h"
 #include "sim/clients/watch_session.h"
 #include "sim/world/calling.h"
 #include "sim/world/world.h"
@@ -45,6 +45,7 @@ class Watcher final : private port::Task {
   const WatchSession* session() const { return watches_.empty() ? nullptr : watches_.back().session; }
   /// The workload is over: from now on, the watcher only waits until it has received everything.
   void retire();
+  void stop();
   /// The workload is over, and the open watches have received everything.
   bool has_concluded() const;
 
@@ -92,7 +93,7 @@ class Watcher final : private port::Task {
   Prng deadlines_;  ///< Draws the deadlines of streams.
   Calling<&Watcher::take_news> news_{*this};
   World::Ticket turn_;
-  std::unique_ptr<StreamCall> call_;
+  std::unique_ptr<ClientCall> call_;
   std::vector<Watch> watches_;  ///< The open watches, in the order of their requests.
   std::optional<std::int64_t> resume_at_;
   LockClient* lock_client_ = nullptr;  ///< The lock client to notify, if this watcher belongs to one.

@@ -282,6 +282,7 @@ Message parse(BytesView bytes) {
 }  // namespace
 
 kv::Method method_of(const Request& request) {
+  if (const auto* get = get_if<Get>(&request); get != nullptr && get->is_streamed) return kv::Method::range_stream;
   constexpr kv::Method methods[] = {
       kv::Method::range,        kv::Method::put,         kv::Method::delete_range, kv::Method::txn,
       kv::Method::compact,      kv::Method::lease_grant, kv::Method::lease_revoke, kv::Method::lease_time_to_live,
@@ -296,6 +297,8 @@ std::optional<Response> decode_response(const Request& request, BytesView messag
   switch (method_of(request)) {
     case kv::Method::range:
       return decode<pb::RangeResponse>(message);
+    case kv::Method::range_stream:
+      return decode_range_stream(message);
     case kv::Method::put:
       return decode<pb::PutResponse>(message);
     case kv::Method::delete_range:

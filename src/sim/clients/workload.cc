@@ -20,8 +20,11 @@ Request Workload::draw(Instant now) {
       return draw_put(draw_key());
     case Kind::get:
       return draw_get(false);
-    case Kind::list:
-      return draw_get(true);
+    case Kind::list: {
+      Get list = draw_get(true);
+      list.is_streamed = rarities_.chance(1, 5);
+      return list;
+    }
     case Kind::remove:
       return Delete{prng_.chance(4, 5) ? KeyRange{draw_key(), ""} : draw_range(), prng_.chance(1, 3)};
     case Kind::txn:
@@ -295,7 +298,7 @@ Request Workload::draw_malformed() {
     default: {
       Txn txn;
       for (std::uint64_t i = 0; i <= plan_.limits.txn_ops_max; ++i) {
-        txn.success.emplace_back(Put{"many/" + std::to_string(i), draw_value(), false});
+        txn.success.emplace_back(Put{"many/" + std::to_string(i), "", false});
       }
       return txn;
     }

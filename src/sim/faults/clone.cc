@@ -8,7 +8,7 @@ Clone::Clone(const Plan& plan, World& world, NetworkSim& network, const Machine&
              const std::string& name)
     : files_(Prng(plan.seed, name)), loop_(world, Prng(plan.seed, name)), network_(network.at(plan.machines() + 1)) {
   files_.copy_from(copy);
-  server::MemberOptions options = original.options(settings_of(plan, 0));
+  server::MemberOptions options = original.flags(settings_of(plan, 0)).member;
   options.peer_addresses = options.client_addresses = {};
   const auto worker = [&] { return std::make_unique<WorkerSim>(world, Prng(plan.seed, name), plan.disk); };
   server::MemberPorts ports{.loop = loop_,

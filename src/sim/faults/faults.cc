@@ -14,7 +14,8 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
                            stage.actions),
       sender_loss(stage.plan, stage.world, machines, nemeses),
       deposed_leader(stage.plan, stage.world, machines, partitions),
-      copies(stage, network, machines, nemeses) {}
+      copies(stage, network, machines, nemeses),
+      interventions(stage, machines, nemeses) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
   if (machine.settle()) {
@@ -37,6 +38,7 @@ void Faults::retire() {
   sender_loss.retire();
   deposed_leader.retire();
   copies.retire();
+  interventions.retire();
   for (const auto& nemesis : nemeses) nemesis->retire();
 }
 

@@ -11,6 +11,7 @@
 #include "sim/faults/directory_copies.h"
 #include "sim/faults/disasters.h"
 #include "sim/faults/elect_during_install.h"
+#include "sim/faults/interventions.h"
 #include "sim/faults/leader_transfer.h"
 #include "sim/faults/nemesis.h"
 #include "sim/faults/operator.h"
@@ -42,6 +43,7 @@ struct Faults {
   SenderLoss sender_loss;
   DeposedLeader deposed_leader;
   DirectoryCopies copies;
+  Interventions interventions;
 };
 
 }  // namespace metastore::sim

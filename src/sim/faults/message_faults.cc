@@ -67,6 +67,11 @@ bool MessageFaults::holds_vote_for(MemberId candidate) const {
   });
 }
 
+void MessageFaults::drop_late() {
+  late_.clear();
+  held_.clear();
+}
+
 void MessageFaults::close() {
   link_ = nullptr;
   resume();

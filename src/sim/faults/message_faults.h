@@ -41,6 +41,7 @@ class MessageFaults final : public port::PeerExecutor {
   void resume();
   /// From now on, no message is lost, repeated or late.
   void heal() { faults_ = {}; }
+  void drop_late();
 
   void send(std::vector<Envelope> messages) override;
   void set_peers(std::vector<Peer> peers) override;

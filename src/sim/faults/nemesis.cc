@@ -103,6 +103,7 @@ void Nemesis::mend() {
 
 void Nemesis::retire() {
   is_retired_ = true;
+  machine_.end_inquiry();
   // The draws from here on must not depend on the course of the run.
   prng_ = Prng(plan_.seed, name_ + " at the end");
   if (plan_.crash_operations.empty()) machine_.files().power_off_at(0);
@@ -174,22 +175,34 @@ void Nemesis::boot() {
     boot.configuration = 1 + oddities_.below(configurations);
   }
   decide(boot);
-  if (broken_ == Rest::disk) return fail_again();
-  if (!machine_.is_down() && !is_spent()) schedule(plan_.fault_interval_max);
 }
 
 void Nemesis::perform(const Boot& boot) {
   if (!machine_.is_down() || !machine_.is_admitted()) return;
+  boot_ = boot;
+  machine_.inquire(inquired_);
+}
+
+void Nemesis::finish_boot() {
+  if (!machine_.is_admitted()) return;
   if (!machine_.files().powered()) machine_.files().power_on();
-  if (boot.power_off_after > 0) {
-    machine_.files().power_off_at(machine_.files().operations() + boot.power_off_after);
+  if (boot_.power_off_after > 0) {
+    machine_.files().power_off_at(machine_.files().operations() + boot_.power_off_after);
   }
-  start(boot);
-  if (boot.configuration > 0) ++counts_.reconfigured;
-  if (!machine_.is_down()) return;
-  if (!machine_.files().has_broken()) ++counts_.boot_crashes;
-  ++strikes_;
-  on_down();
+  start(boot_);
+  machine_.end_inquiry();
+  if (boot_.configuration > 0) ++counts_.reconfigured;
+  if (!machine_.is_down()) {
+    if (broken_ == Rest::disk) fail_again();
+    if (!is_spent()) schedule(plan_.fault_interval_max);
+  } else if (machine_.has_working_disk()) {
+    // The start was refused. An init system tries again.
+    schedule(plan_.election_timeout * 2);
+  } else {
+    if (!machine_.files().has_broken()) ++counts_.boot_crashes;
+    ++strikes_;
+    on_down();
+  }
 }
 
 void Nemesis::start(const Boot& boot) {

@@ -77,15 +77,6 @@ class Nemesis final : private port::Task {
   void count(Counts& counts) const;
 
  private:
-  class Interruption final : public port::Task {
-   public:
-    explicit Interruption(Nemesis& nemesis) : nemesis_(nemesis) {}
-    void run() override { nemesis_.interrupt(); }
-
-   private:
-    Nemesis& nemesis_;
-  };
-
   void run() override;
   template <typename Kind>
   void decide(const Kind& kind) {
@@ -93,6 +84,8 @@ class Nemesis final : private port::Task {
     perform(kind);
   }
   void boot();
+  /// Goes on with `boot_`, after the inquiry.
+  void finish_boot();
   void mend();
   /// A part of a file that differs from what was written.
   struct Damage {
@@ -134,7 +127,9 @@ class Nemesis final : private port::Task {
   Prng oddities_;  ///< For misplaced data and other configurations.
   Prng images_;
   World::Ticket ticket_;
-  Interruption interruption_{*this};
+  Boot boot_;
+  Calling<&Nemesis::finish_boot> inquired_{*this};
+  Calling<&Nemesis::interrupt> interruption_{*this};
   World::Ticket interruption_ticket_;
   bool has_stalled_ = false;  ///< Its disk has stalled because of a snapshot.
   std::deque<std::uint64_t> crash_operations_;

@@ -49,7 +49,7 @@ void Operator::decide(const Kind& kind) {
 void Operator::retire() {
   if (plan_.newcomers == 0) return;
   is_retired_ = true;
-  share_peers();
+  look();
   world_.cancel(ticket_);
   ticket_ = world_.after(look_interval, *this);
 }
@@ -57,7 +57,7 @@ void Operator::retire() {
 void Operator::run() {
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {
     const Machine& machine = *machines_[number - 1];
-    if (!machine.is_admitted() && added_as(machine)) decide(Admit{number});
+    if (can_never_start(machine) || (!machine.is_admitted() && added_as(machine))) decide(Admit{number});
   }
   if (is_retired_) {
     for (const auto& machine : machines_) {
@@ -105,7 +105,7 @@ std::optional<ChangeMembers> Operator::draw_change() {
 }
 
 void Operator::perform(const ChangeMembers& change) {
-  share_peers();
+  look();
   ClientTransport& transport = transports_.of(change.member);
   const Machine& machine = *machines_[change.target - 1];
   const bool is_addition = change.kind == ChangeMembers::Kind::add || change.kind == ChangeMembers::Kind::add_learner;
@@ -141,8 +141,9 @@ void Operator::perform(const Flood& flood) {
 }
 
 void Operator::perform(const Admit& admit) {
-  share_peers();
+  look();
   Machine& machine = *machines_[admit.member - 1];
+  if (can_never_start(machine)) machine.give_up();
   const std::optional<MemberId> id = added_as(machine);
   if (machine.is_admitted() || !id.has_value()) return;
   trace_.add(world_.now(), "operator", "starts member " + std::to_string(admit.member));
@@ -182,18 +183,13 @@ bool Operator::is_abandoned(const Machine& machine) const {
   });
 }
 
-void Operator::share_peers() {
-  const Machine* const knowing = best();
-  if (knowing != nullptr && knowing->status().applied_index >= known_at_) {
-    known_at_ = knowing->status().applied_index;
-    known_.clear();
-    for (const auto& [id, member] : knowing->members().all()) {
-      known_.push_back({.id = id, .urls = member.peer_urls, .data_id = member.data_id});
-    }
-  }
-  for (const auto& machine : machines_) {
-    if (machine->is_down()) machine->set_initial_peers(known_);
-  }
+void Operator::look() {
+  if (const Machine* const knowing = best()) known_at_ = std::max(known_at_, knowing->status().applied_index);
+}
+
+bool Operator::can_never_start(const Machine& machine) const {
+  return machine.is_admitted() && machine.is_down() && !machine.has_data() && best() != nullptr &&
+         best()->members().removed().contains(machine.id());
 }
 
 bool Operator::has_admitted_all() const {

@@ -58,8 +58,9 @@ class Operator final : private port::Task {
   const Machine* best() const;
   /// Whether it runs, was removed, and all other members that it knows are gone.
   bool is_abandoned(const Machine& machine) const;
-  /// Tells the members that are down about all current members, so that they find a peer when they start.
-  void share_peers();
+  /// Whether it was removed before its first start.
+  bool can_never_start(const Machine& machine) const;
+  void look();
 
   const Plan& plan_;
   World& world_;
@@ -71,9 +72,8 @@ class Operator final : private port::Task {
   ActionLog& actions_;
   Prng prng_;
   World::Ticket ticket_;
-  std::vector<Peer> known_;  ///< The members at known_at_.
-  LogIndex known_at_;        ///< The highest applied index seen so far.
-  Instant asked_until_;      ///< The last change may take effect until then.
+  LogIndex known_at_;    ///< The highest applied index seen so far.
+  Instant asked_until_;  ///< The last change may take effect until then.
   std::uint64_t changes_left_;
   std::uint64_t admitted_ = 0;
   bool is_retired_ = false;

@@ -31,26 +31,23 @@ bool changes(const TxnReply& txn) {
 
 }  // namespace
 
-void History::learns(std::uint64_t member, bool is_learner, Instant now) {
-  if (!is_learner && !learners_.contains(member)) return;
-  std::vector<Stretch>& stretches = learners_[member];
-  const bool was_learner = !stretches.empty() && stretches.back().end == Instant::never();
-  if (is_learner && !was_learner) stretches.push_back({now});
-  if (!is_learner && was_learner) stretches.back().end = now;
+void History::set(Spell spell, std::uint64_t member, bool is_on, Instant now) {
+  std::vector<Stretch>& stretches = spells_[{spell, member}];
+  const bool was_on = !stretches.empty() && stretches.back().end == Instant::never();
+  if (is_on && !was_on) stretches.push_back({now});
+  if (!is_on && was_on) stretches.back().end = now;
 }
 
-template <typename Condition>
-bool History::has_stretch(std::uint64_t member, Condition&& condition) const {
-  const auto found = learners_.find(member);
-  return found != learners_.end() && std::any_of(found->second.begin(), found->second.end(), condition);
-}
-
-bool History::was_learner(std::uint64_t member, Instant from, Instant to) const {
-  return has_stretch(member, [&](const Stretch& stretch) { return stretch.begin <= to && from <= stretch.end; });
+bool History::was(Spell spell, std::uint64_t member, Instant from, Instant to) const {
+  const auto found = spells_.find({spell, member});
+  if (found == spells_.end()) return false;
+  const auto first = std::ranges::lower_bound(found->second, from, {}, &Stretch::end);
+  return first != found->second.end() && first->begin <= to;
 }
 
 bool History::was_learner_throughout(std::uint64_t member, Instant from, Instant to) const {
-  return has_stretch(member, [&](const Stretch& stretch) { return stretch.begin <= from && to <= stretch.end; });
+  // The stretch must end after `to`, and begin before `from`.
+  return was(Spell::learner, member, to, from);
 }
 
 bool has_changed(const Response& response) {

@@ -73,6 +73,9 @@ struct UnaskedCompaction {
 
 class History {
  public:
+  /// States of a member in which it refuses calls. Its own member table says whether it is a learner.
+  enum class Spell : std::uint8_t { learner, overloaded, stopping };
+
   /// Clients 1 to `user_clients` act as users, whose requests may be denied. O7 judges that.
   explicit History(std::uint64_t user_clients = 0, bool is_complete = true)
       : user_clients_(user_clients), is_complete_(is_complete) {}
@@ -103,8 +106,8 @@ class History {
   void add_claim(Claim claim) { claims_.push_back(std::move(claim)); }
   /// The member with this number was started. It may know less than before.
   void booted(std::uint64_t member, Instant now) { boots_[member].push_back(now); }
-  /// The member with this number is a learner by its own member table, or is not.
-  void learns(std::uint64_t member, bool is_learner, Instant now);
+  /// The member with this number is in that state from now on, or is not.
+  void set(Spell spell, std::uint64_t member, bool is_on, Instant now);
   /// A leader was elected, or has applied the first entry of its term. Only then does it count leases down, each from
   /// at most its full time. A long uncommitted log can lie between the two.
   void renewed_leases(Instant now) { renewals_.push_back(now); }
@@ -127,8 +130,8 @@ class History {
     const auto found = counted_from_.find(lease);
     return found == counted_from_.end() ? Instant() : found->second;
   }
-  /// Whether this member was a learner at some moment between `from` and `to`.
-  bool was_learner(std::uint64_t member, Instant from, Instant to) const;
+  /// Whether this member was in that state at some moment between `from` and `to`.
+  bool was(Spell spell, std::uint64_t member, Instant from, Instant to) const;
   /// Whether it was a learner all the time between `from` and `to`.
   bool was_learner_throughout(std::uint64_t member, Instant from, Instant to) const;
   /// The ids of all leases that clients asked for or were granted, in that order.
@@ -153,10 +156,6 @@ class History {
     Instant end = Instant::never();
   };
 
-  /// Whether a period in which `member` was a learner satisfies `condition`.
-  template <typename Condition>
-  bool has_stretch(std::uint64_t member, Condition&& condition) const;
-
   void settle(std::int64_t revision);
   void learn_of_lease(std::int64_t id);
 
@@ -172,7 +171,7 @@ class History {
   std::map<std::uint64_t, std::vector<Instant>> boots_;
   std::vector<Instant> renewals_;
   std::map<std::int64_t, Instant> counted_from_;
-  std::map<std::uint64_t, std::vector<Stretch>> learners_;  ///< By member.
+  std::map<std::pair<Spell, std::uint64_t>, std::vector<Stretch>> spells_;  ///< With the number of the member.
   std::vector<std::int64_t> leases_;
   std::vector<bool> known_;  ///< By revision.
   std::int64_t newest_revision_ = 1;

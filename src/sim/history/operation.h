@@ -52,6 +52,7 @@ struct Get {
   std::int64_t mod_revision_max = 0;
   /// The request names no order. etcd then sorts only the first keys, one more than the limit (etcd: Ranges).
   bool lacks_order = false;
+  bool is_streamed = false;  ///< By RangeStream.
 };
 bool has_bounds(const Get& get);
 
@@ -233,7 +234,11 @@ struct Operation {
   Ending ending = Ending::pending;
   std::string error;  ///< etcd's text, if refused or unknown.
   Response response;  ///< If done.
+  std::uint64_t request_bytes = 0;
 };
+
+/// Stands for an error text if HTTP/2 says that a call was not processed.
+inline constexpr std::string_view refused_by_connection = "the connection refused it";
 
 /// Whether this error means that the request has changed nothing (etcd: Errors).
 bool is_refusal(std::string_view error);

@@ -11,6 +11,7 @@
 #include "sim/history/assignment.h"
 #include "sim/history/form.h"
 #include "sim/history/model.h"
+#include "sim/history/refusals.h"
 
 namespace metastore::sim {
 namespace {
@@ -378,16 +379,12 @@ class SerializabilityCheck {
 
   std::optional<Violation> check_error(const Operation& operation) const {
     if (operation.ending != Ending::refused) return std::nullopt;
-    constexpr std::string_view always_legal[] = {"etcdserver: too many requests", "etcdserver: no leader",
-                                                 "the connection refused it"};
     const std::string_view error = operation.error;
-    if (std::find(std::begin(always_legal), std::end(always_legal), error) != std::end(always_legal)) {
-      return std::nullopt;
-    }
+    if (is_about_load(error)) return std::nullopt;
     if (history_.is_of_user(operation) && is_denial(error)) return std::nullopt;
     if (error == learner_error) {
       if (!is_for_learners(operation.request) &&
-          history_.was_learner(operation.member, operation.invoked, operation.returned)) {
+          history_.was(History::Spell::learner, operation.member, operation.invoked, operation.returned)) {
         return std::nullopt;
       }
       return violation(operation, "it was answered by no learner, or as learners may answer");
@@ -438,7 +435,7 @@ class SerializabilityCheck {
   /// Whether a learner answers this request.
   static bool is_for_learners(const Request& request) {
     const auto* get = get_if<Get>(&request);
-    return get != nullptr && get->is_serializable;
+    return get != nullptr && get->is_serializable && !get->is_streamed;
   }
 
   /// Whether this error is judged by the checker of leases.

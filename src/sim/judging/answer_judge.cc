@@ -1,5 +1,8 @@
 #include "sim/judging/answer_judge.h"
 
+#include <algorithm>
+
+#include "core/base/limit_line.h"
 #include "core/base/quiet_time.h"
 
 namespace metastore::sim {
@@ -34,9 +37,15 @@ void AnswerJudge::on_input(const Input& input) {
 void AnswerJudge::on_turn(const Effects& effects) {
   for (const Chunk& chunk : effects.chunks) on_chunk(chunk);
   for (const StreamEnd& end : effects.stream_ends) on_end(end.id, end.error);
+  // A write loses its reply at these limits too. The oracle "refusals" judges them.
+  const bool is_full = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
+    if (line.message != limit_message) return false;
+    const auto limit = limit_named(get_as<std::string>(line.fields.front().value));
+    return limit == &Limits::held_values_bytes_max || limit == &Limits::ranges_held_bytes;
+  });
   for (const Reply& reply : effects.replies) {
     const auto* error = get_if<ErrorCode>(&reply.result);
-    if (error != nullptr && *error == ErrorCode::reply_lost) on_end(reply.id, *error);
+    if (error != nullptr && *error == ErrorCode::reply_lost && !is_full) on_end(reply.id, *error);
   }
   fetches_ += effects.fetches.size();
   for (const RequestId id : unfinished_) {

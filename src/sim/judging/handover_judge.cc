@@ -12,7 +12,7 @@ void HandoverJudge::on_input(const Input& input) {
   if (request != nullptr && request->method == kv::Method::move_leader) asked_at_ = now_;
 }
 
-void HandoverJudge::on_turn(const ReplicaStatus& status) {
+void HandoverJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   const raft::Raft& raft = subject_.replica().raft();
   const MemberId former = std::exchange(successor_, raft.transferee());
   if (status.is_handing_over && successor_ != former) asked_at_ = now_;
@@ -25,9 +25,17 @@ void HandoverJudge::on_turn(const ReplicaStatus& status) {
   const std::vector<MemberId>& voters = raft.conf_state().voters;
   const bool is_removed = std::ranges::find(voters, subject_.id) == voters.end();
   const bool is_committed = raft.conf_index() <= status.commit_index;
-  left_ += std::exchange(was_leaving_, status.is_leader && is_removed) && is_committed;
+  const bool has_left = std::exchange(was_leaving_, status.is_leader && is_removed) && is_committed;
+  left_ += has_left;
+  const auto names_successor = [&](const Envelope& envelope) {
+    return holds_alternative<raft::TimeoutNow>(envelope.message) && std::ranges::count(voters, envelope.to) > 0;
+  };
   if (was_leaving_ && is_committed) {
     judge_.fail({"handover", subject_.world.now(), "the leader leads on, although its removal is committed"});
+  }
+  if (std::exchange(term_, status.term) == status.term && has_left &&
+      std::ranges::none_of(effects.messages, names_successor)) {
+    judge_.fail({"handover", subject_.world.now(), "a removed leader names no successor"});
   }
 }
 

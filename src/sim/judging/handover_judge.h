@@ -1,6 +1,6 @@
 // The oracle "handover". A leader that hands over takes no writes. So it must give up an unfinished transfer one
 // election timeout after it was last asked. A leader that has removed itself steps down with the commit of that
-// change, however many writes follow it.
+// change, however many writes follow it, and tells a voter to campaign.
 #ifndef METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
 #define METASTORE_SIM_JUDGING_HANDOVER_JUDGE_H_
 
@@ -21,7 +21,7 @@ class HandoverJudge {
     was_leaving_ = false;
   }
   void on_input(const Input& input);
-  void on_turn(const ReplicaStatus& status);
+  void on_turn(const ReplicaStatus& status, const Effects& effects);
   void count(Counts& counts) const;
 
  private:
@@ -30,6 +30,7 @@ class HandoverJudge {
   Instant now_;  ///< By the member's clock, like the next one.
   Instant asked_at_;
   MemberId successor_;
+  Term term_;
   bool was_leaving_ = false;  ///< It led, and its log had its own removal.
   std::uint64_t given_up_ = 0;
   std::uint64_t left_ = 0;

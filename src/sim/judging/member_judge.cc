@@ -6,6 +6,7 @@
 #include "core/kv/request.h"
 #include "core/mvcc/store.h"
 #include "sim/clients/wire.h"
+#include "sim/judging/plain_hash.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::sim {
@@ -43,6 +44,7 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   streams_expired_ += streams_.expired();
   streams_ = StreamChecker();
   hashes_asked_.clear();
+  refusals_.emplace(subject_.replica(), subject_.plan.origin != nullptr);
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
   leases_.on_booted();
   judge_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
@@ -57,6 +59,7 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
 void MemberJudge::on_input(const Input& input, BytesView encoded) {
   judge_twin(twin_.on_input(input, encoded));
   if (subject_.plan.has_users()) judge_.access().on_input(subject_.machine, input, subject_.replica());
+  refusals_->on_input(input);
   raft_.on_input(input);
   leases_.on_input(input);
   service_.on_input(input);
@@ -68,7 +71,10 @@ void MemberJudge::on_input(const Input& input, BytesView encoded) {
     judge_.take(judge_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
     hear_of_change(*request, input.now);
-    if (request->method == kv::Method::hash) hashes_asked_.insert(request->id);
+    if (request->method == kv::Method::hash) hashes_asked_.emplace(request->id, HashState{});
+    // Only some, because each takes a walk over the store.
+    if (request->method == kv::Method::hash_kv && request->id.value() % 8 == 0)
+      hashes_asked_.emplace(request->id, HashKv{});
   }
   if (const auto* written = get_if<CheckpointWritten>(&input.event)) {
     backlog_.on_checkpoint(written->applied_index);
@@ -98,13 +104,14 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   const Replica& replica = subject_.replica();
   judge_ends(effects);
   judge_replies(effects);
-  judge_.on_applied(now, life_, status.applied_index, replica.hash());
-  subject_.history.learns(subject_.machine, status.is_learner, now);
+  // etcd's files lack a part of the state. A converted member takes that from its leader.
+  if (!replica.members().is_provisional()) judge_.on_applied(now, life_, status.applied_index, replica.hash());
+  judge_refusals(status, effects);
   if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
   if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});
   answers_.on_turn(effects);
   waiters_.on_turn(effects);
-  handover_.on_turn(status);
+  handover_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
   judge_.promptness().on_turn(now, subject_.id, status.is_leader, effects);
   half_applied_ += replica.applier().is_half_applied();
@@ -158,6 +165,16 @@ void MemberJudge::judge_replies(const Effects& effects) {
   judge_.take(replies.on_turn(now));
 }
 
+void MemberJudge::judge_refusals(const ReplicaStatus& status, const Effects& effects) {
+  using enum History::Spell;
+  const Instant now = subject_.world.now();
+  if (std::string wrong = refusals_->on_turn(status, effects); !wrong.empty())
+    judge_.fail({"refusals", now, std::move(wrong)});
+  overloaded_turns_ += refusals_->is_overloaded();
+  subject_.history.set(learner, subject_.machine, status.is_learner, now);
+  subject_.history.set(overloaded, subject_.machine, refusals_->is_overloaded(), now);
+}
+
 void MemberJudge::judge_backlog(const ReplicaStatus& status, const Effects& effects) {
   const Instant now = subject_.world.now();
   // A leader may keep more entries for peers that receive a snapshot, and for some time after that.
@@ -201,9 +218,18 @@ void MemberJudge::judge_hashes(const ReplicaStatus& status, const Effects& effec
   if (hashes_asked_.empty()) return;
   for (const Reply& reply : effects.replies) {
     const auto* message = get_if<Bytes>(&reply.result);
-    if (hashes_asked_.erase(reply.id) == 0 || message == nullptr) continue;
-    const std::optional<Response> response = decode_response(HashState{}, message->view());
-    if (!response) continue;
+    const auto asked = hashes_asked_.extract(reply.id);
+    if (!asked || message == nullptr) continue;
+    const std::optional<Response> response = decode_response(asked.mapped(), message->view());
+    if (!response || subject_.replica().members().is_provisional()) continue;
+    if (const auto* told = get_if<HashKvReply>(&response->reply)) {
+      const mvcc::Store& store = subject_.replica().store();
+      const bool is_current = Revision(told->compacted) == store.compact_revision();
+      if (is_current && told->hash != plain_hash(store, Revision(told->revision)))
+        judge_.fail(
+            {"O2", subject_.world.now(), "HashKV at revision " + std::to_string(told->revision) + " is not etcd's"});
+      continue;
+    }
     const std::uint32_t hash = get_as<HashStateReply>(response->reply).hash;
     judge_.take(judge_.replay().on_told(subject_.world.now(), status.applied_index, hash));
   }
@@ -211,6 +237,7 @@ void MemberJudge::judge_hashes(const ReplicaStatus& status, const Effects& effec
 
 void MemberJudge::hear_of_change(const ClientRequest& request, Instant now) {
   if (request.method != kv::Method::member_add && request.method != kv::Method::member_remove) return;
+  if (subject_.plan.tuning.skips_reconfig_check) return;
   std::vector<MemberSeen> seen;
   for (const auto& [id, member] : subject_.replica().members().all())
     seen.push_back({id, member.is_learner, !member.name.empty()});
@@ -281,6 +308,7 @@ void MemberJudge::count(Counts& counts) const {
   answers_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);
+  counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);
   counts.add("mark: turns that ended within an entry", half_applied_);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());
   counts.add("judged: leaderless, streams that outlived an election", leaderless_.saved());

@@ -4,7 +4,7 @@
 #define METASTORE_SIM_JUDGING_MEMBER_JUDGE_H_
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string>
 
 #include "sim/checkers/backlog.h"
@@ -17,6 +17,7 @@
 #include "sim/judging/handover_judge.h"
 #include "sim/judging/lease_judge.h"
 #include "sim/judging/raft_judge.h"
+#include "sim/judging/refusal_judge.h"
 #include "sim/judging/service_judge.h"
 #include "sim/judging/subject.h"
 #include "sim/judging/waiter_judge.h"
@@ -45,6 +46,7 @@ class MemberJudge {
   WallTime wall_now() const { return {(subject_.world.now() - Instant()).nanoseconds()}; }
   void judge_replies(const Effects& effects);
   void judge_backlog(const ReplicaStatus& status, const Effects& effects);
+  void judge_refusals(const ReplicaStatus& status, const Effects& effects);
   void judge_log_files();
   /// A member of an older command level stops at an entry that it does not know.
   void judge_level(const Effects& effects);
@@ -68,15 +70,17 @@ class MemberJudge {
   Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
              judge_.recordings(), subject_.machine};
   RecipeSteps recipe_steps_{subject_.history, judge_, subject_.machine};
+  std::optional<RefusalJudge> refusals_;
   LeaderlessChecker leaderless_;
   ChangeChecker changes_{MemberId(), Duration()};
   StreamChecker streams_;
   BacklogChecker backlog_{Limits()};
-  std::set<RequestId> hashes_asked_;  ///< Requests for the hash of the whole state, without a reply yet.
-  std::uint64_t life_ = 0;            ///< Tells this run of the member from all runs on all machines.
+  std::map<RequestId, Request> hashes_asked_;  ///< Without a reply yet.
+  std::uint64_t life_ = 0;                     ///< Tells this run of the member from all runs on all machines.
   std::uint64_t turns_ = 0;
   std::uint64_t invariants_due_ = 0;  ///< The turn of the next check of invariants.
   std::uint64_t half_applied_ = 0;    ///< Turns that ended within an entry.
+  std::uint64_t overloaded_turns_ = 0;
   // The counts of former runs of the member.
   std::uint64_t changes_judged_ = 0;
   std::uint64_t streams_expired_ = 0;

@@ -18,6 +18,11 @@ void PromptnessChecker::excuse(Instant now, MemberId member) {
 
 void PromptnessChecker::on_input(Instant now, MemberId member, const Input& input) {
   if (holds_alternative<ImageInstalled>(input.event)) excuse(now, member);
+  if (const auto* closed = get_if<StreamClosed>(&input.event)) members_[member].waiting.erase(closed->id);
+  if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) {
+    members_[member].is_backed_up = backlog->is_on;
+    members_[member].restart(now);
+  }
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request == nullptr) return;
   kv::RangeRequest range;
@@ -38,6 +43,10 @@ void PromptnessChecker::on_turn(Instant now, MemberId member, bool is_leader, co
     const auto* error = get_if<ErrorCode>(&reply.result);
     if (error == nullptr || outcome(*error) == Outcome::refused) asked.restart(now);
   }
+  // The oracle "whole answers" judges the rest of an answer in parts.
+  for (const Chunk& chunk : effects.chunks) {
+    if (asked.waiting.erase(chunk.id) > 0) asked.restart(now);
+  }
   // A proposal that the log has proved lost is proposed again.
   if (is_leader && !effects.log_writes.empty()) asked.restart(now);
   for (const Envelope& envelope : effects.messages) {
@@ -52,7 +61,7 @@ void PromptnessChecker::on_turn(Instant now, MemberId member, bool is_leader, co
 }
 
 Instant PromptnessChecker::due(const Asked& asked, Instant disturbed_at) const {
-  if (asked.waiting.empty()) return Instant::never();
+  if (asked.waiting.empty() || asked.is_backed_up) return Instant::never();
   if (asked.target && asked.targeted_at > disturbed_at) return asked.since;
   return std::max(asked.since, disturbed_at) + terms_.election_timeout * 2 + terms_.election();
 }

@@ -38,6 +38,7 @@ class PromptnessChecker {
     std::uint64_t sequence = 0;      ///< Of its newest forwarded proposal.
     std::optional<LogIndex> target;  ///< The leader's last entry when the time was over.
     Instant targeted_at;
+    bool is_backed_up = false;  ///< Its clients have not taken earlier answers.
     void restart(Instant at);
   };
 

@@ -92,9 +92,10 @@ void RaftJudge::judge_elections(const ReplicaStatus& status, const Effects& effe
   judge_.take(elections.on_turn(now, self, status.term, status.commit_index, status.is_leader));
   for (const Envelope& envelope : effects.messages) {
     if (const auto led = term_led_by(envelope.message)) judge_.take(elections.on_order(now, self, *led));
-    // A candidate votes for itself.
+    // A candidate votes for itself. On another disk it wins nothing by that: no peer admits it.
     const auto* asked = get_if<raft::VoteRequest>(&envelope.message);
-    if (asked != nullptr && !asked->pre_vote) judge_.take(elections.on_vote(now, self, asked->term, self));
+    if (asked != nullptr && !asked->pre_vote && subject_.is_on_own_disk)
+      judge_.take(elections.on_vote(now, self, asked->term, self));
     const auto* vote = get_if<raft::VoteReply>(&envelope.message);
     if (vote == nullptr || !vote->granted || vote->pre_vote) continue;
     judge_.take(elections.on_vote(now, self, vote->campaign_term, envelope.to));

@@ -27,7 +27,7 @@ void WaiterJudge::find_waiters() {
   for (; calls_seen_ < calls.size(); ++calls_seen_) {
     const LockCall& call = calls[calls_seen_];
     // Over the network, the call or its response may be on the way for long.
-    if (call.kind == LockCall::Kind::acquire && call.member == subject_.machine && !subject_.plan.is_over_http2)
+    if (call.kind == LockCall::Kind::acquire && call.member == subject_.machine && !subject_.plan.uses_sockets)
       waiters_.push_back({&call});
   }
   std::erase_if(waiters_, [this](const Waiter& waiter) {

@@ -31,6 +31,7 @@ void Dialogue::on_anchor(Replica& replica, const Stamp& at) {
   forget_turn();
   calls_.clear();
   proposed_.clear();
+  sending_.clear();
   replica.keep_trail();
   const Calls& calls = replica.calls();
   for (const RequestId id : calls.streams.all()) {
@@ -38,21 +39,39 @@ void Dialogue::on_anchor(Replica& replica, const Stamp& at) {
     Open& stream = begin(replica, {id, *calls.streams.find(id), at, calls.streams.caller(id)});
     stream.call.is_older = true;
     stream.call.was_sending = calls.watches.has_outbox(id);
+    if (stream.call.was_sending) sending_.push_back(id);
     lines_.push_back({Line::Kind::opened, at, &stream.call});
     if (!calls.admissions.holds(id)) continue;
     for (const Event& held : calls.admissions.events(id)) on_input(replica, held, at);
   }
-  calls.watches.visit_watchers([&](const watch::Watcher& watcher) {
-    Open& stream = calls_.at(watcher.stream);
-    const Watch& watch = stream.watches[watcher.id] = {
-        .number = ++watches_,
-        .id = watcher.id,
-        .request = {watcher.key, watcher.range_end, 0, watcher.id, watcher.progress_notify, watcher.no_put,
-                    watcher.no_delete, watcher.prev_kv, watcher.fragment},
-        .asked = at,
-        .first_revision = replica.calls().watches.first_unsent(watcher).value(),
-        .is_older = true};
-    lines_.push_back({.kind = Line::Kind::watching, .at = at, .call = &stream.call, .watch = &watch});
+  calls.watches.visit_watchers(
+      [&](const watch::Watcher& watcher) { adopt(replica, watcher, Line::Kind::watching, at); });
+}
+
+void Dialogue::adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const Stamp& at) {
+  Open& stream = calls_.at(watcher.stream);
+  Watch& watch = stream.watches[watcher.id];
+  if (watch.number == 0) watch = {.number = ++watches_, .id = watcher.id, .asked = at};
+  watch.request = {watcher.key,       watcher.range_end,       0,
+                   watcher.id,        watcher.progress_notify, watcher.no_put,
+                   watcher.no_delete, watcher.prev_kv,         watcher.fragment};
+  watch.first_revision = replica.calls().watches.first_unsent(watcher).value();
+  watch.is_older = true;
+  lines_.push_back({.kind = kind, .at = at, .call = &stream.call, .watch = &watch});
+}
+
+void Dialogue::resume(const Replica& replica, Open& stream, const Stamp& at) {
+  const watch::Hub& hub = replica.calls().watches;
+  stream.call.was_sending = false;
+  // The queued responses may have been for former watchers with the ids of today's.
+  answered_.splice(answered_.end(), stream.uncreated);
+  for (auto next = stream.watches.begin(); next != stream.watches.end();) {
+    if (const auto one = next++; hub.find(stream.call.id, one->first) == nullptr)
+      canceled_.push_back(stream.watches.extract(one));
+  }
+  lines_.push_back({Line::Kind::resumed, at, &stream.call});
+  hub.visit_watchers([&](const watch::Watcher& watcher) {
+    if (watcher.stream == stream.call.id) adopt(replica, watcher, Line::Kind::resumed, at);
   });
 }
 
@@ -91,6 +110,11 @@ void Dialogue::on_turn(const Replica& replica, std::span<const Input> inputs, co
   for (const auto& [id, when] : closed) {
     if (Open* const open = find(id)) end(*open, {Line::Kind::left, when});
   }
+  std::erase_if(sending_, [&](RequestId id) {
+    if (replica.calls().watches.has_outbox(id)) return false;
+    if (Open* const stream = find(id)) resume(replica, *stream, at);
+    return true;
+  });
   // A token may be newer than the applied state when its call arrives.
   for (const Line& line : lines_) {
     if (line.call->user.empty() && line.call->caller.kind == auth::Caller::Kind::token)

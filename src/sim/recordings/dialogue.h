@@ -53,7 +53,7 @@ class Dialogue {
     Bytes request = {};     ///< Of a unary call.
     bool is_older = false;  ///< A stream that was open at the anchor. `began` is the anchor.
     /// Its watchers had responses queued at the anchor. Those precede their first_revision, and the rest of a message
-    /// that had begun is not reported.
+    /// that had begun is not reported. This ends with the lines `resumed`.
     bool was_sending = false;
     std::optional<Stamp> answer_began = {};  ///< The turn of the first bytes of its answer.
 
@@ -79,6 +79,7 @@ class Dialogue {
       answered,   ///< The end of a unary call: the whole `message`, or `error`.
       opened,     ///< A stream begins, or was open at the anchor.
       watching,   ///< `watch` existed at the anchor.
+      resumed,    ///< The responses that were queued at the anchor are sent. Once alone, then with each `watch`.
       told,       ///< A whole `message` on a stream. With `watch` if it is for one watcher, even if it refuses that.
       unwatched,  ///< `watch` ends with its stream, whose line follows. `error` is that line's.
       ended,      ///< The member ends a stream, with or without `error`.
@@ -123,6 +124,9 @@ class Dialogue {
   };
 
   void forget_turn();
+  /// Takes the watcher as the replica has it, and adds a line of this kind.
+  void adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const Stamp& at);
+  void resume(const Replica& replica, Open& stream, const Stamp& at);
   Open* find(RequestId id);
   Open& begin(const Replica& replica, Call call);
   void on_input(const Replica& replica, const Event& event, const Stamp& at);
@@ -134,6 +138,7 @@ class Dialogue {
 
   std::map<RequestId, Open> calls_;
   std::map<Waiting::Key, RequestId> proposed_;
+  std::vector<RequestId> sending_;  ///< See Call::was_sending.
   std::uint64_t watches_ = 0;
   std::vector<Line> lines_;
   std::vector<Applied> applied_;

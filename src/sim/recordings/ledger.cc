@@ -94,11 +94,13 @@ void Ledger::adopt(const Replica& replica, const Stamp& at) {
 
 bool Ledger::can_follow(const Trail::Command& command) {
   const kv::Command decoded = *kv::decode_command(command.entry.data.view());
-  const bool is_plain = !holds_alternative<kv::AuthRequest>(decoded.body) && command.changes.empty() &&
-                        !holds_alternative<kv::LeaseGrantRequest>(decoded.body) &&
-                        !holds_alternative<kv::LeaseRevokeRequest>(decoded.body) &&
-                        !holds_alternative<kv::CompactionRequest>(decoded.body);
-  return is_plain || decoded.caller.kind == auth::Caller::Kind::member || logged_request(command.entry.data.view());
+  if (logged_request(command.entry.data.view())) return true;
+  // In a converted log, etcd's grants and changes of users count as the member's own.
+  if (holds_alternative<kv::AuthRequest>(decoded.body) || holds_alternative<kv::LeaseGrantRequest>(decoded.body))
+    return false;
+  return decoded.caller.kind == auth::Caller::Kind::member ||
+         (command.changes.empty() && !holds_alternative<kv::LeaseRevokeRequest>(decoded.body) &&
+          !holds_alternative<kv::CompactionRequest>(decoded.body));
 }
 
 Ruling Ledger::rule(const Principal& principal, kv::Method method, BytesView message) const {

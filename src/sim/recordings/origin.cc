@@ -33,7 +33,7 @@ std::vector<MemberId> members_of(const Replica& replica) {
 }
 
 Plan Origin::plan(std::uint64_t seed, bool has_faults) {
-  const Plan drawn = draw_plan(seed, members.size());
+  const Plan drawn = draw_plan(seed, members.size(), "cluster");
   Plan forked = without_faults(drawn);
   if (has_faults) {
     forked.fault_weights = drawn.fault_weights;
@@ -50,7 +50,7 @@ Plan Origin::plan(std::uint64_t seed, bool has_faults) {
   forked.watch_progress_interval = config.watch_progress_interval;
   forked.checkpoint_interval = config.checkpoint_interval;
   forked.tuning = {.judges_recordings = true};
-  forked.is_over_http2 = false;
+  forked.uses_sockets = forked.has_checkup = forked.inquires = false;
   forked.users = forked.lock_clients = forked.traffic_percent = 0;
   return forked;
 }

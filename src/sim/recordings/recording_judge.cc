@@ -48,7 +48,29 @@ std::optional<Finding> RecordingJudge::judge(std::span<const Input> inputs, cons
     if (auto finding = on_line(line)) return finding;
   }
   if (auto finding = watches_->on_turn_over(replica_, inputs, effects)) return finding;
+  if (auto finding = judge_calls(inputs, status, effects)) return finding;
   return cluster_.on_turn(source_, replica_, status);
+}
+
+std::optional<Finding> RecordingJudge::judge_calls(std::span<const Input> inputs, const ReplicaStatus& status,
+                                                   const Effects& effects) {
+  for (const Input& input : inputs) {
+    refusals_.on_input(input);
+    const auto* request = get_if<ClientRequest>(&input.event);
+    if (request == nullptr) continue;
+    // A put may be held for one timeout, and wait for another.
+    const Instant timeout =
+        request->method == kv::Method::put ? input.now + replica_.config().request_timeout() * 2 : Instant::never();
+    due_.emplace(open_[request->id] = std::min(request->deadline, timeout), request->id);
+  }
+  if (std::string wrong = refusals_.on_turn(status, effects); !wrong.empty()) return Finding{"refusals", wrong};
+  for (const Dialogue::Line& line : dialogue_.lines()) {
+    if (line.kind != Dialogue::Line::Kind::answered && line.kind != Dialogue::Line::Kind::left) continue;
+    if (const auto call = open_.extract(line.call->id)) due_.erase({call.mapped(), call.key()});
+  }
+  if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
+  const RequestId late = due_.begin()->second;
+  return Finding{"law 5", "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
 }
 
 std::optional<Finding> RecordingJudge::follow_log(const Stamp& last) {

@@ -4,6 +4,7 @@
 #define METASTORE_SIM_RECORDINGS_RECORDING_JUDGE_H_
 
 #include "sim/judging/countdown.h"
+#include "sim/judging/refusal_judge.h"
 #include "sim/recordings/reply_judge.h"
 #include "sim/recordings/watch_judge.h"
 
@@ -35,6 +36,9 @@ class RecordingJudge {
  private:
   void adopt(const Stamp& at);
   std::optional<Finding> judge(std::span<const Input> inputs, const Effects& effects, const Stamp& last);
+  /// Each call with a deadline, and each put, ends in time. Each refusal has a cause.
+  std::optional<Finding> judge_calls(std::span<const Input> inputs, const ReplicaStatus& status,
+                                     const Effects& effects);
   std::optional<Finding> follow_log(const Stamp& last);
   std::optional<Finding> on_line(const Dialogue::Line& line);
 
@@ -46,6 +50,9 @@ class RecordingJudge {
   ReplyJudge replies_{ledger_, cluster_, source_};
   std::optional<WatchJudge> watches_;
   std::optional<Countdown> countdown_;
+  RefusalJudge refusals_{replica_, true};
+  std::set<std::pair<Instant, RequestId>> due_;
+  std::map<RequestId, Instant> open_;  ///< The same, by call.
   std::uint64_t entries_ = 0;
 };
 

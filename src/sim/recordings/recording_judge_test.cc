@@ -173,6 +173,59 @@ TEST_CASE("a replay finds what a watcher misses, or gets wrongly, even if it is 
   }
 }
 
+TEST_CASE("a replay finds progress notifications that stop") {
+  ClusterJudge cluster;
+  Recorded member(cluster);
+  member.watch({.keys = {"a", ""}, .wants_progress = true});
+  for (const Lie lie : {Lie(), drop_silently}) {
+    CHECK(member.found == "");
+    for (int i = 0; i < 5; ++i) {
+      member.now = member.now + member.replica.config().watch_progress_interval * 2;
+      member.turn({Woken{}}, lie);
+    }
+  }
+  member.expect("O5", "gets no progress notification");
+}
+
+TEST_CASE("a stream that was sending a large revision at the anchor is judged once that is sent") {
+  ClusterJudge cluster;
+  Recorded member(cluster);
+  member.watch({.keys = {"a", "e"}});
+  const std::string value(300'000, 'x');
+  member.ask(Txn{.success = {Put{"a", value}, Put{"b", value}, Put{"c", value}}});
+  const watch::Hub& hub = member.replica.calls().watches;
+  REQUIRE(hub.has_outbox(stream));
+  member.anchor();
+  member.ask(Put{"d", "1"});
+  while (hub.undrained_bytes(stream) > 0 && member.found.empty())
+    member.turn({StreamDrained{stream, hub.undrained_bytes(stream)}});
+  CHECK(member.found == "");
+  CHECK(member.judge->judged().events == 1);
+  member.ask(Put{"d", "2"}, [](auto&, Effects& effects) { effects.chunks.clear(); });
+  member.expect("O5", "misses the put of key d at revision 4");
+}
+
+template <ErrorCode error>
+void refuse_with(std::vector<Input>&, Effects& effects) {
+  for (Reply& reply : effects.replies) reply.result = error;
+}
+
+TEST_CASE("a replay finds a refusal without a cause, and a call without an answer") {
+  for (const Lie lie : {refuse_with<ErrorCode::too_many_requests>, refuse_with<ErrorCode::no_space>,
+                        refuse_with<ErrorCode::timeout>, refuse_with<ErrorCode::deadline_exceeded>}) {
+    ClusterJudge cluster;
+    Recorded member(cluster);
+    member.ask(Get{{"a", ""}}, lie);
+    member.expect("refusals", "without a cause");
+  }
+  ClusterJudge cluster;
+  Recorded member(cluster);
+  member.ask(Put{"a", "1"}, [](auto&, Effects& effects) {
+    if (!std::exchange(effects.replies, {}).empty()) effects.wake_at = Instant::never();
+  });
+  member.expect("law 5", "sleeps beyond");
+}
+
 TEST_CASE("a watcher gets the changes between a snapshot and a compaction of the same turn") {
   ClusterJudge cluster;
   Recorded member(cluster);

@@ -97,14 +97,14 @@ void WatchJudge::remove(Stream& stream, std::int64_t id) {
 std::optional<Finding> WatchJudge::on_line(const Replica& replica, const Dialogue::Line& line) {
   using enum Dialogue::Line::Kind;
   const Dialogue::Call& call = *line.call;
-  // Its queued responses may be for former watchers with the ids of today's.
-  if (call.was_sending) return std::nullopt;
   if (line.kind == opened) {
     const auto undrained = call.is_older ? replica.calls().watches.undrained_bytes(call.id) : 0;
     streams_[call.id] = {call, static_cast<std::int64_t>(undrained)};
   }
   Stream& stream = streams_.at(call.id);
-  if (line.kind == watching) add(stream, *line.watch);
+  if (line.kind == resumed) stream.call.was_sending = false;
+  if (stream.call.was_sending && line.kind != ended && line.kind != left) return std::nullopt;
+  if ((line.kind == watching || line.kind == resumed) && line.watch != nullptr) add(stream, *line.watch);
   if (line.kind == unwatched) remove(stream, line.watch->id);
   if (line.kind == ended || line.kind == left) streams_.erase(call.id);
   if (const auto request = line.kind == asked ? watch::decode(line.message.view()) : std::nullopt) {
@@ -148,6 +148,7 @@ std::optional<Finding> WatchJudge::on_response(const Replica& replica, Stream& s
   const auto found = stream.watchers.find(watch.id);
   if (found == stream.watchers.end()) return std::nullopt;
   Watcher& watcher = found->second;
+  watcher.silent_looks = 0;
   if (told->is_canceled) {
     const std::string wrong = judge_cancel(stream, watcher, *told);
     remove(stream, watch.id);
@@ -229,6 +230,26 @@ bool WatchJudge::awaits_values(const Replica& replica, RequestId stream) {
          holds.is_waiting({outbox, stream.value()});
 }
 
+std::optional<Finding> WatchJudge::judge_silence(const Replica& replica, Instant now) {
+  was_paused_ = was_paused_ || replica.calls().large_answers.is_paused() || awaits_values(replica, RequestId());
+  if (now < looks_at_) return std::nullopt;
+  // An interval is up to a tenth longer. So one ends between two looks, also if the process was suspended.
+  looks_at_ = now + replica.config().watch_progress_interval * 12 / 10;
+  const bool was_paused = std::exchange(was_paused_, false);
+  for (auto& [id, stream] : streams_) {
+    const bool is_busy = is_excused(replica, stream) || replica.calls().watches.has_outbox(id);
+    const bool was_busy = std::exchange(stream.was_busy, is_busy) || is_busy || was_paused;
+    for (auto& [watch_id, watcher] : stream.watchers) {
+      const bool is_owed = watcher.watch.request.progress_notify && !was_busy && watcher.next <= revision_ + 1;
+      watcher.silent_looks = is_owed ? watcher.silent_looks + 1 : 0;
+      // The first look may follow its last event at once, and the interval of that event has no notification.
+      if (watcher.silent_looks == 3)
+        return about_watcher(stream.call, watcher.watch, "gets no progress notification in an interval without events");
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::span<const Input> inputs,
                                                 const Effects& effects) {
   for (const Input& input : inputs) {
@@ -241,8 +262,11 @@ std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::spa
     const auto stream = streams_.find(chunk.id);
     if (stream == streams_.end()) continue;
     for (const Bytes& part : chunk.parts) stream->second.undrained_bytes += static_cast<std::int64_t>(part.size());
+    stream->second.was_busy =
+        stream->second.was_busy || is_excused(replica, stream->second) || chunk.message_bytes == 0;
   }
   const Instant now = inputs.back().now;
+  if (auto finding = judge_silence(replica, now)) return finding;
   // Without room for answers, watchers pause together with the large answers.
   if (effects.wake_at <= now || replica.calls().large_answers.is_paused()) return std::nullopt;
   for (const RequestId id : std::exchange(owed_, {})) {

@@ -32,6 +32,7 @@ class WatchJudge {
     std::int64_t next = 0;         ///< It was sent all revisions before this one.
     std::size_t owed = no_change;  ///< The first change of the ledger that it lacks.
     bool is_overtaken = false;     ///< It needs revisions that were compacted before the member had them.
+    int silent_looks = 0;
   };
   struct Stream {
     Dialogue::Call call;
@@ -40,6 +41,7 @@ class WatchJudge {
     std::set<std::int64_t> owed = {};  ///< Those that lack a change, or must be canceled.
     std::multiset<std::int64_t> cancels_asked = {};
     std::deque<Bytes> creates_asked = {};
+    bool was_busy = true;  ///< Since the last look, it has lacked credit or sent a large revision.
   };
 
   void add(Stream& stream, const Dialogue::Watch& watch);
@@ -48,6 +50,8 @@ class WatchJudge {
   /// Finds the first change from `from` on that it wants.
   void seek(Stream& stream, Watcher& watcher, std::size_t from);
   std::optional<Finding> on_response(const Replica& replica, Stream& stream, const Dialogue::Line& line);
+  /// Looks once an interval whether the watchers that want progress notifications get them.
+  std::optional<Finding> judge_silence(const Replica& replica, Instant now);
   /// These return what is wrong, or "".
   std::string on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now);
   std::string judge_previous(const Watcher& watcher, const WatchEvent& event) const;
@@ -68,6 +72,8 @@ class WatchJudge {
   std::set<RequestId> owed_;  ///< Streams that may be owed something, and whose credit may suffice.
   /// Streams and watch ids, by the length and the text of the prefix that all keys of the watcher have.
   std::map<std::size_t, std::map<std::string, std::set<std::pair<RequestId, std::int64_t>>, std::less<>>> by_prefix_;
+  Instant looks_at_;
+  bool was_paused_ = false;  ///< Since the last look, all watchers had to wait.
   std::uint64_t judged_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "sim/profiles.h"
 #include "sim/words.h"
 
 namespace metastore::sim {
@@ -63,6 +64,7 @@ bool take_asked(Options& options, const std::vector<std::string_view>& words, st
 /// Sets an option that has a value. Returns false if there is no such option, or if the value is invalid.
 bool take_value(Options& options, std::string_view name, std::string_view value) {
   if (name == "--plan") return !(options.plan_path = value).empty();
+  if (name == "--profile") return find_profile(options.profile = value) != nullptr;
   if (name == "--faults") return !(options.faults_path = value).empty();
   if (name == "--with") return !(options.other_binary = value).empty();
   if (name == "--and-plan") return !(options.other_plan_path = value).empty();
@@ -144,6 +146,7 @@ std::string run_words(const Options& options) {
   if (!options.traces.empty())
     words = "fork " + shell_word(options.traces[0]) + " --at " + options.stop_at + " " + words;
   if (!options.faults_path.empty()) words += " --faults " + shell_word(options.faults_path);
+  if (!options.profile.empty()) words += " --profile " + options.profile;
   if (options.members > 0) words += " --members " + std::to_string(options.members);
   if (options.is_calm) words += " --calm";
   for (const std::string& setting : options.settings) words += " --set " + shell_word(setting);
@@ -157,7 +160,7 @@ Options with_seed(Options options, std::uint64_t seed) {
 }
 
 Plan drawn_plan(const Options& options) {
-  Plan plan = options.is_speed ? speed_plan() : draw_plan(*options.seed, options.members);
+  Plan plan = options.is_speed ? speed_plan() : draw_plan(*options.seed, options.members, options.profile);
   if (options.is_calm) plan = without_faults(std::move(plan));
   for (const std::string& setting : options.settings) ASSERT(read_plan(setting, plan).empty());
   return plan;

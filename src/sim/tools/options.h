@@ -28,6 +28,7 @@ struct Options {
   bool is_speed = false;
   std::string plan_path;
   std::uint64_t members = 0;  ///< 0 means as drawn.
+  std::string profile;        ///< "" means as drawn.
   bool is_calm = false;
   std::vector<std::string> settings;  ///< "name=value", replacing drawn values.
 

@@ -16,7 +16,7 @@ using Clock = std::chrono::steady_clock;
 int run_seed(const Options& options) {
   const auto began = Clock::now();
   const Plan plan = drawn_plan(options);
-  std::fputs(describe(plan).c_str(), stdout);
+  std::fputs(("profile " + std::string(plan.profile) + "\n" + describe(plan)).c_str(), stdout);
   Simulation simulation(plan, options.is_trace_wanted);
   while (simulation.now() < options.until && simulation.step()) {
     if (options.is_trace_wanted) std::fputs(simulation.take_trace().c_str(), stdout);

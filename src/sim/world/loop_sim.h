@@ -96,6 +96,10 @@ class WorkerSim final : public port::Worker {
   void submit(port::Job& job) override;
   /// The next job takes this much longer.
   void stall_next(Duration stall) { next_stall_ = stall; }
+  void end_stalls() {
+    latency_.stall_chance = 0;
+    next_stall_ = Duration();
+  }
   std::uint64_t stalls() const { return stalls_; }
   /// Pauses the thread after the call that it is executing, until resume().
   void pause() { is_paused_ = true; }

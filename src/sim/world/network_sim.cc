@@ -260,9 +260,7 @@ void NetworkSim::End::write(std::string bytes) {
 }
 
 void NetworkSim::End::shut_down() {
-  if (is_shut_down_) return;
-  is_shut_down_ = true;
-  other().arrive_end();
+  if (!std::exchange(is_shut_down_, true)) other().arrive_end();
 }
 
 void NetworkSim::End::arrive(std::string bytes) {
@@ -488,6 +486,7 @@ void NetworkSim::thaw(Site site) {
 
 void NetworkSim::heal() {
   faults_.reset_chance = faults_between_machines_.reset_chance = 0;
+  for (const auto& [id, link] : links_) world_.cancel(link->reset_ticket);
   mend_all();
 }
 

@@ -81,7 +81,7 @@ class NetworkSim final : public port::Network {
   /// The process is paused. What arrives for it waits in its operating system, which still accepts connections.
   void freeze(Site site) { frozen_.insert(site); }
   void thaw(Site site);
-  /// Mends everything. New connections are not reset any more.
+  /// Mends everything. Connections are not reset any more.
   void heal();
 
   const NetworkCounts& counts() const { return counts_; }

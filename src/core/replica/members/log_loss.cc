@@ -36,7 +36,8 @@ bool screen(ReplicaState& state, MemberId from, const raft::AppendReply& reply) 
     return false;
   }
   for (const raft::PeerStatus& peer : raft.peers()) {
-    if (peer.id != from || reply.hint_index >= peer.match_index) continue;
+    // Its log may be too short, or have another entry there.
+    if (peer.id != from || (reply.hint_index >= peer.match_index && reply.rejected_index > peer.match_index)) continue;
     state.send(from, LogReminder{raft.term(), peer.match_index, known_term(raft, peer.match_index)});
   }
   return true;

@@ -1,0 +1,102 @@
+#include "sim/faults/interventions.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "backup/conversion.h"
+#include "backup/reversion.h"
+#include "core/raft/quorum.h"
+
+namespace metastore::sim {
+namespace {
+
+bool is_sound(const Machine& machine) {
+  return !machine.is_down() && machine.has_working_disk() && machine.is_on_own_disk() && machine.has_data() &&
+         machine.status().is_published &&
+         raft::contains(raft::all_members(machine.replica().raft().conf_state()), machine.id());
+}
+
+}  // namespace
+
+Interventions::Interventions(Stage& stage, std::vector<std::unique_ptr<Machine>>& machines,
+                             std::vector<std::unique_ptr<Nemesis>>& nemeses)
+    : stage_(stage), machines_(machines), nemeses_(nemeses), prng_(stage.plan.seed, "interventions") {
+  const Plan& plan = stage.plan;
+  if (!plan.is_scripted && plan.forced_clusters + plan.conversions > 0)
+    ticket_ = stage.world.after(draw_pause(plan, prng_), *this);
+}
+
+void Interventions::run() {
+  const Plan& plan = stage_.plan;
+  const auto decide = [&](const auto& action) {
+    stage_.actions.add(stage_.world.now(), action);
+    perform(action);
+  };
+  ticket_ = stage_.world.after(draw_pause(plan, prng_), *this);
+  if (forced_ < plan.forced_clusters && prng_.chance(1, 2)) {
+    decide(ForceCluster{1 + prng_.below(machines_.size())});
+  } else if (converted_ < plan.conversions) {
+    decide(Convert{});
+  }
+}
+
+void Interventions::perform(const ForceCluster& force) {
+  Machine& survivor = *machines_[force.member - 1];
+  if (!is_sound(survivor) || !stage_.judge.durable_logs().holds_all_committed(survivor.id())) return;
+  stage_.trace.add(stage_.world.now(), "operator", action_text(force));
+  ++forced_;
+  for (const auto& machine : machines_) {
+    machine->drop_late_messages();
+    if (machine.get() != &survivor && machine->is_admitted()) machine->give_up();
+  }
+  survivor.kill();
+  survivor.force();
+  stage_.judge.elections().on_forced();
+  stage_.judge.logs().on_forced();
+  nemeses_[force.member - 1]->on_down();
+}
+
+bool Interventions::convert(FilesSim& files) {
+  constexpr std::string_view releases[] = {"3.5", "3.6", "3.7"};
+  const auto fail = [&](const port::StorageError& error) {
+    stage_.judge.fail({"O11", stage_.world.now(), "a directory cannot be converted: " + error.message});
+    return false;
+  };
+  EnginesSim engines(files);
+  auto member = backup::read_stopped_member(files, engines, nullptr);
+  if (!member) return !member.error().message.ends_with(" yet") && fail(member.error());
+  const auto reverted =
+      backup::revert(files, std::move(member).value(), releases[(stage_.plan.seed + converted_) % 3], nullptr);
+  if (!reverted) return reverted.error().message.find(" yet") == std::string::npos && fail(reverted.error());
+  const backup::ConversionOptions options{.settings = {nullptr, shortest_ttl_seconds(stage_.plan.election_timeout)}};
+  const auto converted = backup::convert(files, engines, 1, options, nullptr);
+  return converted.ok() || fail(converted.error());
+}
+
+void Interventions::perform(const Convert& action) {
+  if (!std::ranges::all_of(machines_, [](const auto& one) { return !one->is_admitted() || is_sound(*one); })) return;
+  std::map<std::size_t, FilesSim> copies;
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    if (!machines_[i]->is_admitted()) continue;
+    FilesSim& copy = copies.try_emplace(i, Prng(stage_.plan.seed, "converted")).first->second;
+    copy.copy_from(machines_[i]->files());
+    if (!convert(copy)) return;
+  }
+  stage_.trace.add(stage_.world.now(), "operator", action_text(action));
+  ++converted_;
+  stage_.judge.elections().on_converted();
+  for (const auto& [i, copy] : copies) {
+    machines_[i]->drop_late_messages();
+    machines_[i]->kill();
+    machines_[i]->files().copy_from(copy);
+    nemeses_[i]->on_down();
+  }
+}
+
+void Interventions::count(Counts& counts) const {
+  if (stage_.plan.forced_clusters > 0) counts.add("fault: a new cluster is forced", forced_);
+  if (stage_.plan.conversions > 0) counts.add("fault: all members are converted from etcd", converted_);
+}
+
+}  // namespace metastore::sim
