@@ -63,10 +63,8 @@ class Tls(unittest.TestCase):
             return ""
 
     def wait_until_cut_off(self, connection):
-        deadline = time.monotonic() + READY_SECONDS
-        while self.ask(connection):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.5)
+        # It only reads. On Debian 13, a write that fails here makes Python's next call on another connection fail.
+        self.assertEqual(b"", connection.recv(1))
 
     def join(self, path, *names):
         """Replaces a file by the content of others, at once."""
