@@ -196,7 +196,7 @@ StorageError FileSwap::abandon(const StorageError& error, std::string_view direc
   for (const Staged& file : staged_) {
     if (status && file.from != directory && is_staged(file)) status = files_.remove(file.from);
   }
-  return {error.message + (status ? "" : ". Then: " + status.error().message)};
+  return {error.message + (status ? "" : ". Then: " + status.error().message), error.kind};
 }
 
 bool is_swap_unfinished(port::Files& files) { return files.exists(journal_path); }

@@ -87,9 +87,10 @@ StorageStatus translate_for_etcd(StoppedMember& member) {
     if (dispute.value()) {
       return StorageError{
           "entry " + std::to_string(entry.index.value()) + " is not applied yet, and cannot be left to etcd (" +
-          *dispute.value() +
-          "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
-          "gone back to etcd already, remove the member there and add it again on a new, empty directory"};
+              *dispute.value() +
+              "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
+              "gone back to etcd already, remove the member there and add it again on a new, empty directory",
+          StorageError::Kind::too_early};
     }
     entry.data = to_etcd(entry);
   }
@@ -134,7 +135,7 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
       return status.error();
     }
   }
-  if (image.empty()) return StorageError{"the member has no entry of its cluster yet"};
+  if (image.empty()) return StorageError{"the member has no entry of its cluster yet", StorageError::Kind::too_early};
   return member;
 }
 
@@ -152,7 +153,8 @@ bool can_revert_to(std::string_view etcd_version) {
 StorageResult<std::string> revert(port::Files& files, StoppedMember member, std::string_view etcd_version,
                                   port::Logger* progress) {
   if (member.image.members.find(member.metadata.member_id) == nullptr) {
-    return StorageError{"the member was removed from its cluster, or has not caught up with it yet"};
+    return StorageError{"the member was removed from its cluster, or has not caught up with it yet",
+                        StorageError::Kind::too_early};
   }
   FileSwap swap(files, "metastore");
   const std::string directory = swap.stage(snap_path);

@@ -286,7 +286,11 @@ bool Machine::settle() {
   const bool is_over = !files().powered() || run_.is_drained || run_.has_failed;
   if (!is_over) return false;
   if (!files().powered()) darken(around_, number_);
-  run_.is_drained&& run_.is_removed ? give_up() : clear();
+  if (run_.is_drained && run_.is_removed) {
+    give_up();
+  } else {
+    clear();
+  }
   return true;
 }
 
@@ -296,11 +300,12 @@ void Machine::give_up() {
   clear();
 }
 
-void Machine::calm_down() {
+Instant Machine::calm_down() {
   is_calm_ = true;
   message_faults_.drop_late();
-  if (is_down()) return;
-  for (WorkerSim* worker : {worker_, engine_worker_, fetch_workers_[0], fetch_workers_[1]}) worker->end_stalls();
+  if (is_down()) return {};
+  return std::max({worker_->end_stalls(), engine_worker_->end_stalls(), fetch_workers_[0]->end_stalls(),
+                   fetch_workers_[1]->end_stalls()});
 }
 
 void Machine::clear() {
@@ -373,8 +378,7 @@ void Machine::on_effects(const Effects& effects) {
 
 void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
-    if (line.message == limit_message && get_as<std::string>(line.fields.front().value) == "clients_bytes_max")
-      transport_.expect_breaks();
+    if (limit_of(line) == &Limits::clients_bytes_max) transport_.expect_breaks();
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }

@@ -128,8 +128,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// From now on, none of its messages to peers is lost, repeated or late.
   void heal() { message_faults_.heal(); }
   void drop_late_messages() { message_faults_.drop_late(); }
-  /// Drops those too, and its disk stalls no more.
-  void calm_down();
+  /// Drops those too, and its disk stalls no more. Returns when the stalls under way are over.
+  Instant calm_down();
 
   /// The state of its member for the service checker, without `speaks_to`. Requires: !is_down().
   RunningMember running_member() const { return member_judge_.running_member(); }

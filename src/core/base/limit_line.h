@@ -15,6 +15,8 @@ inline constexpr std::string_view limit_message = "a limit was reached";
 
 /// Its first field is the limit's name. The caller may add others.
 LogLine limit_line(Limit limit, LogSource source = {__builtin_FILE(), __builtin_LINE()});
+/// The limit that such a line names. Null for any other line.
+Limit limit_of(const LogLine& line);
 
 }  // namespace metastore
 

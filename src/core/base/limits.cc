@@ -39,4 +39,8 @@ LogLine limit_line(Limit limit, LogSource source) {
   return {LogLevel::warn, limit_message, {{"limit", std::string(name(limit))}}, source};
 }
 
+Limit limit_of(const LogLine& line) {
+  return line.message == limit_message ? limit_named(get_as<std::string>(line.fields.front().value)) : nullptr;
+}
+
 }  // namespace metastore

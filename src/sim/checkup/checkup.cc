@@ -28,7 +28,7 @@ Duration handover_bound(const Plan& plan) {
 void Checkup::begin(Duration bound) {
   bound_ = bound;
   stepped_at_ = stage_.world.now();
-  for (const auto& machine : machines_) machine->calm_down();
+  for (const auto& machine : machines_) stepped_at_ = std::max(stepped_at_, machine->calm_down());
   for (std::string_view rest = checkup_script; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1)) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     if (line.starts_with("  ")) {
@@ -38,7 +38,7 @@ void Checkup::begin(Duration bound) {
       lines_.insert(lines_.end(), times.value_or(1), std::string(times ? line.substr(line.find(' ') + 1) : line));
     }
   }
-  pause(stage_.plan.disk.stall);
+  pause(stepped_at_ - stage_.world.now());
 }
 
 void Checkup::choose_member() {
@@ -84,15 +84,16 @@ bool Checkup::applies(std::string_view section) {
   if (section == "[nested]") return plan.limits.txn_ops_max >= 8;
   if (section == "[pages]") return plan.uses_sockets;
   if (section == "[no users]") return !plan.has_users() && plan.tuning.older_boots == 0;
-  if (section == "[move]") return is_leader_changing_ = successor_ != leader_;
+  if (section == "[move]") return successor_ != leader_;
   ASSERT(section == "[stop]");
   const auto is_voter = [](const auto& machine) { return !machine->is_down() && !machine->status().is_learner; };
   const auto voters = std::ssize(member().replica().raft().conf_state().voters);
-  return is_leader_changing_ = member_ != leader_ && !plan.is_in_memory && voters >= 3 &&
-                               std::ranges::count_if(machines_, is_voter) == voters;
+  return member_ != leader_ && !plan.is_in_memory && voters >= 3 &&
+         std::ranges::count_if(machines_, is_voter) == voters;
 }
 
 std::string Checkup::with_values(std::string line) {
+  if (line.find('$') == std::string::npos) return line;
   const auto id = [this](std::uint64_t number) { return std::to_string(machines_[number - 1]->id().value()); };
   const auto set = [&line](std::string_view name, const std::string& value) {
     for (std::size_t at = 0; (at = line.find(name)) != std::string::npos;) line.replace(at, name.size(), value);
@@ -115,6 +116,7 @@ std::string Checkup::with_values(std::string line) {
 void Checkup::take_line(std::string line) {
   stepped_at_ = stage_.world.now();
   if (line.starts_with('[')) is_skipping_ = !applies(line);
+  if (!is_skipping_ && (line == "[move]" || line == "[stop]")) is_leader_changing_ = true;
   if (line.starts_with('[') || is_skipping_) return;
   if (stage_.trace.is_wanted()) stage_.trace.add(stepped_at_, "checkup", line);
   if (line == "stop_leader") return machines_[leader_ - 1]->drain();
@@ -128,13 +130,16 @@ void Checkup::take_line(std::string line) {
   awaited_ = &probes_.back();
 }
 
-bool Checkup::are_all_idle() const {
-  return std::ranges::all_of(machines_, [](const auto& machine) {
-    if (machine->is_down()) return true;
+std::string Checkup::leftover() const {
+  for (const auto& machine : machines_) {
+    if (machine->is_down()) continue;
     const Replica& replica = machine->replica();
-    return replica.status().is_idle && replica.calls().streams.all().empty() && replica.metrics().watchers == 0 &&
-           replica.store().values().lent_bytes() == 0 && replica.store().is_compacted();
-  });
+    if (!replica.status().is_idle) return "a member holds requests";
+    if (!replica.calls().streams.empty() || replica.metrics().watchers > 0) return "a member holds streams";
+    if (replica.store().values().lent_bytes() > 0) return "a member holds fetched values";
+    if (!replica.store().is_compacted()) return "a member holds compacted history";
+  }
+  return {};
 }
 
 void Checkup::judge_probes() {
@@ -160,12 +165,11 @@ void Checkup::judge_probes() {
 bool Checkup::go_on() {
   judge_probes();
   if (stage_.world.now() > stepped_at_ + bound_)
-    fail(member_ == 0 ? "the members do not come to rest"
-                      : "a member holds calls, values or history, although its clients are gone");
+    fail(member_ == 0 ? "the members do not come to rest" : leftover() + ", although its clients are gone");
   while (awaited_ == nullptr && !stage_.world.is_pending(ticket_) && !lines_.empty()) {
     if (member_ == 0) {
       choose_member();
-    } else if (lines_.front() == "[idle]" && !are_all_idle()) {
+    } else if (lines_.front() == "[idle]" && !leftover().empty()) {
       pause(stage_.plan.heartbeat_interval);
     } else if (probes_.empty() || !lines_.front().starts_with('[')) {
       take_line(std::move(lines_.front()));

@@ -38,8 +38,8 @@ class Checkup {
   /// Chooses a voter once all have had the same leader for a while.
   void choose_member();
   void judge_probes();
-  /// Whether no member holds anything for a call.
-  bool are_all_idle() const;
+  /// What a member still holds for a call, as a sentence. Empty if none holds anything.
+  std::string leftover() const;
   void take_line(std::string line);
   bool applies(std::string_view section);
   std::string with_values(std::string line);

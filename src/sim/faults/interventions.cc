@@ -60,15 +60,16 @@ void Interventions::perform(const ForceCluster& force) {
 bool Interventions::convert(FilesSim& files) {
   constexpr std::string_view releases[] = {"3.5", "3.6", "3.7"};
   const auto fail = [&](const port::StorageError& error) {
+    if (error.kind == port::StorageError::Kind::too_early) return false;
     stage_.judge.fail({"O11", stage_.world.now(), "a directory cannot be converted: " + error.message});
     return false;
   };
   EnginesSim engines(files);
   auto member = backup::read_stopped_member(files, engines, nullptr);
-  if (!member) return !member.error().message.ends_with(" yet") && fail(member.error());
+  if (!member) return fail(member.error());
   const auto reverted =
       backup::revert(files, std::move(member).value(), releases[(stage_.plan.seed + converted_) % 3], nullptr);
-  if (!reverted) return reverted.error().message.find(" yet") == std::string::npos && fail(reverted.error());
+  if (!reverted) return fail(reverted.error());
   const backup::ConversionOptions options{.settings = {nullptr, shortest_ttl_seconds(stage_.plan.election_timeout)}};
   const auto converted = backup::convert(files, engines, 1, options, nullptr);
   return converted.ok() || fail(converted.error());

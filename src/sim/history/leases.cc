@@ -253,7 +253,7 @@ class LeaseCheck {
 
   static bool may_be_revoked(const Story& story, const Sign& sign) {
     return std::any_of(story.revokes.begin(), story.revokes.end(),
-                       [&](const Operation* revoke) { return revoke->invoked < sign.returned; });
+                       [&](const Operation* revoke) { return revoke->invoked <= sign.returned; });
   }
 
   void judge_end(std::int64_t id, const Story& story, const Sign& sign) {

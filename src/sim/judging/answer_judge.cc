@@ -39,8 +39,7 @@ void AnswerJudge::on_turn(const Effects& effects) {
   for (const StreamEnd& end : effects.stream_ends) on_end(end.id, end.error);
   // A write loses its reply at these limits too. The oracle "refusals" judges them.
   const bool is_full = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
-    if (line.message != limit_message) return false;
-    const auto limit = limit_named(get_as<std::string>(line.fields.front().value));
+    const Limit limit = limit_of(line);
     return limit == &Limits::held_values_bytes_max || limit == &Limits::ranges_held_bytes;
   });
   for (const Reply& reply : effects.replies) {

@@ -104,8 +104,8 @@ std::string RefusalJudge::judge_limits(const Effects& effects) {
   is_overloaded_ = std::exchange(has_leader_refused_, false);
   for (const LogLine& line : effects.log_lines) {
     if (line.message == "alarm raised") alarmed_at_ = now_;
-    if (line.message != limit_message) continue;
-    const Limit limit = limit_named(get_as<std::string>(line.fields.front().value));
+    const Limit limit = limit_of(line);
+    if (limit == nullptr) continue;
     is_overloaded_ = true;
     // The oracle "whole answers" counts what is pinned.
     if (limit == &Limits::pinned_bytes_max || reached(limit) >= replica_.config().limits.*limit) continue;

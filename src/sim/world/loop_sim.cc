@@ -110,6 +110,7 @@ void WorkerSim::begin_work() {
     work = work + latency_.stall;
     ++stalls_;
   }
+  busy_until_ = world_.now() + work;
   work_ = world_.after(work, working_);
 }
 

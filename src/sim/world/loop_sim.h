@@ -96,9 +96,11 @@ class WorkerSim final : public port::Worker {
   void submit(port::Job& job) override;
   /// The next job takes this much longer.
   void stall_next(Duration stall) { next_stall_ = stall; }
-  void end_stalls() {
+  /// Returns when the job under way ends.
+  Instant end_stalls() {
     latency_.stall_chance = 0;
     next_stall_ = Duration();
+    return busy_until_;
   }
   std::uint64_t stalls() const { return stalls_; }
   /// Pauses the thread after the call that it is executing, until resume().
@@ -126,6 +128,7 @@ class WorkerSim final : public port::Worker {
   std::deque<Worked> worked_;
   Instant last_report_ = Instant::from_nanoseconds(0);
   Duration next_stall_;
+  Instant busy_until_;
   bool is_paused_ = false;
   bool is_work_held_ = false;  ///< The current job became due during a pause.
   std::size_t reports_held_ = 0;

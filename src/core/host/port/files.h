@@ -21,7 +21,12 @@ namespace metastore::port {
 
 /// A storage failure in one sentence: the operation, the path and the system's error text.
 struct StorageError {
+  enum class Kind : std::uint8_t {
+    other,
+    too_early,  ///< The files are whole, but the member must run for longer first.
+  };
   std::string message;
+  Kind kind = Kind::other;
   bool operator==(const StorageError&) const = default;
 };
 

@@ -31,11 +31,13 @@ void Prefetcher::add(const kv::TxnRequest& txn) {
 }
 
 void Prefetcher::run() {
-  for (; !batches_.empty() && batches_.front().last <= state_.applied_index; batches_.pop_front()) {
+  const raft::Raft& raft = state_.raft;
+  // A new leader may have shortened the log.
+  for (; !batches_.empty() && std::min(batches_.front().last, raft.last_index()) <= state_.applied_index;
+       batches_.pop_front()) {
     state_.holds.release({mvcc::Holder::Kind::later_entries, batches_.front().id});
     bytes_ -= batches_.front().bytes;
   }
-  const raft::Raft& raft = state_.raft;
   if (!state_.store().values().has_missing()) return;
 
   const Limits& limits = state_.config.limits;
