@@ -30,7 +30,6 @@
 #include "server/flags/config_file_posix.h"
 #include "server/flags/configuration.h"
 #include "server/flags/flags.h"
-#include "server/flags/machine_limits.h"
 #include "server/flight_recorder_asio.h"
 #include "server/init_system_posix.h"
 #include "server/logging/log_posix.h"
@@ -335,7 +334,7 @@ int main(int argc, char** argv) {
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   follow_etcd_directory(flags.value());
-  const auto configuration = configure(flags.value(), limits_for_memory(usable_memory_bytes()));
+  const auto configuration = configure(flags.value(), usable_memory_bytes());
   if (!configuration) return leave(configuration.error());
   return is_preflight ? leave(run_preflight(configuration.value())) : serve(configuration.value(), environment);
 }

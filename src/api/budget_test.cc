@@ -15,7 +15,6 @@ using testing::TestMember;
 
 constexpr std::string_view put = "/etcdserverpb.KV/Put";
 constexpr std::string_view range = "/etcdserverpb.KV/Range";
-constexpr std::string_view txn = "/etcdserverpb.KV/Txn";
 constexpr std::string_view watch = "/etcdserverpb.Watch/Watch";
 constexpr std::uint64_t budget_bytes = 1'000'000;
 constexpr Duration stall = Duration::seconds(3);
@@ -44,13 +43,6 @@ struct SmallMember : TestMember {
     loop.settle();
   }
   std::uint64_t held(Pool pool) { return gateway.budget().bytes(pool); }
-  std::uint64_t credit() const {
-    std::uint64_t bytes = 0;
-    for (const Event& event : inbox.stream_events) {
-      if (const auto* drained = get_if<StreamDrained>(&event)) bytes += drained->bytes;
-    }
-    return bytes;
-  }
   std::string logged(std::size_t field) const { return get_as<std::string>(log.lines.at(0).fields.at(field).value); }
 
   std::vector<std::unique_ptr<TestClient>> clients;
@@ -63,9 +55,9 @@ std::ptrdiff_t successes(const TestClient& client) {
 TEST_CASE("large requests wait for room, and small calls on the same connection pass them") {
   SmallMember member;
   TestClient& client = member.client();
-  for (int i = 0; i < 20; ++i) client.http2.call(put, filler(100'000), std::nullopt);
+  for (int i = 0; i < 6; ++i) client.http2.call(put, filler(100'000), std::nullopt);
   client.exchange();
-  CHECK(member.inbox.requests.size() == 3);
+  CHECK(member.inbox.requests.size() == 1);
   client.http2.call(put, Bytes::copy_of("small"), std::nullopt);
   client.exchange();
   CHECK(member.inbox.requests.back().message.view() == "small");
@@ -76,7 +68,7 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
     client.exchange();
     CHECK(member.held(Pool::reserved) <= budget_bytes / 4 + 100'000);
   }
-  CHECK(successes(client) == 21);
+  CHECK(successes(client) == 7);
   CHECK(member.log.lines.empty());
 }
 
@@ -98,45 +90,33 @@ TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stall
   CHECK(member.held(Pool::reserved) == 0);
 }
 
-TEST_CASE("reads whose answers find no room are made again, and each is answered once") {
+TEST_CASE("the replica is told what answers hold, and when a connection has its share") {
   SmallMember member;
   TestClient& client = member.client();
-  for (int i = 0; i < 30; ++i) client.http2.call(range, key(), std::nullopt);
-  const StreamId canceled = client.http2.call(range, key(), std::nullopt);
+  for (int i = 0; i < 2; ++i) client.http2.call(range, key(), std::nullopt);
   client.exchange();
-  member.answer_all(300'000);
-  client.http2.cancel(canceled, client.results);
-  std::size_t repeated = 0;
-  for (int i = 0; i < 30; ++i) {
-    CHECK(member.held(Pool::answers) < budget_bytes);
-    client.exchange();
-    repeated += member.inbox.requests.size();
-    member.answer_all(300'000);
-  }
-  CHECK(successes(client) == 30);
-  CHECK(repeated == 28);
-  CHECK(member.held(Pool::answers) == 0);
-  CHECK(member.gateway.call_counts().of(kv::Method::range).started == 31);
+  member.answer(RequestId(1), filler(300'000));
+  member.loop.settle();
+  CHECK(member.facts.charged.charged(Use::answers) >= 300'000);
+  CHECK(member.inbox.stream_events.empty());
+  member.answer(RequestId(2), filler(300'000));
+  client.exchange();
+  CHECK(successes(client) == 2);
+  CHECK(member.inbox.stream_events == std::vector<Event>{ConnectionFull{1, true}, ConnectionFull{1, false}});
+  CHECK(member.facts.charged.charged(Use::answers) <= budget_bytes / 16);
 }
 
-TEST_CASE("a list that finds no room is closed and made again, and its credit and its end follow it") {
-  SmallMember member;
-  TestClient& client = member.client();
-  client.http2.call(put, Bytes(), std::nullopt);
-  const StreamId list = client.http2.call(range, key(), std::nullopt);
-  client.exchange();
-  member.answer(RequestId(1), filler(budget_bytes));
-  member.gateway.stream({{RequestId(2), 90'000, {filler(10'000)}}, {RequestId(2), 0, {filler(10'000)}}}, {});
-  client.exchange();
-  REQUIRE(member.inbox.requests.size() == 3);
-  member.gateway.stream({{RequestId(3), 90'000, {filler(10'000)}}}, {});
-  client.exchange();
-  client.http2.cancel(list, client.results);
-  client.exchange();
-  CHECK(member.inbox.stream_events == std::vector<Event>{StreamClosed{RequestId(2)},
-                                                         StreamDrained{RequestId(3), 10'000},
-                                                         StreamClosed{RequestId(3)}});
-  CHECK(member.held(Pool::answers) == 0);
+TEST_CASE("a call that ends within a message is reset, and gets no trailers") {
+  for (const auto& [error, reset] :
+       {std::pair(ErrorCode::deadline_exceeded, "CANCEL"), std::pair(ErrorCode::compacted, "INTERNAL_ERROR")}) {
+    SmallMember member;
+    TestClient& client = member.client();
+    client.http2.call(range, key(), std::nullopt);
+    client.exchange();
+    member.gateway.stream({{RequestId(1), 2'000, {filler(1'000)}}}, {{RequestId(1), error}});
+    client.exchange();
+    CHECK(client.results.at(0).text == std::string("stream closed: ") + reset);
+  }
 }
 
 TEST_CASE("a watch returns its credit once that is worth a turn of the replica") {
@@ -155,21 +135,6 @@ TEST_CASE("a watch returns its credit once that is worth a turn of the replica")
   CHECK(credit_after(1).empty());
 }
 
-TEST_CASE("a transaction is made again only if it does not write") {
-  for (const bool writes : {false, true}) {
-    SmallMember member;
-    TestClient& client = member.client();
-    const Bytes request =
-        kv::build_message([&](auto& out) { out.message(2, [&] { out.text(writes ? 2 : 1, key().view()); }); });
-    for (int i = 0; i < 2; ++i) client.http2.call(txn, request, std::nullopt);
-    client.exchange();
-    member.answer_all(budget_bytes);
-    client.exchange();
-    CHECK(successes(client) == (writes ? 2 : 1));
-    CHECK(member.inbox.requests.size() == (writes ? 0 : 1));
-  }
-}
-
 TEST_CASE("an event for many watchers counts once") {
   SmallMember member;
   std::vector<Chunk> chunks;
@@ -181,9 +146,7 @@ TEST_CASE("an event for many watchers counts once") {
     chunks.push_back({RequestId(id), event.size(), {event}});
   }
   member.gateway.stream(std::move(chunks), {});
-  member.loop.settle();
   CHECK(member.held(Pool::answers) < 510'000);
-  CHECK(member.held(Pool::writes) < 600'000);
   for (const auto& client : member.clients) {
     client->exchange();
     CHECK(client->http2.take_received().size() == 1);
@@ -191,7 +154,7 @@ TEST_CASE("an event for many watchers counts once") {
   CHECK(member.held(Pool::answers) == 0);
 }
 
-TEST_CASE("without room a stream gets no credit, until a stalled connection is closed and named in the log") {
+TEST_CASE("a stalled connection whose memory is needed is closed, and named in the log") {
   SmallMember member;
   TestClient& watcher = member.client();
   watcher.http2.open(watch, std::nullopt);
@@ -206,10 +169,9 @@ TEST_CASE("without room a stream gets no credit, until a stalled connection is c
   // Neither a ping nor a trickle is progress.
   member.loop.advance(stall - two_looks);
   member.exchange(stalled, FrameWriter::ping() + FrameWriter::window_update(1, 100));
-  CHECK(member.credit() == 0);
+  CHECK(!stalled.destroyed);
   member.loop.advance(two_looks * 2);
   CHECK(stalled.destroyed);
-  CHECK(member.credit() == 1'000);
   CHECK(member.logged(0) == "clients_bytes_max");
   CHECK(member.logged(1) == "127.0.0.1:1");
   CHECK(member.logged(2).starts_with("closed: stalled for 3"));
@@ -236,29 +198,10 @@ TEST_CASE("a stream that stalls on a busy connection is reset when its memory is
   CHECK(member.held(Pool::answers) < budget_bytes);
 }
 
-TEST_CASE("a slow reader with many streams leaves room for the streams of others") {
-  SmallMember member;
-  FakeSocket& slow = member.connect();
-  FrameWriter write;
-  std::string asked = FrameWriter::preface() + FrameWriter::settings({{4, 0}});
-  for (const std::int32_t stream : {1, 3}) asked += write.headers(stream, testing::grpc_headers(watch), false);
-  member.exchange(slow, asked);
-  TestClient& other = member.client();
-  other.http2.open(watch, std::nullopt);
-  other.exchange();
-  for (const auto& [id, bytes] : {std::pair(1, 600'000U), std::pair(2, 10'000U), std::pair(3, 1'000U)}) {
-    member.gateway.stream({{RequestId(id), bytes, {filler(bytes)}}}, {});
-  }
-  member.exchange(slow, FrameWriter::window_update(1, 20'000) + FrameWriter::window_update(3, 20'000));
-  CHECK(member.credit() == 1'000);
-  member.exchange(slow, FrameWriter::window_update(0, 600'000) + FrameWriter::window_update(1, 600'000));
-  CHECK(member.credit() == 611'000);
-}
-
 TEST_CASE("while the engine is behind, large requests wait and small ones do not") {
   SmallMember member;
   TestClient& client = member.client();
-  for (int i = 0; i < 2; ++i) client.http2.call(put, filler(200'000), std::nullopt);
+  client.http2.call(put, filler(400'000), std::nullopt);
   client.http2.call(put, filler(300'000), std::nullopt);
   client.exchange();
   member.facts.engine_behind = true;
@@ -286,23 +229,22 @@ TEST_CASE("a slow reader is not closed, although it holds more than the budget")
   }
 }
 
-TEST_CASE("far beyond the budget the replica is told to wait, and no reader is closed") {
+TEST_CASE("when memory runs out, the largest holder is closed at once, and connections are refused") {
   SmallMember member;
+  member.facts.limits.memory_bytes_max = memory_bytes_min;
   for (int i = 0; i < 2; ++i) {
     TestClient& client = member.client();
     client.http2.call(put, Bytes(), std::nullopt);
     member.send(client);
   }
   member.answer(RequestId(1), filler(budget_bytes * 2));
+  member.answer(RequestId(2), filler(budget_bytes * 9));
   member.loop.settle();
-  CHECK(member.inbox.stream_events.empty());
-  member.answer(RequestId(2), filler(budget_bytes * 7));
-  member.loop.settle();
-  CHECK(member.inbox.stream_events == std::vector<Event>{AnswersBackedUp{true}});
-  member.clients.back()->exchange();
-  CHECK(successes(*member.clients.back()) == 1);
-  CHECK(member.inbox.stream_events == std::vector<Event>{AnswersBackedUp{true}, AnswersBackedUp{false}});
+  CHECK(member.clients.back()->socket.destroyed);
   CHECK(!member.clients.front()->socket.destroyed);
+  CHECK(member.logged(0) == "memory_bytes_max");
+  for (int i = 0; i < 450 && member.log.lines.size() == 1; ++i) member.connect();
+  CHECK(member.exchange(*member.sockets.back(), "GET /version HTTP/1.0\r\n\r\n").starts_with("HTTP/1.1 503"));
 }
 
 TEST_CASE("a crowd of large requests gets a status before its first parts overflow, and no connection is closed") {
@@ -312,7 +254,7 @@ TEST_CASE("a crowd of large requests gets a status before its first parts overfl
     client.http2.call(put, filler(100'000), std::nullopt);
     client.exchange();
   }
-  CHECK(member.held(Pool::requests) < 6 * budget_bytes);
+  CHECK(member.held(Pool::requests) < 2 * budget_bytes);
   CHECK(member.clients.back()->results.at(0).code == StatusCode::unavailable);
   CHECK(std::ranges::none_of(member.clients, [](const auto& client) { return client->socket.destroyed; }));
   const std::size_t served = member.inbox.requests.size();

@@ -12,13 +12,16 @@ namespace {
 /// The first bytes of every HTTP/2 client, which no HTTP/1 client sends (RFC 9113, 3.4).
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n";
 
-constexpr std::string_view too_many_connections = "too many connections (--limits=connections_max, ulimit -n)";
+constexpr std::string_view too_many_connections =
+    "too many connections (--memory-limit, --limits=connections_max, ulimit -n)";
 constexpr std::string_view only_pages = "only pages of metrics and health are served here";
 constexpr std::string_view only_http = "only HTTP is served here; gRPC is served at --listen-client-urls";
 
 /// One HTTP/2 frame. A connection with no more to write delays no other.
 constexpr std::uint64_t bulky_bytes = 16'384;
 
+/// The memory of an idle connection. The buffers of TLS add twice as much.
+constexpr std::uint64_t connection_bytes = 12'288;
 /// The least cost of a request, and of a share of a client that has not made a request yet, in bytes read.
 constexpr std::uint64_t request_cost = 256;
 constexpr std::uint64_t first_request_cost = 1'024;
@@ -44,10 +47,10 @@ ClientConnection::ClientConnection(Gateway& gateway, port::Loop& loop, const Ses
       number_(number),
       admission_(admission),
       connection_(std::move(connection)),
-      address_(Bytes::copy_of(connection_->remote_address())),
       account_(gateway.budget(), number, connection_->remote_address()),
       heard_at_(loop.now()) {
   connection_->set_user(*this);
+  account_.add(Pool::connections, connection_->is_encrypted() ? 3 * connection_bytes : connection_bytes);
   const Duration timeout = admission == Admission::refused ? options.closing_timeout : options.client_deadline();
   loop_.run_at(*this, heard_at_ + timeout);
 }
@@ -56,22 +59,16 @@ ClientConnection::~ClientConnection() { loop_.cancel(*this); }
 
 void ClientConnection::flush_soon() { gateway_.flush_soon(*this); }
 
-bool ClientConnection::rests() {
-  if (!gateway_.must_rest(*this)) return false;
-  gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
-  return true;
-}
-
 void ClientConnection::on_bytes(BytesView bytes) {
   heard_at_ = loop_.now();
   if (is_closing_ || is_gone_) return;
   const bool has_asked = visit([](const auto& protocol) { return protocol.has_asked(); }, protocol_);
-  if (!has_unread() && gateway_.admits(*this, has_asked, bytes.size(), heard_at_)) {
+  if (!has_unread() && gateway_.admits(*this, has_asked, bytes.size())) {
     receive(bytes, heard_at_);
-    if (has_unread()) gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
+    if (has_unread()) gateway_.read_soon(*this);
   } else {
     unread_.append(bytes);
-    gateway_.read_soon(*this, ReadScheduler::Waiting::arrived);
+    gateway_.read_soon(*this, true);
   }
   flush_soon();
 }
@@ -94,10 +91,21 @@ void ClientConnection::receive(BytesView bytes, Instant now) {
 void ClientConnection::begin_protocol(std::string bytes) {
   const bool is_refused = admission_ == Admission::refused;
   if (!is_refused) set_timer();
-  const ConnectionContext context{options_, gateway_.facts(), gateway_.page_counts(), gateway_.calls(),
-                                  *this,    account_};
+  const ConnectionContext context{options_,
+                                  gateway_.facts(),
+                                  gateway_.page_counts(),
+                                  gateway_.calls(),
+                                  flush_,
+                                  account_,
+                                  admission_,
+                                  connection_->is_encrypted(),
+                                  {.common_name = std::string(connection_->common_name()),
+                                   .address = Bytes::copy_of(connection_->remote_address()),
+                                   .connection = number_}};
   if (bytes.starts_with(http2_preface)) {
     auto& http2 = protocol_.emplace<Http2Calls>(context);
+    // etcd serves such a port by Go's HTTP server, which has no policy for pings. Source: its embed/serve.go.
+    if (connection_->is_encrypted() && admission_ != Admission::grpc) http2.allow_all_pings();
     if (is_refused) http2.refuse_all(too_many_connections);
     if (admission_ == Admission::pages) http2.refuse_grpc(only_pages);
     if (admission_ == Admission::http) http2.refuse_grpc(only_http);
@@ -142,19 +150,23 @@ bool ClientConnection::is_backed_up() const {
   return visit([this](const auto& protocol) { return protocol.is_backed_up(is_writing_); }, protocol_);
 }
 
-std::uint64_t ClientConnection::use_room(Pool pool) {
-  if (is_gone_ || is_closing_) return 0;
-  if (pool == Pool::answers) return gateway_.calls().use_room(account_);
-  if (pool == Pool::writes) return flush(options_.limits.connection_write_bytes);
-  const std::uint64_t bytes =
-      visit([this](auto& protocol) { return protocol.use_reserved_room(loop_.now()); }, protocol_);
-  if (bytes > 0) flush_soon();
-  return bytes;
+bool ClientConnection::use_room(Pool pool) {
+  if (pool == Pool::answers) update_fullness();
+  if (pool == Pool::answers || is_gone_ || is_closing_) return false;
+  const bool is_used = visit([this](auto& protocol) { return protocol.use_reserved_room(loop_.now()); }, protocol_) > 0;
+  if (is_used) flush_soon();
+  return is_used;
+}
+
+void ClientConnection::update_fullness() {
+  const bool is_full = !is_gone_ && !account_.has_room(Pool::answers) && account_.bytes(Pool::answers) > bulky_bytes;
+  if (std::exchange(is_full_, is_full) != is_full) gateway_.post(ConnectionFull{number_, is_full});
+  if (is_full) account_.wait_for(Pool::answers);
 }
 
 Instant ClientConnection::stalled_since() const {
   // Then it is this member that keeps the client waiting.
-  if (is_gone_ || is_parked || account_.waits_for(Pool::writes)) return Instant::never();
+  if (is_gone_ || is_parked) return Instant::never();
   return std::min(taking_.lacking_since(), sending_.lacking_since());
 }
 
@@ -166,13 +178,13 @@ std::uint64_t ClientConnection::stalled_bytes(Pool pool, Instant stalled_by) {
   return bytes * http2->stalled_percent(loop_.now(), stalled_by) / 100;
 }
 
-void ClientConnection::end_stalled(Instant stalled_by, std::uint64_t bytes) {
+void ClientConnection::end_stalled(Limit limit, Instant stalled_by, std::uint64_t bytes) {
   const std::string held = " with " + std::to_string(bytes) + " bytes that others need";
   if (stalled_since() <= stalled_by) {
     const std::string pause = std::to_string((loop_.now() - stalled_since()).milliseconds());
-    return evict(&Limits::clients_bytes_max, "closed: stalled for " + pause + " ms" + held);
+    return evict(limit, "closed: stalled for " + pause + " ms" + held);
   }
-  account_.report(&Limits::clients_bytes_max, "streams are reset: stalled" + held);
+  account_.report(limit, "streams are reset: stalled" + held);
   get_as<Http2Calls>(protocol_).reset_stalled(stalled_by);
   flush_soon();
 }
@@ -187,11 +199,9 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   std::uint64_t written_bytes = 0;
   const Instant now = loop_.now();
   visit([now](auto& protocol) { protocol.begin_turn(now); }, protocol_);
-  if (!account_.has_room(Pool::writes) && is_bulky() && !is_probe(admission_)) {
-    account_.wait_for(Pool::writes);
-  } else if (!is_writing_) {
+  if (!is_writing_) {
     // A write that waits copies even shared bytes. With small writes, thousands of slow readers fit into the pool.
-    if (account_.budget().is_half_full(Pool::writes)) bytes_max = std::min(bytes_max, bulky_bytes);
+    bytes_max = std::min(bytes_max, std::max(bulky_bytes, account_.budget().room(Pool::answers) / 32));
     Rope out;
     writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
     if (!out.empty()) {
@@ -204,6 +214,7 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   }
   update_reading();
   update_account(now);
+  update_fullness();
   return written_bytes;
 }
 
@@ -219,10 +230,11 @@ void ClientConnection::update_account(Instant now) {
   if (!account_.budget().allows_spare_buffers()) unread_.free_if_empty();
   visit(
       [&](const auto& protocol) {
-        account_.set(Pool::requests, unread_.held_bytes() + protocol.held_bytes() + account_.postponed_bytes);
-        account_.set(Pool::writes, written_bytes_ + protocol.buffered_bytes());
+        account_.set(Pool::requests, unread_.held_bytes() + protocol.held_bytes());
+        account_.remove(Pool::answers, std::exchange(copied_bytes_, written_bytes_ + protocol.buffered_bytes()));
+        account_.add(Pool::answers, copied_bytes_);
         const std::uint64_t unsent_bytes = protocol.unsent_reply_bytes();
-        taking_.update((is_writing_ || unsent_bytes > 0) && !account_.waits_for(Pool::writes), unsent_bytes, now);
+        taking_.update(is_writing_ || unsent_bytes > 0, unsent_bytes, now);
         sending_.update(protocol.awaits_input() && unread_.empty(), account_.bytes(Pool::reserved), now);
       },
       protocol_);
@@ -230,7 +242,7 @@ void ClientConnection::update_account(Instant now) {
 
 void ClientConnection::update_reading() {
   // A little is read ahead, so that the end of a connection is seen before its requests have had their turn.
-  const bool is_paused = unread_.appended_bytes() >= options_.limits.turn_read_bytes || is_backed_up();
+  const bool is_paused = unread_.appended_bytes() >= turn_read_bytes || is_backed_up();
   if (is_paused == is_reading_paused_) return;
   is_reading_paused_ = is_paused;
   connection_->pause_reading(is_paused);
@@ -242,8 +254,8 @@ void ClientConnection::on_drained() {
   if (writes_replies_ || visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
     taking_.on_moved(written_bytes_);
   }
-  account_.remove(Pool::writes, std::exchange(written_bytes_, 0));
-  if (has_unread()) gateway_.read_soon(*this, ReadScheduler::Waiting::remaining);
+  written_bytes_ = 0;
+  if (has_unread()) gateway_.read_soon(*this);
   flush_soon();
 }
 
@@ -315,6 +327,7 @@ void ClientConnection::evict(Limit limit, std::string_view cause) {
 void ClientConnection::drop() {
   if (is_gone_) return;
   is_gone_ = true;
+  update_fullness();
   unread_.clear();
   loop_.cancel(*this);
   visit([](auto& protocol) { protocol.close(); }, protocol_);

@@ -11,11 +11,11 @@
 #include <string>
 #include <string_view>
 
-#include "api/grpc/http2_calls.h"
-#include "api/http/http1_exchanges.h"
-#include "api/memory_budget.h"
-#include "api/progress.h"
-#include "api/session_options.h"
+#include "api/calls/memory_budget.h"
+#include "api/calls/progress.h"
+#include "api/calls/session_options.h"
+#include "api/http1_exchanges.h"
+#include "api/http2/http2_calls.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/base/variant.h"
@@ -25,6 +25,9 @@
 namespace metastore::api {
 
 class Gateway;
+
+/// Processed in one turn of the loop, from connections that send much at once.
+inline constexpr std::uint64_t turn_read_bytes = 65'536;
 
 /// Bytes that have arrived and wait for their share of a turn.
 class UnreadBytes {
@@ -59,24 +62,16 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   std::uint64_t number() const { return number_; }
   Admission admission() const { return admission_; }
-  bool is_encrypted() const { return connection_->is_encrypted(); }
-  std::string_view common_name() const { return connection_->common_name(); }
-  /// The client's. All calls of the connection share these bytes.
-  const Bytes& address() const { return address_; }
-
   /// There is something to write.
   void flush_soon();
-  /// Whether bulk work for this client must wait for another client's small requests. If so, a flush follows later.
-  bool rests();
-
   Account& account() { return account_; }
-  /// Goes on with one thing that waits for room in the pool. Returns its size, or 0 if it must still wait.
-  std::uint64_t use_room(Pool pool);
+  /// Goes on with one thing that waits for room in the pool. Returns whether that has taken room.
+  bool use_room(Pool pool);
   /// What is held of the pool for a client without progress since `stalled_by`. If only some of its streams have
   /// stalled, an estimate of their part.
   std::uint64_t stalled_bytes(Pool pool, Instant stalled_by);
   /// Closes the connection, or resets those streams.
-  void end_stalled(Instant stalled_by, std::uint64_t bytes);
+  void end_stalled(Limit limit, Instant stalled_by, std::uint64_t bytes);
   /// Closes the connection at once and cancels its calls.
   void drop();
   /// The same because of a limit, with a log line.
@@ -135,6 +130,12 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     void close() {}
   };
 
+  struct Flush final : port::Task {
+    explicit Flush(ClientConnection& of) : connection(of) {}
+    void run() override { connection.flush_soon(); }
+    ClientConnection& connection;
+  };
+
   void on_bytes(BytesView bytes) override;
   void on_drained() override;
   void on_closed() override { drop(); }
@@ -150,6 +151,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   void update_reading();
   /// Tells the budget what this connection holds, and notes whether the client makes progress.
   void update_account(Instant now);
+  void update_fullness();
   /// When a request has been unfinished for too long, as far as is known now.
   Instant too_slow_at() const;
   /// When a silent client is pinged, or has not answered the ping in time.
@@ -162,11 +164,13 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   const std::uint64_t number_;
   const Admission admission_;
   std::unique_ptr<port::Connection> connection_;
-  const Bytes address_;
+  Flush flush_{*this};
   Account account_;
   Variant<Opening, Http2Calls, Http1Exchanges> protocol_;
   UnreadBytes unread_;
   std::uint64_t written_bytes_ = 0;  ///< Those that the socket has not taken.
+  std::uint64_t copied_bytes_ = 0;   ///< Those and the buffered ones, as the account has them.
+  bool is_full_ = false;             ///< As the replica was told.
   Instant heard_at_;
   std::optional<Instant> pinged_at_;
   Instant parked_until_;         ///< The last time at which the connection was found parked.

@@ -39,8 +39,6 @@ TEST_CASE("many calls at once on one connection are spread over turns, and do no
   ask();
   REQUIRE(member.inbox.requests.size() == 12);
   CHECK(member.inbox.requests[11].message.view() == "small");
-  // The first calls have used up the share of this turn.
-  member.loop.turn();
   member.loop.turn();
   CHECK(!small.socket.paused);
   CHECK(member.inbox.requests.size() == 22);
@@ -96,43 +94,6 @@ struct Crowd {
   std::vector<std::unique_ptr<TestClient>> floods;
 };
 
-TEST_CASE("the others rest while a small request is under way, but for no more than their share of the time") {
-  const Limits limits;
-  const auto rested_percent = [&](int interval_us, int answered_after_us, bool is_large = true) {
-    ReadScheduler scheduler(limits);
-    scheduler.queue(2, ReadScheduler::Waiting::arrived);
-    int rested_us = 0;
-    for (int us = 0; us < 500'000; us += 10) {
-      const Instant now = Instant() + Duration::seconds(1) + Duration::microseconds(us);
-      if (us % interval_us == 0) REQUIRE(scheduler.admits(1, true, 100, now));
-      if (us % interval_us == answered_after_us) scheduler.on_answered(1, now);
-      scheduler.begin_turn(now);
-      const auto share = scheduler.share_of_front(is_large);
-      rested_us += share.has_value() ? 0 : 10;
-      if (!share.has_value()) continue;
-      REQUIRE(scheduler.share_of_front(true).value_or(0) == limits.turn_read_bytes);
-      REQUIRE(*share == (is_large ? limits.turn_read_bytes : 1'024));
-      scheduler.charge(*share);
-    }
-    return (rested_us + 2'500) / 5'000;
-  };
-  CHECK(rested_percent(1'000, 60) == 18);
-  CHECK(rested_percent(5'000, 400) == 15);
-  CHECK(rested_percent(500, 450) == 65);
-  CHECK(rested_percent(5'000, 400, false) == 15);
-}
-
-TEST_CASE("a flood of new connections rests while a small request is under way, and a few of them never do") {
-  const Limits limits;
-  ReadScheduler scheduler(limits);
-  const Instant quiet = Instant() + Duration::seconds(1) + Duration::milliseconds(3);
-  REQUIRE(scheduler.admits(1, true, 100, quiet));
-  for (int i = 0; i < 32; ++i) CHECK(scheduler.rest_after_accept(quiet) == Duration());
-  CHECK(scheduler.rest_after_accept(quiet) == Duration::milliseconds(1));
-  CHECK(scheduler.rest_after_accept(quiet + Duration::milliseconds(1)) == Duration());
-  for (int i = 0; i < 100; ++i) CHECK(scheduler.rest_after_accept(quiet + Duration::seconds(1)) == Duration());
-}
-
 TEST_CASE("large requests are all read once small ones stop, and dropped if their connections end") {
   Crowd crowd(true);
   SUBCASE("they stay") {
@@ -148,12 +109,12 @@ TEST_CASE("large requests are all read once small ones stop, and dropped if thei
 }
 
 TEST_CASE("a connection that waits for its turn is read ahead a little, so that its end is seen") {
-  Crowd crowd(true, 1);
+  Crowd crowd(true, 3);
   TestClient brief(crowd.member);
   for (int i = 0; i < 40; ++i) brief.http2.call(range, Bytes::copy_of(std::string(1'000, 'b')), std::nullopt);
   brief.socket.user->on_bytes(brief.output());
   crowd.member.loop.turn();
-  CHECK(crowd.floods.front()->socket.paused);
+  CHECK(crowd.floods.back()->socket.paused);
   CHECK(!brief.socket.paused);
 }
 
@@ -244,7 +205,7 @@ TEST_CASE("a connection that ends while its requests wait leaves nothing behind"
 TEST_CASE("small replies are written first, and a turn writes large ones up to its limit") {
   SessionOptions options;
   options.limits.connection_write_bytes = 100'000;
-  options.limits.turn_write_bytes = 200'000;
+  options.limits.range_bytes_a_step = 200'000;
   TestMember member(options);
   std::vector<std::unique_ptr<TestClient>> clients;
   for (int i = 0; i < 4; ++i) {

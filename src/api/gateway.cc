@@ -8,7 +8,9 @@ namespace metastore::api {
 namespace {
 
 constexpr Duration engine_glance = Duration::milliseconds(5);
-constexpr std::uint64_t tight_piece_bytes = 4'096;
+constexpr Duration memory_glance = Duration::milliseconds(100);
+/// A connection that sends no more than this at once is served first.
+constexpr std::uint64_t light_read_bytes = 4'096;
 
 }  // namespace
 
@@ -29,14 +31,16 @@ void Gateway::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
 
 void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission admission) {
   if (is_shutting_down_) return;
+  loop_.run_soon(*this);
   const Limits& limits = options_.limits;
   const std::uint64_t number = ++connection_last_;
   if (is_probe(admission)) {
     probes_.insert(number);
-  } else if (clients_ < limits.connections_max) {
+  } else if (clients_ < limits.connections_max && budget_.room(Pool::connections) > 0) {
     ++clients_;
   } else {
-    budget_.report(&Limits::connections_max, connection->remote_address(), "a connection is refused");
+    budget_.report(clients_ < limits.connections_max ? budget_.limit(Pool::connections) : &Limits::connections_max,
+                   connection->remote_address(), "a connection is refused");
     if (connections_refused_ >= limits.connections_refused_max) return;
     admission = Admission::refused;
     ++connections_refused_;
@@ -48,9 +52,17 @@ void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission adm
       ->evict(&Limits::probe_connections_max, "closed: it is the oldest");
 }
 
-void Gateway::read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting) {
+bool Gateway::admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
+  if (has_asked && bytes <= light_read_bytes) return true;
+  if (must_wait(connection, bytes) || bytes > piece_bytes_max(connection)) return false;
+  if (!arrived_.empty() || !remaining_.empty() || read_bytes_ >= turn_read_bytes) return false;
+  read_bytes_ += bytes;
+  return true;
+}
+
+void Gateway::read_soon(ClientConnection& connection, bool are_bytes_new) {
   if (std::exchange(connection.waits_for_share, true)) return;
-  reads_.queue(connection.number(), waiting);
+  are_bytes_new ? arrived_.push_back(connection.number()) : remaining_.push_back(connection.number());
   loop_.run_soon(*this);
 }
 
@@ -61,58 +73,61 @@ void Gateway::flush_soon(ClientConnection& connection) {
 }
 
 void Gateway::run() {
+  budget_.follow(facts_.memory());
   budget_.is_engine_behind = facts_.is_engine_behind();
-  // Nothing reports the end of that. An earlier turn replaces this one.
-  if (budget_.is_engine_behind) loop_.run_at(*this, loop_.now() + engine_glance);
   calls_.answer_refused();
+  calls_.post_large();
   read_waiting();
   flush_all();
   hand_out_room();
-  calls_.report_backlog();
-  stalled_.watch();
+  report_memory();
+  stalled_.watch(facts_.memory());
+  // Nothing reports room that the replica has made.
+  if (!parked_.empty() || budget_.waiting(Pool::reserved) > 0 || budget_.waiting(Pool::answers) > 0)
+    loop_.run_at(*this, loop_.now() + (budget_.is_engine_behind ? engine_glance : memory_glance));
+}
+
+void Gateway::report_memory() {
+  for (const Pool pool : {Pool::connections, Pool::requests, Pool::answers}) {
+    if (facts_.memory().is_outdated(use_of(pool), budget_.bytes(pool)))
+      inbox_.post(MemoryCharged{use_of(pool), budget_.bytes(pool)});
+  }
 }
 
 bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const {
-  if (!budget_.is_replica_behind() || bytes <= options_.limits.light_read_bytes) return false;
+  if (!budget_.is_replica_behind() || bytes <= light_read_bytes) return false;
   // Large requests wait by flow control, so that their connection can still be read.
   return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);
 }
 
 std::uint64_t Gateway::piece_bytes_max(ClientConnection& connection) const {
-  const bool is_tight = budget_.is_half_full(Pool::requests) && connection.account().bytes(Pool::reserved) == 0;
-  return is_tight ? tight_piece_bytes : UINT64_MAX;
+  if (connection.account().bytes(Pool::reserved) > 0) return UINT64_MAX;
+  return std::max(light_read_bytes, budget_.room(Pool::requests) / 512);
 }
 
 void Gateway::read_waiting() {
   if (!budget_.is_replica_behind()) {
-    for (const std::uint64_t number : std::exchange(parked_, {}))
-      reads_.queue(number, ReadScheduler::Waiting::remaining);
+    for (const std::uint64_t number : std::exchange(parked_, {})) remaining_.push_back(number);
   }
-  reads_.begin_turn(loop_.now());
-  for (std::size_t queued = reads_.queued(); queued > 0; --queued) {
-    const auto found = connections_.find(reads_.front());
-    if (found == connections_.end()) {
-      reads_.pop_front();
-      continue;
-    }
+  for (std::size_t queued = arrived_.size() + remaining_.size(); queued > 0 && read_bytes_ < turn_read_bytes;
+       --queued) {
+    const bool is_arrived = !arrived_.empty() && (remaining_.empty() || is_arrived_next_);
+    const auto found = connections_.find(is_arrived ? arrived_.back() : remaining_.front());
+    is_arrived ? arrived_.pop_back() : remaining_.pop_front();
+    is_arrived_next_ = !is_arrived;
+    if (found == connections_.end()) continue;
     ClientConnection& connection = *found->second;
     connection.is_parked = must_wait(connection, connection.unread_bytes());
     if (connection.is_parked) {
-      parked_.push_back(reads_.front());
-      reads_.pop_front();
+      parked_.push_back(found->first);
       continue;
     }
-    const auto share_bytes = reads_.share_of_front(connection.account().bytes(Pool::reserved) > 0);
-    if (!share_bytes.has_value()) break;
-    reads_.pop_front();
     connection.waits_for_share = false;
-    reads_.charge(connection.read_share(std::min(*share_bytes, piece_bytes_max(connection))));
-    if (connection.has_unread() && !connection.waits_for_drain())
-      read_soon(connection, ReadScheduler::Waiting::remaining);
+    read_bytes_ += connection.read_share(std::min(turn_read_bytes - read_bytes_, piece_bytes_max(connection)));
+    if (connection.has_unread() && !connection.waits_for_drain()) read_soon(connection);
   }
-  if (reads_.queued() == 0) return;
-  const Instant next = reads_.next_turn_at();
-  loop_.now() < next ? loop_.run_at(*this, next) : loop_.run_soon(*this);
+  read_bytes_ = 0;
+  if (!arrived_.empty() || !remaining_.empty()) loop_.run_soon(*this);
 }
 
 void Gateway::flush_all() {
@@ -127,7 +142,7 @@ void Gateway::flush_all() {
       flush(*connection, options_.limits.connection_write_bytes);
     }
   }
-  std::uint64_t bytes = options_.limits.turn_write_bytes;
+  std::uint64_t bytes = std::max(options_.limits.range_bytes_a_step, light_read_bytes);
   for (ClientConnection* connection : bulky_) {
     if (bytes > 0) {
       bytes -= std::min(bytes, flush(*connection, bytes));
@@ -141,7 +156,6 @@ void Gateway::flush_all() {
 std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_max) {
   connection.waits_for_flush = false;
   const std::uint64_t written_bytes = connection.flush(bytes_max);
-  if (written_bytes > 0) reads_.on_answered(connection.number(), loop_.now());
   if (connection.is_gone()) {
     // A connection ends in a callback of the loop, never in its own flush, so to_flush_ does not point to it.
     ASSERT(!connection.waits_for_flush);
@@ -156,16 +170,12 @@ std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_m
 }
 
 void Gateway::hand_out_room() {
-  // Credit is not counted until the replica uses it, and writes take time. So a turn hands out only so much.
-  std::uint64_t bytes_left = options_.limits.turn_write_bytes;
-  for (const Pool pool : {Pool::reserved, Pool::writes, Pool::answers}) {
+  for (const Pool pool : {Pool::reserved, Pool::answers}) {
     // Each connection gets one thing at a time, until none of them can use the room.
-    for (std::size_t unserved = 0; unserved < budget_.waiting(pool) && budget_.has_room(pool);) {
-      if (bytes_left == 0) return loop_.run_soon(*this);
+    for (std::size_t unserved = 0; unserved < budget_.waiting(pool) && budget_.room(pool) > 0;) {
       const Account& account = *budget_.take_waiting(pool);
-      const std::uint64_t used_bytes = connections_.at(account.connection())->use_room(pool);
-      if (pool != Pool::reserved) bytes_left -= std::min(bytes_left, used_bytes);
-      unserved = used_bytes > 0 ? 0 : unserved + (account.waits_for(pool) ? 1 : 0);
+      const bool is_used = connections_.at(account.connection())->use_room(pool);
+      unserved = is_used ? 0 : unserved + (account.waits_for(pool) ? 1 : 0);
     }
   }
 }

@@ -6,17 +6,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "api/call_table.h"
+#include "api/calls/call_table.h"
+#include "api/calls/memory_budget.h"
+#include "api/calls/session_options.h"
 #include "api/client_connection.h"
-#include "api/http/http_exchange.h"
-#include "api/memory_budget.h"
-#include "api/read_scheduler.h"
-#include "api/session_options.h"
+#include "api/routes/http_exchange.h"
 #include "api/stalled_clients.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
@@ -31,10 +31,10 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   Gateway(const SessionOptions& options, port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts)
       : options_(options),
         loop_(loop),
+        inbox_(inbox),
         facts_(facts),
         budget_(options_.limits),
         calls_(options_.limits, loop, inbox, facts, budget_),
-        reads_(options_.limits),
         stalled_(options_.limits, loop, budget_, connections_) {}
   ~Gateway() override { loop_.cancel(*this); }
   Gateway(const Gateway&) = delete;
@@ -50,7 +50,6 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void on_accepted(std::unique_ptr<port::Connection> connection) override {
     accept(std::move(connection), Admission::served);
   }
-  Duration rest() override { return reads_.rest_after_accept(loop_.now()); }
   /// For listeners whose clients get only metrics and health.
   port::Acceptor& pages() { return pages_; }
   /// For connections to the peer port that speak HTTP/1.
@@ -80,15 +79,11 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   // For connections.
 
   /// Whether `bytes` that have just arrived may be looked at now. Otherwise they wait, and read_soon() is due.
-  bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes, Instant now) {
-    return !must_wait(connection, bytes) && bytes <= piece_bytes_max(connection) &&
-           reads_.admits(connection.number(), has_asked, bytes, now);
-  }
-  bool must_rest(const ClientConnection& connection) const {
-    const Instant now = loop_.now();
-    return reads_.rest_end_of(connection.number(), now) > now;
-  }
-  void read_soon(ClientConnection& connection, ReadScheduler::Waiting waiting);
+  bool admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes);
+  /// New bytes are served last in, first out, so that a crowd does not keep a new client waiting. They take turns with
+  /// those that remain of an earlier share.
+  void read_soon(ClientConnection& connection, bool are_bytes_new = false);
+  void post(Event event) { inbox_.post(std::move(event)); }
   void flush_soon(ClientConnection& connection);
 
  private:
@@ -97,7 +92,6 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
     void on_accepted(std::unique_ptr<port::Connection> connection) override {
       gateway.accept(std::move(connection), admission);
     }
-    Duration rest() override { return is_probe(admission) ? Duration() : gateway.rest(); }
     Gateway& gateway;
     const Admission admission;
   };
@@ -114,9 +108,11 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   /// Returns how much was written. A connection that has ended is destroyed.
   std::uint64_t flush(ClientConnection& connection, std::uint64_t bytes_max);
   void hand_out_room();
+  void report_memory();
 
   const SessionOptions options_;
   port::Loop& loop_;
+  port::Inbox& inbox_;
   const port::MemberFacts& facts_;
   LimitedAcceptor pages_{*this, Admission::pages};
   LimitedAcceptor peer_pages_{*this, Admission::peers};
@@ -125,12 +121,16 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   PageCounts page_counts_;
   MemoryBudget budget_;
   CallTable calls_;
-  ReadScheduler reads_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;
   ClientConnections connections_;
   StalledClients stalled_;
   std::set<std::uint64_t> probes_;     ///< The connections for health and metrics.
   std::vector<std::uint64_t> parked_;  ///< Connections that are read again once the replica has caught up.
+  // Connections with unread bytes. Some may have ended.
+  std::vector<std::uint64_t> arrived_;
+  std::deque<std::uint64_t> remaining_;
+  bool is_arrived_next_ = true;
+  std::uint64_t read_bytes_ = 0;  ///< Since the last turn, without small requests.
   std::uint64_t connection_last_ = 0;
   std::uint64_t clients_ = 0;  ///< The connections that are neither probes nor refused.
   std::uint64_t connections_refused_ = 0;

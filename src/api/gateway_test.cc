@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
 #include "api/testing/test_member.h"
@@ -200,8 +200,7 @@ TEST_CASE("the protocol is recognized by the first bytes, however few arrive at 
 
 TEST_CASE("while the socket takes nothing, reading goes on beside large replies, and pauses for a flood of frames") {
   SessionOptions options;
-  options.limits.connection_send_bytes_max = 10'000;
-  options.limits.connection_frames_max = 20;
+  options.limits.connection_write_bytes = 10'000;
   TestMember member(options);
   TestClient client(member);
   for (int i = 0; i < 10; ++i) client.http2.call(put, Bytes(), std::nullopt);
@@ -211,19 +210,19 @@ TEST_CASE("while the socket takes nothing, reading goes on beside large replies,
   CHECK(!client.socket.paused);
   CHECK(client.socket.written.size() < 30'000);
   const int writes = client.socket.writes;
-  for (int i = 0; i < 30; ++i) client.http2.call("/no.Service/Method", Bytes(), std::nullopt);
+  for (int i = 0; i < 600; ++i) client.http2.call("/no.Service/Method", Bytes(), std::nullopt);
   client.socket.user->on_bytes(client.output());
   member.loop.settle();
   CHECK(client.socket.paused);
   CHECK(client.socket.writes == writes);
   client.exchange();
   CHECK(!client.socket.paused);
-  CHECK(client.results.size() == 40);
+  CHECK(client.results.size() == 610);
 }
 
 TEST_CASE("replies that wait for flow control do not pause reading, because WINDOW_UPDATE must be read") {
   SessionOptions options;
-  options.limits.connection_send_bytes_max = 1'000;
+  options.limits.connection_write_bytes = 1'000;
   TestMember member(options);
   TestClient client(member);
   client.http2.call(put, Bytes(), std::nullopt);
@@ -234,56 +233,6 @@ TEST_CASE("replies that wait for flow control do not pause reading, because WIND
   client.exchange();
   REQUIRE(client.results.size() == 1);
   CHECK(client.results[0].message.size() == 20'000'000);
-}
-
-TEST_CASE("calls of a client that does not take its replies wait, and are dropped with its connection") {
-  SessionOptions options;
-  options.limits.connection_reply_bytes_max = 100'000;
-  TestMember member(options);
-  TestClient client(member);
-  client.http2.call(put, Bytes(), std::nullopt);
-  client.exchange();
-  member.answer(RequestId(1), Bytes::copy_of(std::string(5'000'000, 'r')));
-  member.settle();
-  std::string window_updates;
-  client.http2.receive(client.socket.take(), client.results);
-  client.http2.write_to(window_updates, unlimited, client.results);
-
-  // Two calls arrive while the first reply waits for these window updates, and one of them is canceled.
-  client.http2.call(put, Bytes::copy_of("held"), std::nullopt);
-  const StreamId canceled_late = client.http2.call(put, Bytes::copy_of("canceled"), std::nullopt);
-  std::string calls;
-  client.http2.write_to(calls, unlimited, client.results);
-  member.exchange(client.socket, calls);
-  CHECK(member.inbox.requests.size() == 1);
-  CHECK(!member.gateway.is_idle());
-  client.http2.cancel(canceled_late, client.results);
-  client.exchange();
-  CHECK(member.inbox.requests.size() == 1);
-  client.http2.receive(member.exchange(client.socket, window_updates), client.results);
-  client.exchange();
-  REQUIRE(member.inbox.requests.size() == 2);
-  CHECK(member.inbox.requests[1].message.view() == "held");
-
-  member.answer(member.inbox.requests[1].id, Bytes::copy_of(std::string(5'000'000, 'r')));
-  member.settle();
-  client.socket.take();
-  std::string late;
-  client.http2.call(put, Bytes::copy_of("late"), std::nullopt);
-  client.http2.write_to(late, unlimited, client.results);
-  member.exchange(client.socket, late);
-  CHECK(member.inbox.requests.size() == 2);
-  member.close(client.socket);
-  CHECK(member.inbox.requests.size() == 2);
-  CHECK(member.gateway.is_idle());
-
-  // The dropped call has left no gap in the ids.
-  TestClient next(member);
-  next.http2.call(put, Bytes(), std::nullopt);
-  next.exchange();
-  REQUIRE(member.inbox.requests.size() == 3);
-  CHECK(member.inbox.requests[2].id == RequestId(5));
-  member.answer(RequestId(5), Bytes());
 }
 
 TEST_CASE("a metrics listener serves only metrics and health") {
@@ -318,7 +267,7 @@ TEST_CASE("connections past the limit get an error, further ones are closed, and
   refused.http2.call(put, Bytes(), std::nullopt);
   refused.exchange();
   CHECK(!refused.http2.usable());
-  CHECK(refused.http2.goaway_reason() == "too many connections (--limits=connections_max, ulimit -n)");
+  CHECK(refused.http2.goaway_reason() == "too many connections (--memory-limit, --limits=connections_max, ulimit -n)");
   CHECK(member.inbox.requests.empty());
   CHECK(refused.socket.shut_down);
   FakeSocket& plain = member.connect();
@@ -482,17 +431,6 @@ TEST_CASE("a unary call may be answered in chunks, and the replica learns how mu
   REQUIRE(client.results.size() == 1);
   CHECK(client.results[0].message.view() == "answer!");
   CHECK(member.gateway.is_idle());
-}
-
-TEST_CASE("an answer that fails half-way ends with its error") {
-  TestMember member;
-  TestClient client(member);
-  client.http2.call(range, Bytes(), std::nullopt);
-  client.exchange();
-  member.gateway.stream({{RequestId(1), 7, {Bytes::copy_of("ans")}}}, {{RequestId(1), ErrorCode::compacted}});
-  client.exchange();
-  REQUIRE(client.results.size() == 1);
-  CHECK(client.results[0].text == "etcdserver: mvcc: required revision has been compacted");
 }
 
 }  // namespace

@@ -10,12 +10,7 @@ namespace {
 constexpr Duration look_interval = Duration::milliseconds(100);
 /// Stalled connections may keep one of so many parts of a pool. The rest comes free by the progress of the others.
 constexpr std::uint64_t stalled_parts = 4;
-/// With this multiple of a pool in use, the stall time is divided by the next number.
-constexpr std::uint64_t hurry_multiple = 2;
-constexpr std::int64_t hurry_divisor = 8;
-/// Calls are refused long before requests take this multiple of their pool. Only unfinished headers and frames on
-/// thousands of connections get there. The largest holder is then closed at once.
-constexpr std::uint64_t ceiling_multiple = 8;
+constexpr Pool passing_pools[] = {Pool::requests, Pool::reserved, Pool::answers};
 
 }  // namespace
 
@@ -26,30 +21,32 @@ StalledClients::StalledClients(const Limits& limits, port::Loop& loop, const Mem
       budget_(budget),
       connections_(connections) {}
 
-void StalledClients::watch() {
-  if (std::ranges::none_of(all_pools, [this](Pool pool) { return budget_.is_needed(pool); })) return;
-  if (looked_at_ == Instant::never()) {
-    looked_at_ = loop_.now();
-    loop_.run_at(*this, looked_at_ + look_interval);
+void StalledClients::look_soon() {
+  if (looked_at_ != Instant::never() ||
+      std::ranges::none_of(passing_pools, [this](Pool pool) { return budget_.is_needed(pool); }))
+    return;
+  looked_at_ = loop_.now();
+  loop_.run_at(*this, looked_at_ + look_interval);
+}
+
+void StalledClients::watch(const Memory& memory) {
+  look_soon();
+  for (const Pool pool : {Pool::requests, Pool::answers}) {
+    if (budget_.bytes(pool) <= 2 * memory.share(use_of(pool))) continue;
+    const auto held = [pool](const auto& entry) { return entry.second->account().bytes(pool); };
+    const auto largest = std::ranges::max_element(connections_, {}, held);
+    if (largest != connections_.end() && held(*largest) > 8 * open_call_bytes)
+      largest->second->evict(&Limits::memory_bytes_max, "closed: it holds the most, and memory runs out");
   }
-  if (!budget_.holds_multiple(Pool::requests, ceiling_multiple)) return;
-  const auto held = [](const auto& entry) { return entry.second->account().bytes(Pool::requests); };
-  const auto largest = std::ranges::max_element(connections_, {}, held);
-  if (largest == connections_.end() || held(*largest) == 0) return;
-  largest->second->evict(&Limits::clients_bytes_max,
-                         "closed: it holds the most, and unfinished requests take eight times the limit");
 }
 
 void StalledClients::run() {
   // A stall must be complete at the previous look. If this process has paused, the sockets were polled since.
   const Instant previous = std::exchange(looked_at_, Instant::never());
-  for (const Pool pool : all_pools) {
-    if (!budget_.is_needed(pool)) continue;
-    const bool hurries = is_open_ended(pool) && budget_.holds_multiple(pool, hurry_multiple);
-    close_largest(pool, previous - stall_time_ / (hurries ? hurry_divisor : 1),
-                  budget_.bytes_max(pool) / stalled_parts);
+  for (const Pool pool : passing_pools) {
+    if (budget_.is_needed(pool)) close_largest(pool, previous - stall_time_, budget_.bytes_max(pool) / stalled_parts);
   }
-  watch();
+  look_soon();
 }
 
 void StalledClients::close_largest(Pool pool, Instant stalled_by, std::uint64_t kept_bytes) {
@@ -62,7 +59,7 @@ void StalledClients::close_largest(Pool pool, Instant stalled_by, std::uint64_t 
   std::sort(stalled.begin(), stalled.end());
   for (; stalled_bytes > kept_bytes; stalled.pop_back()) {
     const auto [bytes, number] = stalled.back();
-    connections_.at(number)->end_stalled(stalled_by, bytes);
+    connections_.at(number)->end_stalled(budget_.limit(pool), stalled_by, bytes);
     stalled_bytes -= bytes;
   }
 }

@@ -1,8 +1,7 @@
 // Closes connections that have stalled, when others need their memory. Streams that stall on a busy connection are
 // reset. While the budget has room, a client may pause for as long as it likes.
 //
-// A pool can be exceeded, by the answers of writes and by the credit that streams already have. The further it is
-// exceeded, the shorter is the pause that counts as a stall.
+// Small calls can exceed a pool. If that threatens the memory limit, its largest holder gets no time at all.
 #ifndef METASTORE_API_STALLED_CLIENTS_H_
 #define METASTORE_API_STALLED_CLIENTS_H_
 
@@ -10,8 +9,8 @@
 #include <map>
 #include <memory>
 
+#include "api/calls/memory_budget.h"
 #include "api/client_connection.h"
-#include "api/memory_budget.h"
 #include "core/host/port/loop.h"
 
 namespace metastore::api {
@@ -29,11 +28,12 @@ class StalledClients final : private port::Task {
   StalledClients& operator=(const StalledClients&) = delete;
 
   /// To be called after each turn in which the budget may have changed.
-  void watch();
+  void watch(const Memory& memory);
 
  private:
   /// Looks for stalled connections.
   void run() override;
+  void look_soon();
   /// Of the connections without progress since `stalled_by`, closes the largest until the rest hold `kept_bytes`.
   void close_largest(Pool pool, Instant stalled_by, std::uint64_t kept_bytes);
 

@@ -324,11 +324,14 @@ TEST_CASE("a survey counts each row once, and refuses a machine that is too smal
   storage::MemoryFiles files;
   files.contents[std::string(storage::etcd_database)] = bolt_file({{"key", rows}, {"members", {{"1", ""}, {"2", ""}}}});
   const DatabaseSurvey survey = survey_database(files, {}).value();
-  CHECK(survey.large_values_bytes == 3'000'000);
+  CHECK(survey.kept_bytes < 1'000'000);
   CHECK(survey.has_peers);
   std::vector<std::string> notes;
   CHECK(check_memory(survey, {.memory_bytes = 64 << 20}, notes).ok());
-  CHECK(!check_memory(survey, {.memory_bytes = 50 << 20}, notes));
+  CHECK(notes.empty());
+  CHECK(check_memory({.kept_bytes = 40 << 20}, {.memory_bytes = 64 << 20}, notes).ok());
+  CHECK(notes.at(0).ends_with("may raise NOSPACE."));
+  CHECK(!check_memory(survey, {.memory_bytes = 40 << 20}, notes));
   CHECK(!check_disk(files, survey, {.limits = {.engine_file_bytes_max = 4 << 20}}, false));
 }
 

@@ -6,7 +6,9 @@
 #include "backup/bolt_reader.h"
 #include "backup/etcd_schema.h"
 #include "backup/restore.h"
+#include "core/base/memory.h"
 #include "core/kv/fields.h"
+#include "core/mvcc/store.h"
 #include "storage/packed_size.h"
 #include "storage/recovery.h"
 
@@ -66,14 +68,16 @@ class Tally final : public port::RowVisitor {
   }
 
   void add_record(BytesView message) {
+    BytesView key;
     BytesView value;
     // The conversion reports a row that is not valid.
-    if (!kv::read_fields(message, kv::field(5, value))) value = {};
+    if (!kv::read_fields(message, kv::field(1, key), kv::field(5, value))) value = {};
     const std::uint64_t outline = message.size() - value.size() + outline_bytes;
     value.size() > mvcc::small_value_bytes_max ? file_.add(outline, message.size()) : file_.add(1 + message.size());
     const bool is_large = value.size() > small_value_bytes_;
     survey_.memory_bytes += record_memory_bytes + (is_large ? outline : message.size());
-    survey_.large_values_bytes += is_large ? message.size() : 0;
+    survey_.kept_bytes += mvcc::index_bytes_a_key + mvcc::resident_bytes(key.size(), message.size(), is_large, false);
+    survey_.deletion_bytes += mvcc::deletion_bytes(1, key.size());
   }
 
   std::uint64_t small_value_bytes_;
@@ -153,16 +157,13 @@ StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& 
 
 StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const Machine& machine,
                                         std::vector<std::string>& notes) {
-  const std::uint64_t bytes = process_memory_bytes + survey.memory_bytes +
-                              std::min(survey.large_values_bytes, machine.limits.value_cache_bytes);
+  const std::uint64_t bytes = process_memory_bytes + survey.memory_bytes;
   std::string figures = "the member needs about " + mebibytes(bytes) + " of memory without clients, and may use " +
                         mebibytes(machine.memory_bytes);
-  if (bytes > machine.memory_bytes)
-    return StorageError{figures + "; give it more, lower --value-cache-bytes, or compact etcd"};
-  if (const std::uint64_t peak = bytes + survey.memory_bytes; survey.has_peers && peak > machine.memory_bytes) {
-    notes.push_back("A snapshot from the leader needs about " + mebibytes(peak) +
-                    " of memory, which the member does not have.");
-  }
+  if (bytes > machine.memory_bytes) return StorageError{figures + "; give it more, or compact etcd"};
+  if (const std::uint64_t needed = memory_needed_for(survey.kept_bytes, survey.deletion_bytes);
+      needed > machine.memory_bytes)
+    notes.push_back("With less than " + mebibytes(needed) + " of memory, the member may raise NOSPACE.");
   return figures;
 }
 

@@ -28,7 +28,9 @@ struct DatabaseSurvey {
   bool has_peers = false;
   std::uint64_t checkpoint_bytes = 0;
   std::uint64_t memory_bytes = 0;  ///< Without large values.
-  std::uint64_t large_values_bytes = 0;
+  // As a member would charge them, if each record had a key of its own.
+  std::uint64_t kept_bytes = 0;
+  std::uint64_t deletion_bytes = 0;
 };
 
 /// Errors: also a name that check_storable() would refuse.

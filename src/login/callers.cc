@@ -25,6 +25,7 @@ std::string token_digest(const port::Hashes& hashes, BytesView secret) { return 
 auth::Caller Callers::of(const port::Credentials& credentials) {
   auth::Caller caller = proven_by(credentials);
   caller.address = credentials.address;
+  caller.connection = credentials.connection;
   return caller;
 }
 

@@ -81,7 +81,7 @@ class ListenerAsio::Socket : public std::enable_shared_from_this<Socket> {
       if (!error) self->acceptor_->on_accepted(std::make_unique<ConnectionAsio>(self->loop_, std::move(socket)));
       if (self->acceptor_ == nullptr) return;
       const bool has_failed = error && error != boost::asio::error::connection_aborted;
-      self->accept_after(has_failed ? accept_pause : self->acceptor_->rest());
+      self->accept_after(has_failed ? accept_pause : Duration());
     });
   }
 

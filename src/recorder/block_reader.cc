@@ -23,6 +23,10 @@ std::string_view newer_name(std::string_view name) {
   return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name;
 }
 
+constexpr std::string_view retired_numbers[] = {"txn_keys_read_", "keeps_erases_",     "credit",           "is_paused_",
+                                                "is_ready",       "undrained_bytes",   "undrained_bytes_", "keys_left_",
+                                                "bytes_left_",    "watches_have_more_"};
+
 /// An input for read_value().
 class BlockReader : public Decoder {
  public:
@@ -57,13 +61,20 @@ class BlockReader : public Decoder {
   }
   void get(auth::Caller* caller) {
     const std::uint64_t bits = u64();
-    if (bits > (caller_is_known | caller_has_other_address)) fail();
+    const std::uint64_t connection = bits >> caller_connection_shift;
+    caller->connection = left_of(connection, 1);
     if ((bits & caller_has_other_address) != 0) {
       address_ = Bytes::copy_of(bytes());
       if (redaction_ != nullptr) redaction_->in_address(address_);
     }
-    if ((bits & caller_is_known) != 0) get_fields(*caller);
+    if ((bits & caller_is_known) != 0) get_fields(*caller, connection == 0 ? "kind, name, proven_at, expires_at" : "");
     caller->address = address_;
+  }
+  void get(Use* use) {
+    const std::uint64_t number = u64();
+    // Released builds had another event in the place of MemoryCharged. It began with 0 or 1.
+    if (number < static_cast<std::uint64_t>(Use::connections) || number >= use_names.size()) fail();
+    *use = static_cast<Use>(number);
   }
   void get(Fetched* fetched) {
     fetched->id = u64();
@@ -78,11 +89,13 @@ class BlockReader : public Decoder {
     *record = store_->get(key, mvcc::Moment(mvcc::RevisionPair{revision.main, revision.sub + 1}));
     if (!*record) fail();
   }
+  /// `former_names`: the fields in a block of turns, if they are not today's.
   template <typename T>
-  void get_fields(T& value) {
-    Fields::visit(value, [this](std::string_view names, auto&... fields) {
+  void get_fields(T& value, std::string_view former_names = {}) {
+    Fields::visit(value, [this, former_names](std::string_view names, auto&... fields) {
       const Target targets[] = {{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}...};
-      read_fields(names, targets);
+      if constexpr (std::is_same_v<T, watch::Hub>) (note_moved(fields), ...);
+      read_fields(names, former_names.empty() ? names : former_names, targets);
     });
     if (!ok()) return;
     if constexpr (requires { redaction_->apply(value); }) {
@@ -101,9 +114,20 @@ class BlockReader : public Decoder {
     read_value(reader, *static_cast<T*>(field));
   }
 
-  /// A field that the anchor does not have keeps its first value. Those that only 7a16fd9 had are skipped.
-  void read_fields(std::string_view names, std::span<const Target> targets) {
-    std::string_view saved = is_anchor_ ? saved_names() : names;
+  /// Released builds had the fields of these classes in the hub itself.
+  template <typename T>
+  void note_moved(T& part) {
+    if constexpr (std::is_same_v<T, watch::Watchers> || std::is_same_v<T, watch::Surveys>) {
+      Fields::visit(part, [this](std::string_view names, auto&... fields) {
+        (moved_.emplace(take_field_name(names), Target{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}),
+         ...);
+      });
+    }
+  }
+
+  /// A field that the anchor does not have keeps its first value. Those of released builds only are skipped.
+  void read_fields(std::string_view names, std::string_view saved, std::span<const Target> targets) {
+    if (is_anchor_) saved = saved_names();
     if (saved == names) {
       for (const Target& target : targets) target.read(*this, target.field);
       return;
@@ -114,9 +138,13 @@ class BlockReader : public Decoder {
       if (place == targets.size()) place = place_of(newer_name(name), names);
       if (place < targets.size()) {
         targets[place].read(*this, targets[place].field);
-      } else if (is_retired_limit(name) || name == "txn_keys_read_" || name == "keeps_erases_") {
+      } else if (const auto moved = moved_.find(name); moved != moved_.end()) {
+        moved->second.read(*this, moved->second.field);
+      } else if (is_retired_limit(name) || std::ranges::count(retired_numbers, name) > 0) {
         u64();
-      } else if (name == "held_back_until_" || name == "deadline") {
+      } else if (name == "ready_") {
+        for (std::uint64_t count = u64(); count > 0 && ok(); --count) u64();
+      } else if (name == "held_back_until_" || name == "deadline" || name == "rests_until_") {
         Instant unused;
         get(&unused);
       } else {
@@ -169,6 +197,7 @@ class BlockReader : public Decoder {
   Bytes address_;
   Bytes zeros_;
   std::vector<std::string_view> names_;
+  std::map<std::string_view, Target> moved_;
   std::string failure_ = "this build cannot decode it";
 };
 

@@ -31,7 +31,8 @@ void BlockWriter::put(const Bytes* value) {
 void BlockWriter::put(const auth::Caller* caller) {
   const bool is_known = *caller != auth::Caller();
   const bool has_other_address = caller->address != address_;
-  u64((is_known ? caller_is_known : 0) | (has_other_address ? caller_has_other_address : 0));
+  u64((is_known ? caller_is_known : 0) | (has_other_address ? caller_has_other_address : 0) |
+      (caller->connection + 1) << caller_connection_shift);
   if (has_other_address) bytes((address_ = caller->address).view());
   if (is_known) put_without(*caller, nullptr);
 }

@@ -33,6 +33,8 @@ std::string build_text(std::string_view id);
 /// The bits of the number with which a caller begins.
 inline constexpr std::uint64_t caller_is_known = 1;
 inline constexpr std::uint64_t caller_has_other_address = 2;
+/// The bits above these are one more than the number of the connection. Released builds had no such number.
+inline constexpr int caller_connection_shift = 2;
 
 enum class BlockKind : std::uint8_t { head = 1, anchor, turns, note, rows };
 

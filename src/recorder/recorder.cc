@@ -92,6 +92,8 @@ void Recorder::keep_records(Effects& effects) {
                                                                       : oldest_compaction_;
     // After a start, dbSize promises that Defragment gives back what earlier runs have compacted.
     const bool gives_back = effects.defragment && store.freed_bytes() >= storage::reclaimable_bytes_min;
+    // Erases that fill the ring take no more than a 64th of the memory. A start must load them too.
+    erases_.weigh_by(std::max<std::uint64_t>(16, bytes_max_ / (replica_.config().limits.memory_bytes_max / 64)));
     erases_.exchange(*effects.checkpoint, store, gives_back ? std::max(unneeded, former_compaction_) : unneeded,
                      gives_back);
     // A replay needs only its first anchor.
@@ -182,7 +184,8 @@ void Recorder::finish(std::string_view note, bool is_state_readable) {
 
 void Recorder::write(Block block, std::optional<Head> head) {
   if (!is_recording_) return;
-  if (has_worker_ && unwritten_bytes_ > unwritten_bytes_max + anchor_bytes_)
+  if (has_worker_ &&
+      unwritten_bytes_ > std::min(unwritten_bytes_max, replica_.memory().share(Use::recorder)) + anchor_bytes_)
     return drop("the disk is too slow", overflow_pause);
   file_bytes_ += block.size();
   counts_.bytes += block.size();

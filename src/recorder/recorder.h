@@ -41,6 +41,7 @@ class Recorder final : public port::Recorder, private port::Task {
   /// Writes everything now, even in the middle of a turn. Requires: the worker was destroyed.
   void finish(std::string_view note, bool is_state_readable);
   const port::RecorderCounts& counts() const override { return counts_; }
+  std::uint64_t held_bytes() const override { return unwritten_bytes_ + writer_.block_bytes() + erases_.held_bytes(); }
 
  private:
   struct Write final : port::Job {

@@ -9,7 +9,7 @@ void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, R
   if (checkpoint.erases_bytes > 0) {
     const std::uint64_t freed = store.freed_bytes() - std::exchange(freed_bytes_, store.freed_bytes());
     batches_.push_back({store.freed_revision(), std::string(checkpoint.rows.view().substr(others.size())),
-                        std::max(freed, 16 * checkpoint.erases_bytes)});
+                        std::max(freed, multiple_ * checkpoint.erases_bytes)});
     weight_ += batches_.back().weight;
   }
   // More leave than come, but not all at once, so that no checkpoint takes long.
@@ -22,7 +22,7 @@ void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, R
     weight_ -= first.weight;
     released_ = first.compacted;
   }
-  checkpoint.erases_bytes = erases.size();
+  held_bytes_ += std::exchange(checkpoint.erases_bytes, erases.size()) - erases.size();
   checkpoint.rows = erases.empty() ? others : Bytes::build(others.size() + erases.size(), [&](char* out) {
     erases.copy(out + others.view().copy(out, others.size()), erases.size());
   });

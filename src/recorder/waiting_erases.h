@@ -19,8 +19,10 @@ class WaitingErases {
   /// A snapshot replaces the store and the engine's file.
   void clear() { *this = {}; }
 
-  /// What the waiting costs: the size of the records, or 16 times the memory of their erases if that is more.
+  /// What the waiting costs: the size of the records, or a multiple of the memory of their erases if that is more.
   std::uint64_t weight() const { return weight_; }
+  void weigh_by(std::uint64_t multiple) { multiple_ = multiple; }
+  std::uint64_t held_bytes() const { return held_bytes_; }
   /// Anchors from before this compaction may have lost records.
   Revision released() const { return released_; }
 
@@ -33,6 +35,8 @@ class WaitingErases {
 
   std::deque<Batch> batches_;
   std::uint64_t weight_ = 0;
+  std::uint64_t multiple_ = 16;
+  std::uint64_t held_bytes_ = 0;
   std::uint64_t freed_bytes_ = 0;  ///< Of the store, at the last batch.
   Revision released_ = mvcc::never_compacted;
 };

@@ -26,7 +26,7 @@ constexpr std::size_t huge_page_bytes = std::size_t{2} * 1024 * 1024;
 /// It allocates nothing, and runs on any thread. The next start recovers as after a kill.
 [[noreturn]] void end_without_memory() {
   constexpr std::string_view line =
-      "metastore: out of memory. Lower --value-cache-bytes, or give the process more. Keys and small values always "
+      "metastore: out of memory. Lower --memory-limit, or give the process more. Keys and small values always "
       "stay in memory\n";
   // If the line cannot be written, the exit status remains.
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());

@@ -49,6 +49,7 @@ class FlightRecorder final : private port::Recorder {
   void begin_turn(std::span<const Input> inputs) override { recorder_->begin_turn(inputs); }
   void end_turn(Effects& effects) override;
   const port::RecorderCounts& counts() const override { return recorder_->counts(); }
+  std::uint64_t held_bytes() const override { return recorder_->held_bytes(); }
   void await_signal();
   static void on_fatal_signal(int number);
   void finish(const std::string& cause, bool is_kept);

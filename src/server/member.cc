@@ -25,6 +25,8 @@ constexpr Duration drain_time = Duration::seconds(1);
 constexpr Duration announcement_time = Duration::milliseconds(300);
 constexpr Duration drain_glance = Duration::milliseconds(5);
 
+/// The allocator keeps freed pages for later. So often, a busy member looks whether they threaten its limit.
+constexpr Duration trim_interval = Duration::milliseconds(10);
 /// The bits of an incarnation that ids contain.
 constexpr std::uint64_t incarnation_mask = 0x7f'ffff;
 
@@ -161,7 +163,7 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
     return BootError{"the data directory is empty, and nothing says which cluster the member belongs to"};
   }
   auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member,
-                                    options.config.residence());
+                                    options.config.residence(), &ports_.logger);
   if (!recovered) return BootError{recovered.error().message};
   storage::Recovery& recovery = recovered.value();
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
@@ -227,7 +229,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   announce(options, config, recovery);
   exporter_ = std::make_unique<backup::Exporter>(recovery.engine.get(),
                                                  ports_.storage ? ports_.storage->engine_worker.get() : nullptr, host_,
-                                                 config.limits.backup_slice_bytes);
+                                                 config.limits.upkeep_slice_bytes);
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
@@ -255,6 +257,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .logger = limit_log_,
                .supervisor = ports_.supervisor,
                .retirement = retirement_,
+               .meter = *this,
                .observer = ports_.observer},
               std::move(replica));
   return Done{};
@@ -347,13 +350,17 @@ std::string LocalMember::members() const { return members_json(replica().members
 
 bool LocalMember::is_learner() const { return replica().status().is_learner; }
 
-bool LocalMember::is_engine_behind() const {
-  const Limits& limits = replica().config().limits;
-  // Entries pile up behind a large one. At the limit, even small requests would be refused.
-  const std::uint64_t unapplied = replica().raft().last_index().value() - replica().progress().applied.value();
-  if (replica().applier().is_half_applied() && unapplied > limits.unapplied_entries_max / 2) return true;
-  // Fewer changes than checkpoint_bytes wait for the interval, and not for the engine.
-  return replica().store().unsaved_bytes() > std::max(limits.checkpoint_waiting_bytes_max / 2, limits.checkpoint_bytes);
+void LocalMember::measure(Instant now, std::vector<Input>& inputs) {
+  const auto report = [&](Use use, std::uint64_t bytes) {
+    if (memory().is_outdated(use, bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});
+  };
+  report(Use::locks, locks_.held_bytes());
+  report(Use::peers, peers_.link->held_bytes());
+  report(Use::recorder, host_.recorder_bytes());
+  if (ports_.process == nullptr || now < trims_at_) return;
+  trims_at_ = now + trim_interval;
+  report(Use::gaps, replica().store().gap_bytes());
+  ports_.process->trim_above(memory().usable() - 4 * memory().reserve());
 }
 
 std::vector<std::string> LocalMember::alarms() const {

@@ -70,7 +70,7 @@ struct BootError {
   std::string message;
 };
 
-class LocalMember final : private port::MemberFacts, private port::Task {
+class LocalMember final : private port::MemberFacts, private port::Meter, private port::Task {
  public:
   /// Listens and recovers. The member serves once the loop runs.
   static Result<std::unique_ptr<LocalMember>, BootError> boot(const MemberOptions& options, MemberPorts ports);
@@ -116,7 +116,9 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
-  bool is_engine_behind() const override;
+  bool is_engine_behind() const override { return replica().is_engine_behind(); }
+  const Memory& memory() const override { return replica().memory(); }
+  void measure(Instant now, std::vector<Input>& inputs) override;
   std::string cluster_id() const override;
   std::string members() const override;
   std::vector<std::string> alarms() const override;
@@ -152,6 +154,7 @@ class LocalMember final : private port::MemberFacts, private port::Task {
   port::Task* drained_ = nullptr;
   Instant announced_by_;
   Instant drained_by_;
+  Instant trims_at_;
   bool is_stopping_ = false;  ///< The replica knows.
 };
 

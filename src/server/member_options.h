@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "api/session_options.h"
+#include "api/calls/session_options.h"
 #include "core/host/port/network.h"
 #include "core/replica/config.h"
 #include "core/replica/members/members.h"

@@ -9,7 +9,7 @@
 #include <chrono>
 #include <set>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "core/replica/members/member_id.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"

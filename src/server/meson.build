@@ -19,7 +19,7 @@ if part != 'pure'
     'flags/config_file.cc', 'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc',
     'flags/environment.cc', 'flags/feature_gates.cc', 'flags/flags.cc',
     'flags/former_flags.cc', 'flags/initial_cluster.cc',
-    'flags/log_flags.cc', 'flags/machine_limits.cc',
+    'flags/log_flags.cc',
     'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
     'commands/backup_flags.cc',

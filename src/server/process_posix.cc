@@ -13,6 +13,9 @@
 #include <sstream>
 #include <string>
 
+/// jemalloc's. It is null in programs with another allocator.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
+
 namespace metastore::server {
 namespace {
 
@@ -77,6 +80,14 @@ port::ProcessUse ProcessPosix::use() const {
   return use;
 }
 
+void ProcessPosix::trim_above(std::uint64_t bytes) const {
+  std::uint64_t all = 0, resident = 0, of_files = 0;
+  std::ifstream("/proc/self/statm") >> all >> resident >> of_files;
+  if (mallctl == nullptr || (resident - of_files) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) <= bytes) return;
+  // 4096 is MALLCTL_ARENAS_ALL. If this fails, the pages go back within five seconds.
+  static_cast<void>(mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0));
+}
+
 std::uint64_t usable_memory_bytes(const std::string& root) {
   auto bytes = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   std::ifstream groups(root + "/proc/self/cgroup");
@@ -85,13 +96,13 @@ std::uint64_t usable_memory_bytes(const std::string& root) {
        std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
     if (!controllers.empty() && controllers != "memory") continue;
     const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory");
-    const char* const file = controllers.empty() ? "/memory.max" : "/memory.limit_in_bytes";
     // The limits of the groups above apply too. A container may see only the top one.
     for (path += '/'; path.starts_with('/');) {
       path.erase(path.rfind('/'));
-      if (std::uint64_t limit = 0; std::ifstream(std::string(mount).append(path).append(file)) >> limit) {
-        bytes = std::min(bytes, limit);
-      }
+      for (const char* const file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"})
+        if (std::uint64_t limit = 0; std::ifstream(std::string(mount).append(path).append(file)) >> limit) {
+          bytes = std::min(bytes, limit);
+        }
     }
   }
   return bytes;

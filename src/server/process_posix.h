@@ -13,6 +13,7 @@ namespace metastore::server {
 class ProcessPosix final : public port::Process {
  public:
   port::ProcessUse use() const override;
+  void trim_above(std::uint64_t bytes) const override;
 };
 
 /// The machine's memory, or the lowest limit of the process's control groups (cgroups(7), both versions).

@@ -46,6 +46,7 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
 
   bool has_leader() const override { return false; }
   Instant awaits_leader_until(Instant) const override { return loop_.now(); }
+  const Memory& memory() const override { return memory_; }
   bool is_learner() const override { return false; }
   bool is_engine_behind() const override { return false; }
   std::vector<std::string> alarms() const override { return {}; }
@@ -61,6 +62,8 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
   port::Waits waits(port::Awaited, Instant, Instant) const override { return {}; }
 
   port::Loop& loop_;
+  const Limits limits_ = {};
+  const Memory memory_{limits_};
   api::Gateway gateway_;
   std::vector<Reply> replies_;
 };

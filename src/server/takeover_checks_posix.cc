@@ -94,7 +94,7 @@ backup::ConversionOptions conversion_options(const Configuration& configuration,
                             ::stat(files.full_path(storage::wal_directory).c_str(), &log) == 0 &&
                             data.st_dev != log.st_dev;
   return {etcd_settings(configuration),
-          {configuration.member.config.limits, usable_memory_bytes(), file_size.rlim_cur,
+          {configuration.member.config.limits, configuration.member.config.limits.memory_bytes_max, file_size.rlim_cur,
            storage::new_file_page_bytes(), has_log_disk},
           configuration.discards_v2_keys};
 }

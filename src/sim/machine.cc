@@ -338,7 +338,7 @@ void Machine::dismiss() {
 void Machine::member_failed(const port::StorageError& error) {
   run_.has_failed = true;
   is_outdated_ = has_forgotten() && error.message == storage::outdated_error().message;
-  if (is_outdated_) return;
+  if (is_outdated_ || (member_ != nullptr && !replica().has_store())) return;
   around_.judge.take(disk_checker_.on_failure(around_.world.now(), error.message, has_working_disk()));
 }
 
@@ -378,7 +378,8 @@ void Machine::on_effects(const Effects& effects) {
 
 void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
-    if (limit_of(line) == &Limits::clients_bytes_max) transport_.expect_breaks();
+    if (limit_of(line) == &Limits::clients_bytes_max || limit_of(line) == &Limits::memory_bytes_max)
+      transport_.expect_breaks();
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }

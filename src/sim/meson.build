@@ -38,6 +38,7 @@ if part != 'threads'
     'faults/interventions.cc', 'faults/leader_transfer.cc', 'faults/message_faults.cc', 'faults/nemesis.cc',
     'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'judging/answer_judge.cc', 'judging/handover_judge.cc', 'judging/lease_judge.cc', 'judging/member_judge.cc',
+  'judging/memory_judge.cc',
     'judging/promptness.cc', 'judging/raft_judge.cc', 'judging/refusal_judge.cc', 'judging/service_judge.cc',
     'judging/waiter_judge.cc', 'recordings/dialogue.cc', 'recordings/origin.cc', 'recordings/texts.cc',
     'recordings/turn_text.cc', 'recordings/twin.cc', 'tools/options.cc', 'tools/recovery_table.cc',

@@ -108,6 +108,32 @@ void shape_operator(Plan& plan, Prng& prng) {
   plan.makes_room = true;
 }
 
+/// The history fills the memory, and a snapshot may not fit beside the store.
+void shape_small_memory(Plan& plan, Prng& prng) {
+  plan.keys = draw_scaled(prng, 16, 200);
+  set_values(plan, draw_scaled(prng, 100, 400));
+  mix_in(plan, Kind::put, 30);
+  plan.mix[static_cast<std::size_t>(Kind::compact)] = 0;
+  plan.retention_period = Duration();
+  plan.retention_revisions = 0;
+  plan.quota_bytes = default_quota_bytes;
+  plan.makes_room = prng.chance(1, 2);
+  plan.reconfigure_percent = 0;
+  plan.lock_clients = 0;
+  plan.traffic_percent = 0;
+  plan.writes_on = false;
+  // Their watchers fit into the reserve.
+  plan.watchers = std::min<std::uint64_t>(plan.watchers, 1);
+  Limits& limits = plan.limits;
+  limits.memory_bytes_max = draw_scaled(prng, 100'000, 400'000);
+  for (const Limit queue : {&Limits::checkpoint_bytes, &Limits::append_window_bytes_max,
+                            &Limits::append_message_bytes_max, &Limits::log_bytes_max, &Limits::request_bytes_max,
+                            &Limits::snapshot_part_bytes, &Limits::snapshot_window_bytes})
+    limits.*queue = std::min(limits.*queue, limits.memory_bytes_max / 32);
+  limits.peer_bulk_bytes_max = limits.peer_urgent_bytes_max = limits.memory_bytes_max / 16;
+  plan.tuning.trace_bytes = 0;
+}
+
 /// Only the network fails, because a member that restarts has lost everything.
 void shape_in_memory(Plan& plan, Prng&) {
   const Plan drawn = plan;
@@ -121,8 +147,9 @@ void shape_in_memory(Plan& plan, Prng&) {
 // clang-format off
 constexpr Profile all_profiles[] = {
     // name         percent  sizes          sockets users changes short log
-    {"single",         18, {1},                 10,  10,   0,   0, leave_as_drawn},
-    {"cluster",        18, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
+    {"single",         15, {1},                 10,  10,   0,   0, leave_as_drawn},
+    {"small_memory",    5, {1, 0, 2},            0,   0,   0, 100, shape_small_memory},
+    {"cluster",        16, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
     {"membership",     14, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn},
     {"users",           6, {1, 0, 1},            0, 100,  10,  33, shape_users},
     {"large_values",   10, {3, 0, 1},           85,   0,   0,  33, shape_large_values},

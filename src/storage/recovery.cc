@@ -125,6 +125,42 @@ class ImageLoader final : public port::RowVisitor {
   Table table_ = Table::state;
 };
 
+/// Tells how much memory the records need, before a load that the kernel may end. It is an upper bound: each record
+/// counts as a key of its own, and compacted ones count until they are erased.
+class MemoryForecast final : public port::RowVisitor {
+ public:
+  explicit MemoryForecast(const Limits& limits) : limits_(limits) {}
+
+  StorageStatus log(port::Engine& engine, port::Logger& logger) {
+    // No record needs more than eight times its row. That spares most starts this pass.
+    const bool surely_fits = 8 * engine.file_bytes() <= Memory(limits_).kept_max();
+    if (const StorageStatus status = surely_fits ? Done{} : engine.read(Table::records, *this); !status) return status;
+    const std::uint64_t needed = memory_needed_for(surely_fits ? 8 * engine.file_bytes() : bytes_, deletion_bytes_);
+    logger.log({{LogLevel::info,
+                 "loading the store",
+                 {{"needs-at-most-bytes", needed}, {"memory-limit", limits_.memory_bytes_max}}}});
+    return Done{};
+  }
+
+ private:
+  StorageStatus row(BytesView, BytesView value) override {
+    const auto outline = decode_outline(value);
+    mvcc::RecordFields fields;
+    // The load reports invalid rows.
+    if (value.empty() || !mvcc::parse(outline ? outline->message : value.substr(1), fields)) return Done{};
+    const bool is_large = outline || fields.value.size() > limits_.small_value_bytes;
+    deletion_bytes_ += mvcc::deletion_bytes(1, fields.key.size());
+    bytes_ += mvcc::index_bytes_a_key +
+              mvcc::resident_bytes(fields.key.size(), value.size(), is_large, fields.lease != LeaseId());
+    return Done{};
+  }
+  bool wants_outlines() const override { return true; }
+
+  const Limits& limits_;
+  std::uint64_t bytes_ = 0;
+  std::uint64_t deletion_bytes_ = 0;
+};
+
 /// Reads how far the rows of an engine were applied, and ignores all other rows.
 class AppliedReader final : public port::RowVisitor {
  public:
@@ -194,7 +230,7 @@ StorageResult<bool> holds_member(port::Files& files) {
 }
 
 StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
-                                const NewMember& new_member, const mvcc::Residence& residence) {
+                                const NewMember& new_member, const mvcc::Residence& residence, port::Logger* logger) {
   if (files.exists(etcd_database) && !files.exists(identity_path)) {
     return StorageError{"the data directory is etcd's own, and has not been converted"};
   }
@@ -227,6 +263,8 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
 
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
+  if (const auto status = logger ? MemoryForecast(limits).log(*engine.value(), *logger) : Done{}; !status)
+    return status.error();
   StorageResult<std::optional<Image>> image = ImageLoader(residence).load(*engine.value());
   if (!image) return image.error();
   const auto applied = [&image] { return image.value() ? image.value()->applied : raft::Mark{}; };

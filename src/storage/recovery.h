@@ -11,6 +11,7 @@
 
 #include "core/base/limits.h"
 #include "core/host/port/engine.h"
+#include "core/host/port/executors.h"
 #include "core/host/port/files.h"
 #include "core/replica/config.h"
 #include "storage/identity.h"
@@ -46,7 +47,8 @@ port::StorageStatus make_member_directories(port::Files& files);
 port::StorageResult<bool> holds_member(port::Files& files);
 
 port::StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
-                                      const NewMember& new_member, const mvcc::Residence& residence = {});
+                                      const NewMember& new_member, const mvcc::Residence& residence = {},
+                                      port::Logger* logger = nullptr);
 
 /// The state in an engine, without its large values. None if it is empty.
 port::StorageResult<std::optional<Image>> load_image(port::Engine& engine);

@@ -96,6 +96,10 @@ void Upkeep::on_done() {
   is_working_ = false;
   rests_until_ = loop_.now() + Duration::microseconds(static_cast<std::int64_t>(limits_.upkeep_rest_us));
   if (!is_replaced_) erases_done_ += slice_.erased - erased_before_;
+  if (slice_.erased == slice_.erases.size()) {
+    std::string().swap(slice_.erases);
+    slice_.erased = 0;
+  }
   if (slice_.defragmented) {
     defragments_at_.reset();
     jobs_.inbox.post(Defragmented{*std::exchange(slice_.defragmented, std::nullopt)});

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "api/grpc/grpc.h"
-#include "api/http/http2_header.h"
+#include "api/http2/http2_header.h"
 #include "tests/bench/link.h"
 #include "tests/bench/wire.h"
 

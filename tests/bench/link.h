@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 
 namespace metastore::bench {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "api/grpc/grpc.h"
+#include "api/http2/outgoing_body.h"
 #include "tests/fuzz/property.h"
 
 namespace metastore::api {

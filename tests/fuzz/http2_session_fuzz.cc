@@ -1,9 +1,11 @@
 // Fuzzes what a client sends on an HTTP/2 connection, with or without the preface.
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "api/http/http2_session.h"
+#include "api/http2/http2_session.h"
+#include "api/testing/frames.h"
 #include "api/testing/lone_account.h"
 #include "tests/fuzz/property.h"
 
@@ -63,6 +65,51 @@ void serve(const std::vector<BytesView>& pieces) {
   PROPERTY(session.calls_open() == 0);
 }
 
+/// Takes each three bytes as an action, a stream and a size. So a short input reaches streaming calls, large requests
+/// that wait for room, and answers in parts.
+void play(BytesView actions) {
+  using testing::FrameWriter;
+  RequestIds ids;
+  testing::LoneAccount lone{.limits = {.clients_bytes_max = 40'000}};
+  const SessionOptions options{.limits = lone.limits};
+  Http2Session session(options, ids, lone.account);
+  FrameWriter writer;
+  std::vector<CallEvent> events;
+  std::map<RequestId, StreamId> open;
+  std::int32_t opened = 0;
+  const auto receive = [&](const std::string& bytes) { session.receive(bytes, Instant(), events); };
+  receive(FrameWriter::opening());
+  for (; actions.size() >= 3; actions.remove_prefix(3)) {
+    const auto byte = [&](std::size_t at) { return static_cast<std::uint8_t>(actions[at]); };
+    const std::int32_t stream = 1 + 2 * (byte(1) % std::max(opened, 1));
+    const std::uint32_t size = byte(2) * 64U;
+    const int action = opened == 0 ? 0 : byte(0) % 8;
+    const char* const path = byte(1) % 2 == 0 ? "/etcdserverpb.KV/Put" : "/etcdserverpb.Watch/Watch";
+    if (action == 0) receive(writer.headers(1 + 2 * opened++, testing::grpc_headers(path), false));
+    if (action == 1) receive(FrameWriter::data(stream, '\0' + http2::number_bytes(std::uint64_t{size} * 8), false));
+    for (int frames = 0; action == 2 && frames < 2; ++frames)
+      receive(FrameWriter::data(stream, std::string(size, 'x'), false));
+    if (action == 3) receive(size == 0 ? FrameWriter::reset(stream, 8) : FrameWriter::data(stream, {}, true));
+    if (action == 4) receive(FrameWriter::window_update(stream, size + 1) + FrameWriter::window_update(0, size + 1));
+    if (action == 5) session.use_reserved_room(Instant());
+    if (action == 6 && !open.empty()) {
+      Bytes part = Bytes::copy_of(std::string(size + 1, 'x'));
+      const bool is_cut = byte(1) % 2 == 0;
+      session.send(open.begin()->second, part.size() + is_cut, {&part, 1});
+      const ErrorCode error = byte(1) % 4 == 0 ? ErrorCode::deadline_exceeded : ErrorCode::compacted;
+      if (is_cut) session.finish(open.extract(open.begin()).mapped(), status_of(error));
+    }
+    if (Rope sent; action == 7) session.write_to(sent, size, events);
+    for (const CallEvent& event : std::exchange(events, {})) {
+      if (const auto* call = get_if<CallReceived>(&event)) open.emplace(call->id, call->stream);
+      if (const auto* call = get_if<CallOpened>(&event)) open.emplace(call->id, call->stream);
+      if (const auto* call = get_if<CallCanceled>(&event)) PROPERTY(open.erase(call->id) == 1);
+    }
+    PROPERTY(session.calls_open() == open.size());
+    PROPERTY(lone.account.bytes(Pool::reserved) <= lone.budget.bytes_max(Pool::reserved) + options.message_bytes_max());
+  }
+}
+
 }  // namespace
 }  // namespace metastore::api
 
@@ -71,5 +118,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::vector<metastore::BytesView> pieces = metastore::fuzz::cut(bytes);
   PROPERTY(metastore::api::listen(pieces) == metastore::api::listen({bytes}));
   metastore::api::serve(pieces);
+  metastore::api::play(bytes.substr(0, 300));
   return 0;
 }

@@ -2,7 +2,7 @@
 foreach name, dependencies : {
   'grpc': [api_dep],
   'http': [api_dep, proto_dep],
-  'http2_session': [api_dep],
+  'http2_session': [api_dep, declare_dependency(link_with: api_testing_lib)],
   'jwt': [crypto_dep],
   'peer': [peer_dep],
   'request': [kv_dep, watch_dep, proto_dep],

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "core/base/encoder.h"
 #include "server/member.h"

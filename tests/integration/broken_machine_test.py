@@ -125,9 +125,10 @@ class BrokenMachine(unittest.TestCase):
         """Checks that the process fails before it serves."""
         self.member.start(wait=False, wrapper=wrapper)
         self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
-        self.assertEqual(1, len(self.member.said()), self.member.said())
+        said = [line for line in self.member.said() if "loading the store" not in line]
+        self.assertEqual(1, len(said), said)
         for word in words:
-            self.assertIn(word, self.member.said()[0])
+            self.assertIn(word, said[0])
 
     def holds(self, count):
         """Checks that the member starts again, with all acknowledged writes."""
@@ -223,7 +224,7 @@ class Disk(BrokenMachine):
         while etcdctl(self.member.endpoint, "put", "large", stdin="v" * 1_000_000)[0] == 0:
             pass
         self.assertEqual(1, self.member.process.wait(timeout=60), self.member.log()[-2000:])
-        self.assertRegex(self.member.said()[-1], "^metastore: out of memory\\. Lower --value-cache-bytes, .*memory$")
+        self.assertRegex(self.member.said()[-1], "^metastore: out of memory\\. Lower --memory-limit, .*memory$")
         self.holds(count)
 
     def test_a_device_error_stops_the_member_without_a_retry(self):

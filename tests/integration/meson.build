@@ -64,6 +64,7 @@ test('large answers', grpc_python, suite: 'slow', timeout: 180,
 test('hostile', python_test, args: [integration[4], metastore, load_client], suite: 'slow', timeout: 180)
 test('backpressure', python_test, args: [files('backpressure_test.py'), metastore, load_client], suite: 'slow',
   timeout: 180)
+test('memory', python_test, args: [files('memory_test.py'), metastore, load_client], suite: 'slow', timeout: 600)
 test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'slow',
   timeout: 180)
 test('accounting', python_test, args: [files('accounting_test.py'), metastore], suite: 'integration', timeout: 300)
@@ -76,6 +77,7 @@ test('explain', python_test, args: [files('explain_test.py'), metastore, metasto
 test('values on disk', python_test, args: [files('values_test.py'), metastore, metastore_sim], suite: 'integration',
   timeout: 180)
 test('locks', python_test, args: [files('locks_test.py'), metastore], suite: 'integration', timeout: 180)
+test('h2spec', python_test, args: [files('h2spec_test.py'), metastore], suite: 'ecosystem', timeout: 600)
 test('examples', python_test, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python_test, args: [files('gateway_clients_test.py'), metastore],
   suite: 'ecosystem', timeout: 900)

@@ -50,6 +50,15 @@ ONLY_IN = [
 ]
 
 
+# The folders of src/api. Each may include only those before it; the gateway itself comes last.
+API_LAYERS = ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2"]
+
+
+def api_layer(name: str) -> int:
+    folder = name.removeprefix("src/").split("/")[1]
+    return API_LAYERS.index(folder) if folder in API_LAYERS else len(API_LAYERS)
+
+
 def folder_of(path):
     """core/raft for src/core/raft/x.h; host/port belongs to host."""
     parts = path.removeprefix("src/").split("/")
@@ -74,6 +83,8 @@ def include_directions(tree):
             target = folder_of("src/" + name)
             if quoted and not any(target == one or target.startswith(one + "/") for one in allowed):
                 yield path, number, f"{source} may not include {name}"
+            elif quoted and source == target == "api" and not is_test(path) and api_layer(name) > api_layer(path):
+                yield path, number, f"a lower layer of api may not include {name}"
 
 
 def includes_resolve(tree):

@@ -16,6 +16,7 @@ EXAMPLES = {
         ({"src/core/raft/raft.h": '#include "core/kv/method.h"\n'}, "core/raft may not include"),
         ({"src/core/base/bytes.h": '#include "core/raft/types.h"\n'}, "core/base may not include"),
         ({"src/core/replica/replica.cc": '#include "core/host/host.h"\n'}, "core/replica may not include"),
+        ({"src/api/grpc/grpc.cc": '#include "api/http2/frame.h"\n'}, "a lower layer of api"),
         ({"src/api/gateway.cc": '#include "storage/wal.h"\n'}, "api may not include storage/wal.h"),
         ({"src/storage/wal.cc": '#include "net/frame.h"\n'}, "storage may not include"),
         ({"src/server/member.cc": '#include "sim/world/world.h"\n'}, "server may not include"),
@@ -44,7 +45,7 @@ EXAMPLES = {
         ({"src/server/member.cc": '#include "sim/world/files_sim.h"\n'}, "simulated twin"),
         {"src/storage/files_posix.cc": '#include <unistd.h>\n#include "storage/posix/files_posix.h"\n',
          "src/net/network_asio.cc": "#include <boost/asio.hpp>\n",
-         "src/api/http/http2_session.cc": "#include <nghttp2/nghttp2.h>\n#include <vector>\n",
+         "src/api/http2/http2_session.cc": "#include <nghttp2/nghttp2.h>\n#include <vector>\n",
          "src/storage/wal_test.cc": '#include <filesystem>\n#include "sim/world/files_sim.h"\n',
          "src/main.cc": '#include "storage/posix/files_posix.h"\n#include <iostream>\n'}],
     "bans": [
@@ -118,7 +119,7 @@ EXAMPLES = {
         ({"src/core/common/txn.cc": ""}, "'common'"),
         ({"src/core/kv/txn2.cc": "", "src/core/kv/txn_2.cc": ""}, "'2'"),
         ({"src/core/kv/Txn.cc": ""}, "snake_case"),
-        {"src/core/kv/txn.cc": "", "src/api/http/http2_session.cc": ""}],
+        {"src/core/kv/txn.cc": "", "src/api/http2/http2_session.cc": ""}],
     "registered": [
         ({"src/core/kv/txn_test.cc": "", "meson.build": "'src/core/kv/txn.cc'"}, "not named in src/core/kv/meson"),
         ({"tests/tidy/new_test.py": "", "meson.build": ""}, "not named in tests/tidy/meson.build"),

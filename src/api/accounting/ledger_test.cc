@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "api/accounting/labels.h"
-#include "api/store_messages.h"
+#include "api/calls/store_messages.h"
 #include "core/kv/first_key.h"
 #include "core/mvcc/hash.h"
 

@@ -4,8 +4,9 @@
 
 #include "api/grpc/gzip.h"
 #include "api/grpc/rpc.h"
-#include "api/http/request_head.h"
-#include "api/http/token_bucket.h"
+#include "api/http2/outgoing_body.h"
+#include "api/http2/request_head.h"
+#include "api/http2/token_bucket.h"
 #include "api/testing/frames.h"
 
 namespace metastore::api::grpc_test {

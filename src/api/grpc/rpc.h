@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "api/grpc/grpc.h"
-#include "api/json/schema.h"
+#include "api/grpc/schema.h"
 #include "core/base/result.h"
 #include "core/kv/method.h"
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
+#include "api/calls/session_options.h"
 #include "api/http/http_message.h"
 #include "api/http/web_socket.h"
-#include "api/session_options.h"
 #include "core/base/bytes.h"
 
 namespace metastore::api {

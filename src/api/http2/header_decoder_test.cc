@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "api/http/http2_header.h"
 #include "api/http2/header_encoder.h"
+#include "api/http2/http2_header.h"
 #include "core/base/prng.h"
 
 namespace metastore::api::http2::header_decoder_test {

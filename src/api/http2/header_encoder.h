@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "api/http/http2_header.h"
+#include "api/http2/http2_header.h"
 #include "api/http2/stream.h"
 #include "core/base/bytes.h"
 

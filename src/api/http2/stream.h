@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/grpc/grpc.h"
+#include "api/http2/outgoing_body.h"
 
 namespace metastore::api::http2 {
 

@@ -38,8 +38,10 @@ Transport::Transport(const Limits& limits, TransportUser& user)
       encoder_(std::make_unique<HeaderEncoder>()),
       window_{as_window(limits.connection_window_bytes), first_window_bytes},
       stream_window_bytes_(as_window(limits.stream_window_bytes)) {
+  // grpc-okhttp reads the number of streams as a signed one. etcd leaves it out too.
+  const bool has_limit = limits.connection_streams_max <= INT32_MAX;
   add_control(FrameType::settings, 0, 0,
-              setting(Setting::max_concurrent_streams, limits.connection_streams_max) +
+              (has_limit ? setting(Setting::max_concurrent_streams, limits.connection_streams_max) : "") +
                   setting(Setting::initial_window_size, static_cast<std::uint64_t>(stream_window_bytes_)) +
                   setting(Setting::max_header_list_size, limits.header_bytes_max));
   refill(window_, 0, 1);

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "api/http/http2_server_test.h"
+#include "api/http2/http2_server_test.h"
 
 namespace metastore::api::transport_test {
 namespace {

@@ -10,9 +10,9 @@
 #include <string_view>
 
 #include "api/grpc/grpc.h"
+#include "api/grpc/schema.h"
 #include "api/http/http_message.h"
 #include "api/json/json_writer.h"
-#include "api/json/schema.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/kv/method.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/json/schema.h"
+#include "api/grpc/schema.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 

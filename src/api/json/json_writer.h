@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/json/schema.h"
+#include "api/grpc/schema.h"
 #include "core/base/bytes.h"
 #include "core/kv/wire.h"
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
+#include "api/grpc/schema.h"
 #include "api/json/json_gateway.h"
 #include "api/json/json_writer.h"
-#include "api/json/schema.h"
 
 namespace metastore::api {
 namespace {

@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
+#include "api/calls/store_messages.h"
 #include "api/grpc/grpc.h"
 #include "api/http/http_message.h"
 #include "api/keys/key_request.h"
-#include "api/store_messages.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/kv/method.h"

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string_view>
 
+#include "api/calls/store_messages.h"
 #include "api/grpc/grpc.h"
 #include "api/http/http_message.h"
-#include "api/store_messages.h"
 #include "core/base/result.h"
 
 namespace metastore::api {

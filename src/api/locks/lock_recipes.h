@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "api/store_messages.h"
+#include "api/calls/store_messages.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/result.h"

@@ -50,8 +50,8 @@ void LockService::open(const StreamOpened& opened, const port::Credentials& cred
 bool LockService::hold(Call& call, std::uint64_t bytes) {
   call.held_bytes += bytes;
   held_bytes_ += bytes;
-  if (held_bytes_ > limits_.lock_calls_bytes_max) {
-    if (log_ != nullptr) log_->log({limit_line(&Limits::lock_calls_bytes_max)});
+  if (const Limit limit = facts_.memory().exceeded(Use::locks, held_bytes_, &Limits::lock_calls_bytes_max)) {
+    if (log_ != nullptr) log_->log({limit_line(limit)});
     end(call, ErrorCode::too_many_requests);
   }
   return !call.has_ended;

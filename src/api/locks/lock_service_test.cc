@@ -18,6 +18,7 @@ namespace {
 /// A service over a real store. The test decides when each step is executed, and plays the watches.
 struct LockRig final : port::ClientExecutor {
   explicit LockRig(const Limits& limits = {}) : service(limits, loop, inbox, facts) {
+    facts.limits = limits;
     service.answer_to(*this);
     for (const int lease : {1, 2}) {
       const auto grant = [&](auto& out) {

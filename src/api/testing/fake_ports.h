@@ -113,6 +113,8 @@ class FakeConnection final : public port::Connection {
 class FakeInbox final : public port::Inbox {
  public:
   void post(Event event) override {
+    if (const auto* charged = get_if<MemoryCharged>(&event))
+      return memory != nullptr ? memory->charge(charged->use, charged->bytes) : void();
     if (auto* request = get_if<ClientRequest>(&event)) {
       requests.push_back(std::move(*request));
     } else {
@@ -121,11 +123,13 @@ class FakeInbox final : public port::Inbox {
   }
   void post_call(Event event, const port::Credentials& credentials) override {
     callers.push_back(credentials);
+    callers.back().connection = 0;
     addresses.emplace_back(std::exchange(callers.back().address, {}).view());
     post(std::move(event));
   }
   void storage_failed(const port::StorageError&) override { UNREACHABLE(); }
   std::vector<ClientRequest> requests;
+  Memory* memory = nullptr;
   std::vector<Event> stream_events;
   std::vector<port::Credentials> callers;  ///< Without their addresses.
   std::vector<std::string> addresses;
@@ -140,6 +144,7 @@ class FakeFacts final : public port::MemberFacts {
  public:
   bool has_leader() const override { return leader; }
   Instant awaits_leader_until(Instant) const override { return leader_awaited_until; }
+  const Memory& memory() const override { return charged; }
   bool is_learner() const override { return learner; }
   bool is_engine_behind() const override { return engine_behind; }
   std::vector<std::string> alarms() const override { return raised; }
@@ -156,6 +161,8 @@ class FakeFacts final : public port::MemberFacts {
   bool leader = true;
   Instant leader_awaited_until = Instant::from_nanoseconds(0);
   bool learner = false;
+  Limits limits;
+  Memory charged{limits};
   bool engine_behind = false;
   std::vector<std::string> raised;
   port::Versions known{"3.7.1", "3.7.0", "3.7.0"};

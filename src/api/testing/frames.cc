@@ -2,7 +2,7 @@
 
 #include <nghttp2/nghttp2.h>
 
-#include "api/http/http2_header.h"
+#include "api/http2/http2_header.h"
 
 namespace metastore::api::testing {
 namespace {

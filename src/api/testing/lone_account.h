@@ -2,7 +2,7 @@
 #ifndef METASTORE_API_TESTING_LONE_ACCOUNT_H_
 #define METASTORE_API_TESTING_LONE_ACCOUNT_H_
 
-#include "api/memory_budget.h"
+#include "api/calls/memory_budget.h"
 
 namespace metastore::api::testing {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/gateway.h"
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
 #include "core/base/variant.h"
@@ -20,6 +20,8 @@ namespace metastore::api::testing {
 struct TestMember {
   explicit TestMember(SessionOptions session_options = {}) : gateway(session_options, loop, inbox, facts) {
     gateway.log_to(log);
+    facts.limits = session_options.limits;
+    inbox.memory = &facts.charged;
   }
 
   FakeSocket& connect() { return connect_to(gateway); }

@@ -30,6 +30,7 @@ struct Caller {
   std::uint64_t proven_at = 0;
   Instant expires_at = Instant::never();
   Bytes address = {};  ///< Of the client's connection, for people: "127.0.0.1:52812". Empty if it is not known.
+  std::uint64_t connection = 0;  ///< Its number. Long answers are fair between connections.
 
   static Caller member() { return {.kind = Kind::member}; }
   static Caller user(BytesView name, std::uint64_t revision = ageless) {
@@ -40,7 +41,7 @@ struct Caller {
     return kind == other.kind && name == other.name && proven_at == other.proven_at && expires_at == other.expires_at;
   }
   // No decision depends on address. The recorder saves it apart.
-  METASTORE_FIELDS(kind, name, proven_at, expires_at);
+  METASTORE_FIELDS(kind, name, proven_at, expires_at, connection);
 };
 
 }  // namespace metastore::auth

@@ -1,16 +1,18 @@
 // The one table of limits (law 9). Each limit has a unit and a reason; `metastore --help-limits` prints the table. The
-// values are data, so that the simulator can draw tiny ones for each seed. On a small machine some defaults are lower
-// (server/flags/machine_limits.h). docs/limitations.md compares them with the largest real use.
+// values are data, so that the simulator can draw tiny ones for each seed. Under a small memory limit some defaults are
+// lower (memory.h). docs/limitations.md compares them with the largest real use.
 #ifndef METASTORE_CORE_BASE_LIMITS_H_
 #define METASTORE_CORE_BASE_LIMITS_H_
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace metastore {
 
 /// name, default, unit, reason.
 #define METASTORE_LIMITS(X)                                                                                            \
+  X(memory_bytes_max, 1'099'511'627'776, "bytes", "all memory of the member; --memory-limit")                          \
   X(request_bytes_max, 1'572'864, "bytes", "one request, so one log entry; etcd's --max-request-bytes")                \
   X(receive_slack_bytes, 524'288, "bytes",                                                                             \
     "a received gRPC message may exceed request_bytes_max by this much, as in etcd")                                   \
@@ -23,9 +25,6 @@ namespace metastore {
   X(apply_bytes_a_step, 1'048'576, "bytes", "entries applied in one step, which keeps a step near 1 ms")               \
   X(compact_records_a_step, 2'000, "records",                                                                          \
     "records that compaction looks at in one step, which keeps a step near 1 ms")                                      \
-  X(hash_bytes_a_step, 1'048'576, "bytes",                                                                             \
-    "hashed for HashKV in one step, which keeps a step near 1 ms; a key counts as 256")                                \
-  X(hashes_told, 10, "hashes", "HashKV results kept after their revision is compacted; as many as etcd keeps")         \
   X(log_entries_kept, 5'000, "entries", "applied entries kept in memory for slow followers")                           \
   X(state_hash_entries, 1'000, "entries", "between two comparisons of the members' states; 0: never")                  \
   X(mark_entries, 10'000, "entries", "between marks, which allow old segments to be removed; etcd's --snapshot-count") \
@@ -33,27 +32,19 @@ namespace metastore {
   X(checkpoint_bytes, 2'097'152, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
-  X(value_cache_bytes, 68'719'476'736, "bytes",                                                                        \
+  X(value_cache_bytes, 274'877'906'944, "bytes",                                                                       \
     "of large values in memory; older ones are read from disk; --value-cache-bytes")                                   \
   X(small_value_bytes, 384, "bytes", "a value up to this size stays in memory with its key; at most 1,024")            \
   X(fetch_bytes, 1'048'576, "bytes", "of values that are read from disk in one go, unless one request needs more")     \
-  X(fetched_bytes_max, 33'554'432, "bytes",                                                                            \
-    "read from disk for small replies, and as much for large ones; more waits")                                        \
   X(held_values_bytes_max, 1'073'741'824, "bytes",                                                                     \
     "read from disk to sort or compare by value; beyond it: too many requests")                                        \
   X(log_bytes_max, 67'108'864, "bytes", "applied entries kept in memory for slow followers")                           \
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
   X(snapshot_window_bytes, 1'048'576, "bytes", "of a snapshot, sent to a peer and not yet durable there")              \
-  X(snapshot_bytes_a_step, 262'144, "bytes",                                                                           \
-    "of snapshots, read or received in one step, which keeps a step near 1 ms")                                        \
   X(snapshot_keys_a_step, 5'000, "keys", "looked at for snapshots in one step, which keeps a step near 1 ms")          \
-  X(snapshot_silence_ms, 10'000, "milliseconds",                                                                       \
-    "without a message from the peer that receives a snapshot; then it is given up")                                   \
   X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
-  X(backup_slice_bytes, 1'048'576, "bytes", "rows read for a Snapshot call at once; a checkpoint waits for no more")   \
-  X(backup_rest_us, 4'000, "microseconds", "pause between two such slices while entries are applied")                  \
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
-    "rows that the engine checks or copies between two checkpoints; it erases four times as much")                     \
+    "rows that the engine checks, copies or exports between two checkpoints; it erases four times as much")            \
   X(upkeep_rest_us, 4'000, "microseconds", "pause between two such slices while checkpoints are written")              \
   X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
   X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
@@ -69,36 +60,26 @@ namespace metastore {
   X(wal_zeroed_entries_min, 4, "entries", "in a mean batch, for zeros to be written ahead of the log; 0: always")      \
   X(wal_batch_bytes_max, 8'388'608, "bytes", "log writes joined into one fdatasync")                                   \
   X(engine_file_bytes_max, 549'755'813'888, "bytes", "the engine's file; beyond it the member stops and logs why")     \
-  X(connection_send_bytes_max, 1'048'576, "bytes", "buffered for one HTTP/1.1 connection; beyond it reading pauses")   \
   X(connection_write_bytes, 262'144, "bytes", "one write to a connection; newer data waits for no more than this")     \
-  X(turn_write_bytes, 4'194'304, "bytes", "written in one turn of the loop to connections with much to send")          \
   X(turn_requests, 64, "requests", "taken from one connection in one turn of the loop; the rest waits for the next")   \
-  X(turn_read_bytes, 65'536, "bytes", "processed in one turn of the loop, from connections that send much at once")    \
-  X(light_read_bytes, 4'096, "bytes", "a connection that sends no more than this at once is served first")             \
-  X(light_share_percent, 65, "percent", "of the time, at most, in which other connections wait for such a connection") \
   X(connection_streams_max, 4'294'967'295, "streams",                                                                  \
     "HTTP/2 streams of one connection; etcd's --max-concurrent-streams")                                               \
   X(range_keys_a_step, 5'000, "keys", "looked at for lists in one step, which keeps a step near 1 ms")                 \
-  X(range_bytes_a_step, 1'048'576, "bytes",                                                                            \
-    "of lists and other reads, sent in one step, which keeps a step near 1 ms")                                        \
-  X(range_chunk_bytes, 131'072, "bytes", "one part of a list that is too large for one step")                          \
-  X(ranges_credit_bytes, 33'554'432, "bytes",                                                                          \
-    "of large lists, sent but not yet taken; the more there are, the less each list may send")                         \
+  X(range_bytes_a_step, 1'048'576, "bytes", "of answers, made or written in one step, which keeps a step near 1 ms")   \
+  X(range_chunk_bytes, 131'072, "bytes", "one grant: a part of a long answer")                                         \
   X(ranges_held_bytes, 67'108'864, "bytes", "requests and sorted keys of lists; beyond it: too many requests")         \
   X(reply_bytes_max, 2'147'483'647, "bytes", "one reply; gRPC clients accept no more, and etcd sends no more")         \
   X(pinned_bytes_max, 2'147'483'648, "bytes",                                                                          \
     "of compacted history or log kept for readers, by default the quota; beyond it the oldest ends")                   \
   X(stream_credit_bytes, 1'048'576, "bytes", "sent on one stream and not yet taken by the client's connection")        \
   X(header_bytes_max, 65'536, "bytes", "request headers of one stream or HTTP/1.1 request")                            \
-  X(connection_reply_bytes_max, 16'777'216, "bytes",                                                                   \
-    "replies blocked by a client's flow control; beyond it its calls wait")                                            \
-  X(clients_bytes_max, 100'663'296, "bytes",                                                                           \
-    "of clients' requests, and as much of answers; beyond it large ones wait")                                         \
+  X(clients_bytes_max, 1'073'741'824, "bytes",                                                                         \
+    "of clients' requests; beyond it large ones are refused. It bounds answers too")                                   \
+  X(answers_bytes_max, 100'663'296, "bytes", "that clients have not taken; beyond it large ones wait")                 \
   X(client_stall_ms, 3'000, "milliseconds",                                                                            \
     "without progress; then a connection is closed if others wait for its memory")                                     \
   X(client_deadline_ms, 60'000, "milliseconds", "a half-sent request is silent; then its connection is closed")        \
-  X(connection_frames_max, 1'000, "frames", "queued for a socket that accepts no data, before reading pauses")         \
-  X(stream_window_bytes, 32'768, "bytes",                                                                              \
+  X(stream_window_bytes, 65'535, "bytes",                                                                              \
     "HTTP/2 flow control: sent ahead on one stream; a larger request needs room")                                      \
   X(connection_window_bytes, 4'194'304, "bytes", "HTTP/2 flow control: sent ahead on one connection")                  \
   X(resets_burst_max, 100'000, "resets", "streams that a client resets at once; beyond it: GOAWAY")                    \
@@ -123,28 +104,32 @@ namespace metastore {
   X(probe_connections_max, 200, "connections",                                                                         \
     "for health and metrics, besides those; beyond it the oldest is closed")                                           \
   X(peer_frame_bytes_max, 8'388'608, "bytes", "one message to a peer; larger if request_bytes_max requires it")        \
-  X(peer_receive_bytes_max, 50'331'648, "bytes", "unfinished frames of all peers; beyond it: disconnected")            \
   X(peer_urgent_bytes_max, 4'194'304, "bytes",                                                                         \
     "small messages that wait for one peer; beyond it the newest are dropped")                                         \
   X(peer_bulk_bytes_max, 16'777'216, "bytes",                                                                          \
     "large messages that wait for one peer; beyond it the newest are dropped")                                         \
   X(peer_bulk_bytes, 65'536, "bytes", "larger messages use a connection of their own")                                 \
-  X(peer_strangers_max, 32, "connections", "to the peer port, without a valid hello yet; beyond it: closed")           \
   X(peer_hello_ms, 2'000, "milliseconds",                                                                              \
     "for a peer to answer the hello, or for a new connection to send it; then: closed")                                \
-  X(peer_ping_ms, 500, "milliseconds", "between pings to a peer")                                                      \
   X(peer_silence_ms, 5'000, "milliseconds",                                                                            \
     "without data from a peer, then: closed; four times that for its bulk connection")                                 \
-  X(peer_retry_min_ms, 20, "milliseconds", "the first backoff between connection attempts; doubled at each failure")   \
-  X(peer_retry_max_ms, 1'000, "milliseconds", "the longest backoff between connection attempts")                       \
   X(connections_refused_max, 100, "connections", "beyond connections_max: they get an error, then they are closed")
 
 /// Limits of released versions that no longer exist. --limits, traces and scenarios may still name them, without
 /// effect.
 inline constexpr std::string_view retired_limits[] = {
-    "backup_erases_max",  "compaction_wait_ms", "large_txn_rest_ns",       "large_txns_pending_max",
-    "log_held_bytes_max", "others_read_bytes",  "snapshot_held_bytes_max", "snapshot_hold_ms",
+    // clang-format off
+    "backup_erases_max", "backup_rest_us", "backup_slice_bytes", "compaction_wait_ms", "connection_frames_max",
+    "connection_reply_bytes_max", "connection_send_bytes_max", "fetched_bytes_max", "hash_bytes_a_step", "hashes_told",
+    "large_txn_rest_ns", "large_txns_pending_max", "light_read_bytes",
+    "light_share_percent", "log_held_bytes_max", "others_read_bytes", "peer_ping_ms", "peer_receive_bytes_max",
+    "peer_retry_max_ms", "peer_retry_min_ms", "peer_strangers_max", "ranges_credit_bytes", "snapshot_bytes_a_step",
+    "snapshot_held_bytes_max", "snapshot_hold_ms", "snapshot_silence_ms", "turn_read_bytes", "turn_write_bytes",
+    // clang-format on
 };
+
+/// The smallest --memory-limit.
+inline constexpr std::uint64_t memory_bytes_min = 32 << 20;
 
 struct Limits {
 #define METASTORE_LIMIT_FIELD(name, value, unit, reason) std::uint64_t name = value;
@@ -170,6 +155,8 @@ using Limit = std::uint64_t Limits::*;
 /// Null if no limit has this name.
 Limit limit_named(std::string_view name);
 std::string_view name(Limit limit);
+/// How an operator sets it: "--limits=streams_max".
+std::string flag_of(Limit limit);
 bool is_retired_limit(std::string_view name);
 
 }  // namespace metastore

@@ -55,6 +55,7 @@ void Host::run() {
   const Instant now = loop_.now();
   turn_.swap(inbox_);
   if (now >= wake_at_) turn_.insert(turn_.begin(), {now, Woken{}});
+  executors_->meter.measure(now, turn_);
   turn_.push_back({now, BatchEnded{}});
   for (Input& input : turn_) input.now = now;
   if (recorder_ != nullptr) recorder_->begin_turn(turn_);
@@ -86,6 +87,11 @@ void Host::execute(Effects effects) {
         {"other members run on older copies of their data, and only this one may still have some acknowledged writes: "
          "save them with 'metastore snapshot save', then restore the cluster from that file, or replace this member to "
          "give them up"});
+  }
+  if (effects.lacks_store) {
+    return storage_failed(
+        {"the store was freed for a snapshot that is too large, or was not completed. The data directory is whole: "
+         "start the member again, with a larger --memory-limit"});
   }
   if (!effects.log_writes.empty()) executors_->log.write(std::move(effects.log_writes));
   if (!effects.fetches.empty()) executors_->fetches->fetch(std::move(effects.fetches));

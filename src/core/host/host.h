@@ -27,6 +27,7 @@ struct Executors {
   port::Logger& logger;
   port::Supervisor& supervisor;
   port::Task& retirement;  ///< Stops the member for good, after LogLoss::own.
+  port::Meter& meter;
   port::Observer* observer = nullptr;
 };
 
@@ -48,6 +49,7 @@ class Host final : public port::Inbox, private port::Task {
   /// Requires: started.
   const Replica& replica() const { return *replica_; }
   port::RecorderCounts recorded() const { return recorder_ != nullptr ? recorder_->counts() : port::RecorderCounts(); }
+  std::uint64_t recorder_bytes() const { return recorder_ != nullptr ? recorder_->held_bytes() : 0; }
   const TurnTimes& times() const { return times_; }
   const Timeline& timeline() const { return timeline_; }
 

@@ -45,6 +45,7 @@ class Answer {
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);
+  bool is_measured() const { return measured_ == items_.size(); }
   /// The records that measure() has begun to sort by value since the last call. They must be in memory for the rest of
   /// the first pass.
   std::vector<mvcc::Record> take_sorted() { return std::exchange(sorted_, {}); }

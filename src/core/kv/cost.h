@@ -25,6 +25,8 @@ std::uint64_t cost(Method method, BytesView message);
 
 /// dbSizeInUse. It depends only on applied entries, so it is equal on all members.
 std::uint64_t size_in_use(const Applier& applier);
+/// What of the state cannot leave memory.
+std::uint64_t resident_bytes(const Applier& applier, bool has_engine);
 
 }  // namespace metastore::kv
 

@@ -58,6 +58,11 @@ void Holds::erase(Holder holder) {
   holds_.erase(found);
 }
 
+void Holds::leave_room(Holder holder) {
+  if (const auto found = holds_.find(holder); found != holds_.end())
+    taken_bytes_[room_of(holder)] -= std::exchange(found->second.fetched_bytes, 0);
+}
+
 void Holds::release_all() {
   while (!holds_.empty()) erase(holds_.begin()->first);
 }

@@ -80,6 +80,8 @@ class Holds {
   void release(Holder holder) {
     if (!holds_.empty()) erase(holder);
   }
+  /// The holder keeps its values, but they take no room of other fetches any more.
+  void leave_room(Holder holder);
   /// Another store has replaced the one whose values were held.
   void release_all();
   bool is_waiting(Holder holder) const;

@@ -61,6 +61,7 @@ bool Restoration::settle(RevisionPair revision, BytesView message) {
   store_.written_bytes_ += record.counted_bytes();
   store_.live_hash_ += hash_of(record);
   ++store_.live_keys_;
+  store_.live_key_bytes_ += fields.key.size();
   return true;
 }
 
@@ -69,6 +70,10 @@ void Restoration::end_revision() {
   transaction_.reset();
   // The records are saved already.
   store_.unsaved_.clear();
+  store_.saved_ = store_.current_;
+  constexpr std::size_t records_at_once = 64;
+  if (store_.current_ < compacted_ && store_.history_.size() >= records_at_once)
+    ASSERT(store_.compact(store_.current_).ok() && store_.compact_some(SIZE_MAX));
 }
 
 bool Restoration::finish(Revision current, Revision compacted) {
@@ -76,7 +81,8 @@ bool Restoration::finish(Revision current, Revision compacted) {
   if (current < store_.current_ || compacted > current) return false;
   store_.current_ = current;
   // Records that the compaction releases must still be erased from the engine.
-  store_.take_changes([](Record) {}, [](RevisionPair) {});
+  store_.saved_ = current;
+  store_.unsaved_bytes_ = 0;
   if (compacted == never_compacted) return true;
   return store_.compact(compacted).ok() && store_.compact_some(static_cast<std::size_t>(-1));
 }

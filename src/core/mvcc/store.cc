@@ -2,12 +2,18 @@
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <string>
 
 #include "core/base/encoder.h"
 #include "core/mvcc/hash.h"
 
 namespace metastore::mvcc {
+
+std::uint64_t resident_bytes(std::uint64_t key_bytes, std::uint64_t message_bytes, bool is_large, bool has_lease) {
+  // A record has links, and a place in the history. A lease has a copy of each key.
+  return 48 + (is_large ? key_bytes + 80 : message_bytes) + (has_lease ? key_bytes + 56 : 0);
+}
 
 Status<> Store::check_readable(Revision revision) const {
   if (revision > current_) return ErrorCode::future_revision;
@@ -168,11 +174,15 @@ Record Store::allocate(RecordFields fields, Record previous) {
   }
   const Record record =
       Record::write(arena_.allocate(Record::allocation_size(fields, previous)), fields, previous, compacted_);
+  records_bytes_ +=
+      mvcc::resident_bytes(fields.key.size(), record.size(), record.is_large(), fields.lease != LeaseId());
   if (record.is_large()) values_.add(record, std::move(message));
   return record;
 }
 
 void Store::free(Record record) {
+  records_bytes_ -=
+      mvcc::resident_bytes(record.key().size(), record.size(), record.is_large(), record.lease() != LeaseId());
   if (record.is_large()) values_.erase(record);
   arena_.free(record.data(), record.allocation_size());
 }
@@ -191,6 +201,20 @@ std::uint64_t Store::hash_if_compacted_at(Revision compacted) const {
 MemoryUse Store::memory() const {
   return {arena_.held_bytes() + values_.cached_bytes() + values_.lent_bytes(), index_.memory_bytes(),
           history_.size() * sizeof(Event)};
+}
+
+void Store::discard() {
+  ASSERT(!open_);
+  const auto renew = [](auto& part, auto... arguments) {
+    std::destroy_at(&part);
+    std::construct_at(&part, arguments...);
+  };
+  take_changes([](Record) {}, [](RevisionPair) {});
+  renew(history_);
+  renew(index_);
+  renew(values_, values_.residence());
+  renew(arena_);
+  records_bytes_ = swept_ = 0;
 }
 
 }  // namespace metastore::mvcc

@@ -43,6 +43,11 @@ struct MemoryUse {
   std::size_t total() const { return records + index + history; }
 };
 
+/// What a record counts in Store::resident_bytes(), and what its key counts there.
+std::uint64_t resident_bytes(std::uint64_t key_bytes, std::uint64_t message_bytes, bool is_large, bool has_lease);
+inline constexpr std::uint64_t index_bytes_a_key = 48;
+inline std::uint64_t deletion_bytes(std::uint64_t keys, std::uint64_t key_bytes) { return keys * 128 + key_bytes * 3; }
+
 class Transaction;
 
 /// 1. current_revision() is 1 in an empty store. Each transaction that changes something increases it by one.
@@ -193,8 +198,9 @@ class Store {
     }
     for (const RevisionPair revision : freed_) erase(revision);
     // Releases the memory of a burst.
-    unsaved_ = {};
-    freed_ = {};
+    if (unsaved_.size() > 65'536) unsaved_ = std::vector<Unsaved>();
+    unsaved_.clear();
+    freed_ = std::vector<RevisionPair>();
     unsaved_bytes_ = 0;
     saved_ = current_;
   }
@@ -227,6 +233,14 @@ class Store {
 
   std::size_t key_count() const { return index_.size(); }
   MemoryUse memory() const;
+  /// Free room in the arena's regions. It differs in a replay.
+  std::uint64_t gap_bytes() const { return std::max(arena_.region_bytes(), arena_.used_bytes()) - arena_.used_bytes(); }
+  /// An estimate of the memory without large values. It is equal in a replay, so decisions may depend on it.
+  std::uint64_t resident_bytes() const { return records_bytes_ + index_.size() * index_bytes_a_key; }
+  /// The same for what a delete of all keys would add, with its checkpoint.
+  std::uint64_t deletion_bytes() const { return mvcc::deletion_bytes(live_keys_, live_key_bytes_); }
+  /// Frees all records, and keeps the figures. The store must not be read or changed afterwards.
+  void discard();
   void check_invariants() const;
 
  private:
@@ -277,6 +291,8 @@ class Store {
   std::uint64_t next_released_bytes_ = 0;
   std::uint64_t live_hash_ = 0;
   std::uint64_t live_keys_ = 0;
+  std::uint64_t live_key_bytes_ = 0;
+  std::uint64_t records_bytes_ = 0;
   std::uint64_t freed_records_ = 0;
   bool open_ = false;
 
@@ -298,8 +314,8 @@ class Store {
   Revision counted_{0};     ///< A key whose last change lies before it has no older records, and its sums say so.
   // No decision depends on recount_, has_freed_ and counted_.
   // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
-  // next_released_bytes_, live_hash_ and live_keys_. Empty whenever a replica can be saved: open_, unsaved_,
-  // unsaved_bytes_.
+  // next_released_bytes_, live_hash_, live_keys_, live_key_bytes_ and records_bytes_. Empty whenever a replica can be
+  // saved: open_, unsaved_, unsaved_bytes_.
   METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_, bump_);
 };
 
@@ -367,6 +383,7 @@ class Transaction {
   std::uint64_t written_bytes_ = 0;
   std::uint64_t live_hash_ = 0;
   std::uint64_t live_keys_ = 0;
+  std::uint64_t live_key_bytes_ = 0;
   std::int64_t next_sub_ = 0;
   std::size_t appended_ = 0;  ///< The number of records of this revision.
   bool open_ = true;
@@ -379,6 +396,8 @@ class Restoration {
  public:
   explicit Restoration(Store& store) : store_(store) {}
 
+  /// The engine may still have many records that this compaction has released. They are then freed as they come.
+  void expect_compaction(Revision compacted) { compacted_ = compacted; }
   /// Adds one record. Revisions must rise. Returns false if `message` is not a valid record.
   [[nodiscard]] bool add(RevisionPair revision, bool tombstone, BytesView message);
   /// The same for an outline, whose `message` lacks the value. Only a store with a disk takes it.
@@ -398,6 +417,7 @@ class Restoration {
   void end_revision();
 
   Store& store_;
+  Revision compacted_ = never_compacted;
   RevisionPair last_;
   bool has_leases_ = false;
   std::optional<Transaction> transaction_;  ///< The transaction of the revision that is being restored.

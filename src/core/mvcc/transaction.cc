@@ -52,6 +52,7 @@ Record Transaction::append(RecordFields fields, Record previous) {
   if (previous && !previous.tombstone()) {
     live_hash_ -= hash_of(previous);
     --live_keys_;
+    live_key_bytes_ -= fields.key.size();
     // A compaction retains everything written at its own revision. Only a later compaction releases it.
     (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += previous.counted_bytes();
   }
@@ -60,6 +61,7 @@ Record Transaction::append(RecordFields fields, Record previous) {
   } else {
     live_hash_ += hash_of(record);
     ++live_keys_;
+    live_key_bytes_ += fields.key.size();
   }
   store_.history_.push_back({record, released_bytes_});
   ++appended_;
@@ -74,6 +76,7 @@ void Transaction::commit() {
     store_.written_bytes_ += written_bytes_;
     store_.live_hash_ += live_hash_;
     store_.live_keys_ += live_keys_;
+    store_.live_key_bytes_ += live_key_bytes_;
     store_.next_released_bytes_ = released_bytes_ + released_later_bytes_;
     const auto first = store_.history_.end() - static_cast<std::ptrdiff_t>(appended_);
     for (auto event = first; event != store_.history_.end(); ++event) store_.unsaved_.push_back({main, event->record});

@@ -52,13 +52,14 @@ std::vector<Entry> Log::slice(LogIndex first, std::uint64_t bytes_max) const {
 void Log::append(Entry entry) {
   ASSERT(entry.index == last_index().next());
   ASSERT(entry.term >= last_term());
+  bytes_ += size_bytes(entry);
   entries_.push_back(std::move(entry));
 }
 
 void Log::truncate_from(LogIndex first) {
   ASSERT(first > applied_);
   ASSERT(first <= last_index());
-  entries_.resize(first.value() - compacted_index_.value() - 1);
+  for (; last_index() >= first; entries_.pop_back()) bytes_ -= size_bytes(entries_.back());
   const LogIndex kept = first.previous();
   written_ = std::min(written_, kept);
   persisted_ = std::min(persisted_, kept);
@@ -88,12 +89,13 @@ LogWriteId Log::write_of(LogIndex index, LogWriteId next) const {
   return next;
 }
 
-void Log::on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits) {
+void Log::on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits,
+                     std::uint64_t bytes_max) {
   ASSERT(checkpointed <= index);
   ASSERT(index >= applied_);
   ASSERT(index <= last_index());
   for (; applied_ < index; applied_ = applied_.next()) applied_bytes_ += size_bytes(entry(applied_.next()));
-  compact(checkpointed, held, limits);
+  compact(checkpointed, held, limits, bytes_max);
 }
 
 bool Log::is_kept_after(LogIndex index, const Limits& limits) const {
@@ -111,15 +113,18 @@ void Log::restart_at(LogIndex index, Term term) {
   batches_.clear();
   compacted_index_ = applied_ = written_ = persisted_ = index;
   compacted_term_ = term;
-  applied_bytes_ = 0;
+  bytes_ = applied_bytes_ = 0;
 }
 
-void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits) {
+void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max) {
   while (compacted_index_ < std::min(checkpointed, persisted_)) {
-    if (compacted_index_ >= held && applied_bytes_ <= limits.pinned_bytes_max) return;
+    if (compacted_index_ >= held && applied_bytes_ <= limits.pinned_bytes_max && applied_bytes_ / 4 <= bytes_max)
+      return;
     const std::uint64_t applied_entries = applied_.value() - compacted_index_.value();
-    if (applied_entries <= limits.log_entries_kept && applied_bytes_ <= limits.log_bytes_max) return;
+    if (applied_entries <= limits.log_entries_kept && applied_bytes_ <= std::min(bytes_max, limits.log_bytes_max))
+      return;
     applied_bytes_ -= size_bytes(entries_.front());
+    bytes_ -= size_bytes(entries_.front());
     compacted_bytes_ += size_bytes(entries_.front());
     compacted_term_ = entries_.front().term;
     compacted_index_ = compacted_index_.next();
@@ -127,6 +132,11 @@ void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits) {
     // Freeing an old entry waits for memory.
     if (entries_.size() > 8) __builtin_prefetch(entries_[8].data.data());
   }
+}
+
+void Log::on_loaded() {
+  bytes_ = 0;
+  for (const Entry& entry : entries_) bytes_ += size_bytes(entry);
 }
 
 void Log::check_invariants() const {

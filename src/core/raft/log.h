@@ -30,6 +30,7 @@ class Log {
   std::uint64_t compacted_bytes() const { return compacted_bytes_; }
   /// The size of the applied entries in memory.
   std::uint64_t applied_bytes() const { return applied_bytes_; }
+  std::uint64_t unapplied_bytes() const { return bytes_ - applied_bytes_; }
   LogIndex applied() const { return applied_; }
   LogIndex persisted() const { return persisted_; }
   LogIndex last_index() const { return compacted_index_.plus(entries_.size()); }
@@ -60,8 +61,10 @@ class Log {
 
   /// The store has the entries up to `index`, and a durable checkpoint has those up to `checkpointed`, which may leave
   /// memory. Entries behind `held` stay, unless all applied entries in memory take more than limits.pinned_bytes_max.
-  /// Requires: checkpointed <= index.
-  void on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits);
+  /// `bytes_max` bounds applied entries too. Held ones may take four times as much, since a snapshot fails without
+  /// them. Requires: checkpointed <= index.
+  void on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits,
+                  std::uint64_t bytes_max = UINT64_MAX);
   /// Whether all entries after `index` are in memory, and take at most half of the limits for applied entries there.
   bool is_kept_after(LogIndex index, const Limits& limits) const;
   /// Removes all entries, because a snapshot replaces the log up to `index`. The index counts as persisted at once, so
@@ -78,7 +81,8 @@ class Log {
     METASTORE_FIELDS(id, last);
   };
 
-  void compact(LogIndex checkpointed, LogIndex held, const Limits& limits);
+  void compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max);
+  void on_loaded();
 
   LogIndex compacted_index_;
   Term compacted_term_;
@@ -89,6 +93,8 @@ class Log {
   std::deque<Batch> batches_;  ///< The batches under way; ids and last indexes rise.
   std::uint64_t applied_bytes_ = 0;
   std::uint64_t compacted_bytes_ = 0;
+  std::uint64_t bytes_ = 0;
+  // Rebuilt: bytes_.
   METASTORE_FIELDS(compacted_index_, compacted_term_, entries_, applied_, written_, persisted_, batches_,
                    applied_bytes_, compacted_bytes_);
 };

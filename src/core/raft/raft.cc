@@ -221,9 +221,9 @@ void Raft::flush(Instant now, Output& out) {
   }
 }
 
-void Raft::on_applied(LogIndex index, LogIndex checkpointed) {
+void Raft::on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_bytes_max) {
   ASSERT(index <= state_->commit);
-  state_->log.on_applied(index, checkpointed, held_index(*state_), state_->config.limits);
+  state_->log.on_applied(index, checkpointed, held_index(*state_), state_->config.limits, kept_bytes_max);
   state_->membership.compact(state_->log.compacted());
 }
 
@@ -290,6 +290,7 @@ Term Raft::term() const { return state_->term; }
 MemberId Raft::leader() const { return state_->leader; }
 LogIndex Raft::compacted_index() const { return state_->log.compacted(); }
 std::uint64_t Raft::applied_bytes() const { return state_->log.applied_bytes(); }
+std::uint64_t Raft::unapplied_bytes() const { return state_->log.unapplied_bytes(); }
 LogIndex Raft::commit_index() const { return state_->commit; }
 LogIndex Raft::last_index() const { return state_->log.last_index(); }
 LogIndex Raft::persisted_index() const { return state_->log.persisted(); }

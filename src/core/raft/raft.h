@@ -118,7 +118,7 @@ class Raft {
   /// The store has everything up to `index`, and a durable checkpoint has everything up to `checkpointed`. Entries up
   /// to `checkpointed` may leave memory (limits.log_entries_kept), and a later mark may replace them in the durable log
   /// (limits.mark_entries, limits.mark_bytes).
-  void on_applied(LogIndex index, LogIndex checkpointed);
+  void on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_bytes_max = UINT64_MAX);
 
   /// Starts a leader transfer (thesis 3.10): the leader accepts no proposals, waits until `to` has its whole log, and
   /// tells it to campaign. If there is no new leader after an election timeout, this member continues to lead and
@@ -150,6 +150,7 @@ class Raft {
   LogIndex compacted_index() const;  ///< The newest entry that has left memory.
   /// The size of the applied entries in memory.
   std::uint64_t applied_bytes() const;
+  std::uint64_t unapplied_bytes() const;
   LogIndex commit_index() const;
   LogIndex last_index() const;
   LogIndex persisted_index() const;

@@ -14,12 +14,19 @@ bool CatchUpPace::is_dispensable() const {
   return static_cast<std::size_t>(std::ranges::count_if(voters, is_there)) * 2 > voters.size();
 }
 
-void CatchUpPace::run(std::vector<Envelope>& messages) {
+bool CatchUpPace::must_delay() const {
   constexpr std::uint64_t checkpoints_waiting_max = 4;
-  const bool delays =
-      state_.raft.lacks_committed_entries() &&
-      state_.store().unsaved_bytes() / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes &&
-      is_dispensable();
+  const std::uint64_t unsaved = state_.store().unsaved_bytes();
+  const Memory& memory = state_.memory;
+  if (unsaved > std::max(memory.share(Use::log) / 2, state_.config.limits.checkpoint_bytes)) return true;
+  if (state_.is_memory_full() && state_.is_learner()) return true;
+  const bool is_strained =
+      unsaved / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes || memory.kept() > memory.usable();
+  return is_strained && state_.raft.lacks_committed_entries() && is_dispensable();
+}
+
+void CatchUpPace::run(std::vector<Envelope>& messages) {
+  const bool delays = must_delay();
   if (!delays && delayed_) messages.insert(messages.begin(), *std::exchange(delayed_, std::nullopt));
   for (Envelope& envelope : messages) {
     auto* const reply = get_if<raft::AppendReply>(&envelope.message);

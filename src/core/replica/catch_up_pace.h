@@ -2,6 +2,8 @@
 // memory three times: in the log, in the store and in the engine's pages. So while too many changes wait, the follower
 // delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks committed
 // entries, and the other voters that it is connected to form a majority without it.
+//
+// Any follower delays once the waiting changes threaten its memory limit, and so does a learner whose memory is full.
 #ifndef METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 #define METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 
@@ -24,6 +26,7 @@ class CatchUpPace {
 
  private:
   bool is_dispensable() const;
+  bool must_delay() const;
 
   const ReplicaState& state_;
   const Reconfiguration& changes_;

@@ -132,13 +132,15 @@ struct Effects {
   std::optional<mvcc::RevisionPair> lost_record;
   /// Stop the member, and execute no other effect of this turn.
   std::optional<LogLoss> log_loss;
+  /// The same. The store was freed for a snapshot that does not fit either, or that will not come.
+  bool lacks_store = false;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
   std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.
   bool operator==(const Effects&) const = default;
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
-                   wake_at);
+                   lacks_store, wake_at);
 };
 
 std::string describe(const Effects& effects);

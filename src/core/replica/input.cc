@@ -27,8 +27,12 @@ struct EventDescriber {
   std::string operator()(const RequestCanceled& event) {
     return "request #" + std::to_string(event.id.value()) + " canceled";
   }
-  std::string operator()(const AnswersBackedUp& event) {
-    return event.is_on ? "answers back up" : "answers flow again";
+  std::string operator()(const MemoryCharged& event) {
+    return "memory for " + std::string(use_names[static_cast<std::size_t>(event.use)]) + ": " +
+           std::to_string(event.bytes) + " bytes";
+  }
+  std::string operator()(const ConnectionFull& event) {
+    return "connection " + std::to_string(event.connection) + (event.is_full ? " is full" : " has room");
   }
   std::string operator()(const CheckpointWritten& event) {
     return "checkpoint written up to entry " + std::to_string(event.applied_index.value());

@@ -10,6 +10,7 @@
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
 #include "core/base/fields.h"
+#include "core/base/memory.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/base/variant.h"
@@ -124,12 +125,20 @@ struct RequestCanceled {
   METASTORE_FIELDS(id);
 };
 
-/// While this is on, the host holds too many answers that clients have not taken. Watchers and large answers then wait,
-/// even if they have credit.
-struct AnswersBackedUp {
-  bool is_on = false;
-  bool operator==(const AnswersBackedUp&) const = default;
-  METASTORE_FIELDS(is_on);
+/// The host now holds so much memory for this use.
+struct MemoryCharged {
+  Use use = Use::answers;
+  std::uint64_t bytes = 0;
+  bool operator==(const MemoryCharged&) const = default;
+  METASTORE_FIELDS(use, bytes);
+};
+
+/// Whether a connection holds its share of the memory for answers. While it does, it gets only small ones.
+struct ConnectionFull {
+  std::uint64_t connection = 0;
+  bool is_full = false;
+  bool operator==(const ConnectionFull&) const = default;
+  METASTORE_FIELDS(connection, is_full);
 };
 
 /// The checkpoint up to `applied_index` is durable in the engine.
@@ -200,7 +209,7 @@ struct BatchEnded {
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
-                      RequestCanceled, AnswersBackedUp, Fetched>;
+                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull>;
 
 struct Input {
   Instant now;

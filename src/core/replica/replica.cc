@@ -27,7 +27,7 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       leader_calls(state, calls),
       logins(state, calls, proposals),
       leases(state, calls, leader_calls),
-      space(state, calls, proposals),
+      space(state, calls, proposals, changes),
       comparison(state, calls, proposals, now),
       key_hashes(state, calls),
       backups(state, calls, checkpoints),
@@ -41,8 +41,11 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       pace(state, changes) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
-    : state_(config, std::move(recovered), now), calls_(state_.config, state_.holds), parts_(state_, calls_, now) {
+    : state_(config, std::move(recovered), now),
+      calls_(state_.config, state_.holds, state_.memory),
+      parts_(state_, calls_, now) {
   calls_.watches.on_applied(state_.store());
+  charge_memory();
 }
 
 Replica::~Replica() = default;
@@ -73,9 +76,9 @@ void Replica::step(const Input& input, Effects& effects) {
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
       [&](const RequestCanceled& event) { calls_.cancel(event.id, effects); },
-      [&](const AnswersBackedUp& event) {
-        calls_.watches.pause(event.is_on);
-        calls_.large_answers.pause(event.is_on);
+      [&](const MemoryCharged& event) { state_.memory.charge(event.use, event.bytes); },
+      [&](const ConnectionFull& event) {
+        calls_.set_full(event.connection, event.is_full, store().values().lent_bytes() > 0);
       },
       [&](const CheckpointWritten& event) { parts_.checkpoints.on_written(event.applied_index); },
       [&](const Defragmented& event) { parts_.defragmentation.on_done(now, event, effects); },
@@ -103,12 +106,14 @@ void Replica::end_turn(Instant now, Effects& effects) {
     if (const auto id = calls_.waiting.take(key)) admit(now, *id, effects);
   }
 
+  make_room_for_snapshot(effects);
   // Apply committed entries first: they change the state, which can make new proposals due.
   parts_.leases.stop_if_deposed();
   parts_.proposals.forget_committed();
   apply_committed(now, effects);
   state_.expire_tokens(now);
   parts_.compactions.run(now, effects);
+  charge_memory();
   parts_.leases.count_down(now);
   parts_.proposals.append_held(now, effects);
   parts_.proposals.repeat_forward(now);
@@ -141,7 +146,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   take_confirmed_reads();
   serve_reads(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
-  parts_.key_hashes.run(now, effects);
+  parts_.key_hashes.run(now);
   parts_.transfers.answer_finished(effects);
   calls_.expire_canceled(now, effects);
   refuse_late(now, effects);
@@ -150,22 +155,60 @@ void Replica::end_turn(Instant now, Effects& effects) {
   }
   parts_.leader.end_leaderless_streams(now, effects);
   std::vector<watch::Response> responses;
-  watches_have_more_ = calls_.watches.flush(state_.store(), state_.header(), now, responses);
+  calls_.watches.flush(state_.store(), state_.header(), now, responses);
   Calls::send(std::move(responses), effects);
-  calls_.large_answers.run(state_.store(), now, parts_.proposals.proposed_at(), effects);
+  calls_.large_answers.expire(now, effects);
+  grant(effects);
   parts_.leader_calls.reply_to_peers(effects);
   if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
   parts_.prefetcher.run();
   parts_.values.run(effects);
+  charge_memory();
+  // Only a new start can load the former store again.
+  effects.lacks_store = !has_store_ && (!parts_.snapshots.is_receiving() || state_.is_leader() ||
+                                        parts_.snapshots.received_bytes() > state_.memory.usable());
   effects.wake_at = wake_at(now);
   if (keeps_trail_) last_trail_ = std::exchange(trail_, {});
 }
 
+void Replica::grant(Effects& effects) {
+  std::vector<watch::Response> responses;
+  while (const std::optional<Grant> granted = calls_.scheduler.next()) {
+    if (granted->of == Grant::Of::answer) calls_.large_answers.produce(state_.store(), granted->id, effects);
+    if (granted->of == Grant::Of::watch) calls_.watches.produce(granted->id, state_.store(), responses);
+    if (granted->of == Grant::Of::backup) parts_.backups.produce(granted->id, effects);
+    if (granted->of == Grant::Of::hash) parts_.key_hashes.produce(effects);
+  }
+  Calls::send(std::move(responses), effects);
+}
+
+void Replica::charge_memory() {
+  Memory& memory = state_.memory;
+  const bool has_engine = config().has_engine;
+  memory.charge(Use::store, kv::resident_bytes(applier(), has_engine));
+  memory.charge(Use::cache, has_engine ? store().values().cached_bytes() : 0);
+  memory.charge(Use::log, state_.raft.applied_bytes() + state_.backlog_bytes() + parts_.checkpoints.bytes_under_way() +
+                              parts_.snapshots.received_bytes());
+  memory.charge(Use::reads, store().values().lent_bytes() + calls_.large_answers.held_bytes());
+  memory.charge(Use::calls, calls_.held_bytes());
+  memory.charge(Use::watchers, calls_.watches.watchers().held_bytes());
+}
+
+bool Replica::is_engine_behind() const {
+  // Entries pile up behind a large one. At the limit, even small requests would be refused.
+  const std::uint64_t unapplied = state_.raft.last_index().value() - state_.applied_index.value();
+  if (applier().is_half_applied() && unapplied > config().limits.unapplied_entries_max / 2) return true;
+  return store().unsaved_bytes() > state_.backlog_bytes_max() ||
+         state_.raft.unapplied_bytes() > state_.memory.share(Use::log) / 4;
+}
+
 Instant Replica::wake_at(Instant now) const {
-  const bool can_apply = state_.applied_index < state_.raft.commit_index() && !parts_.snapshots.is_installing() &&
-                         !state_.holds.is_waiting(entry_holder) && !calls_.watches.awaits_values();
+  const bool can_apply = has_store_ && state_.applied_index < state_.raft.commit_index() &&
+                         !parts_.snapshots.is_installing() && !state_.holds.is_waiting(entry_holder) &&
+                         !calls_.watches.awaits_values();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
-  if (can_apply || can_confirm || calls_.reads.has_ready() || watches_have_more_ || !admitted_.empty()) {
+  if (can_apply || can_confirm || calls_.reads.has_ready() || calls_.watches.has_more() ||
+      calls_.scheduler.has_more() || !admitted_.empty()) {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
@@ -211,7 +254,7 @@ void Replica::take_raft_output(Effects& effects) {
 
 void Replica::apply_committed(Instant now, Effects& effects) {
   calls_.watches.go_on(state_.store());
-  if (parts_.snapshots.is_installing()) return;
+  if (parts_.snapshots.is_installing() || !has_store_) return;
   // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
   std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
   const auto key_at = [this](std::size_t number) {
@@ -233,7 +276,7 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     }
     bytes_left -= std::min(bytes_left, entry_bytes + cost.bytes());
   }
-  state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written());
+  state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);
 }
 
 bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effects) {
@@ -283,18 +326,38 @@ void Replica::answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& e
   calls_.large_answers.begin(state_.store(), *calls_.waiting.take_asker(key), *std::move(applied.answer), effects);
 }
 
-void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effects) {
-  Image image = parts_.snapshots.take_installed(event);
+void Replica::end_readers(Effects& effects) {
   // Requests that read the former state end with an error that lets clients repeat them.
   calls_.large_answers.end_all(ErrorCode::leader_changed, effects);
   for (const RequestId id : calls_.watches.streams_pinning_before(mvcc::unpinned)) {
     calls_.end_stream(id, ErrorCode::leader_changed, effects);
   }
   parts_.key_hashes.end_all(ErrorCode::leader_changed, effects);
-  // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
-  parts_.proposals.forget_all();
   state_.holds.release_all();
   calls_.reads.resume_all();
+}
+
+void Replica::make_room_for_snapshot(Effects& effects) {
+  if (!parts_.snapshots.is_receiving() || !has_store_) return;
+  if (state_.memory.kept() + parts_.snapshots.received_bytes() <= state_.memory.kept_max()) return;
+  if (!config().has_engine || state_.is_leader() || state_.applier->is_half_applied()) return;
+  effects.log_lines.push_back({LogLevel::warn,
+                               "the snapshot does not fit beside the store; serving no clients until it is installed",
+                               {{"memory-limit", config().limits.memory_bytes_max}}});
+  has_store_ = false;
+  end_readers(effects);
+  for (const RequestId id : calls_.streams.all()) calls_.end_stream(id, ErrorCode::stopped, effects);
+  parts_.checkpoints.pause();
+  state_.applier->store().discard();
+  calls_.watches.on_replaced(state_.store());
+}
+
+void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effects) {
+  Image image = parts_.snapshots.take_installed(event);
+  end_readers(effects);
+  has_store_ = true;
+  // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
+  parts_.proposals.forget_all();
   image.applier->continue_figures(*state_.applier);
   image.applier->lessor().set_note_interval(state_.config.lease_note_interval());
   state_.applier = std::move(image.applier);
@@ -372,8 +435,8 @@ ReplicaMetrics Replica::metrics() const {
           .keys = store.live_keys(),
           .records_compacted = store.freed_records(),
           .proposals_pending = calls_.waiting.proposals(),
-          .watch_streams = calls_.watches.stream_count(),
-          .watchers = calls_.watches.watcher_count(),
+          .watch_streams = calls_.watches.watchers().streams().size(),
+          .watchers = calls_.watches.watchers().size(),
           .slow_watchers = calls_.watches.slow_watcher_count(),
           .events_sent = calls_.watches.events_sent(),
           .auth_revision = state_.applier->accounts().revision(),
@@ -387,7 +450,7 @@ ReplicaMetrics Replica::metrics() const {
 bool Replica::can_be_saved() const {
   return (config().has_engine || parts_.backups.is_idle()) && store().is_saved() &&
          store().is_freed_to(store().freed_revision()) && !state_.applier->is_half_applied() &&
-         parts_.key_hashes.is_idle() && !parts_.snapshots.is_receiving();
+         parts_.key_hashes.is_idle() && !parts_.snapshots.is_receiving() && has_store_;
 }
 
 std::optional<std::vector<Event>> Replica::change_host() {
@@ -397,14 +460,15 @@ std::optional<std::vector<Event>> Replica::change_host() {
   std::vector<Event> owed;
   if (const auto write = state_.raft.unfinished_write()) owed.emplace_back(LogWritten{*write});
   if (parts_.checkpoints.is_under_way()) owed.emplace_back(CheckpointWritten{parts_.checkpoints.emitted()});
-  if (calls_.large_answers.is_paused()) owed.emplace_back(AnswersBackedUp{false});
+  owed.emplace_back(MemoryCharged{Use::answers, 0});
+  for (const std::uint64_t connection : calls_.scheduler.full()) owed.emplace_back(ConnectionFull{connection, false});
   if (parts_.defragmentation.is_engine_told()) owed.emplace_back(Defragmented{});
   return owed;
 }
 
 void Replica::check_invariants() const {
   state_.raft.check_invariants();
-  state_.store().check_invariants();
+  if (has_store_) state_.store().check_invariants();
   state_.lessor().check_invariants();
   calls_.watches.check_invariants();
   calls_.large_answers.check_invariants();

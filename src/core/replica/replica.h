@@ -84,6 +84,12 @@ class Replica {
   const lease::Lessor& lessor() const { return state_.lessor(); }
   const auth::Accounts& accounts() const { return state_.accounts(); }
   const mvcc::Holds& holds() const { return state_.holds; }
+  const Memory& memory() const { return state_.memory; }
+  bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
+  /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
+  bool has_store() const { return has_store_; }
+  /// See MemberFacts.
+  bool is_engine_behind() const;
   const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
@@ -140,6 +146,8 @@ class Replica {
   void on_request(Instant now, const ClientRequest& client, Effects& effects);
   /// Holds the call until this member has caught up (see Admissions). Returns false if it was refused instead.
   bool hold(Instant now, RequestId id, Instant deadline, Effects& effects);
+  /// Refuses the call if this member has no memory for it. Returns true then.
+  bool turns_away(RequestId id, Effects& effects);
   void admit(Instant now, RequestId id, Effects& effects);
   void dispatch(Instant now, const ClientRequest& client, Effects& effects);
   /// `txn`: the request, if it is one.
@@ -161,6 +169,10 @@ class Replica {
   bool apply_command(Instant now, const raft::Entry& entry, Effects& effects);
   void answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects);
   void on_snapshot_installed(const ImageInstalled& event, Effects& effects);
+  void end_readers(Effects& effects);
+  void make_room_for_snapshot(Effects& effects);
+  void charge_memory();
+  void grant(Effects& effects);
   void on_fetched(const Fetched& event, Effects& effects);
   void take_raft_output(Effects& effects);
   void take_confirmed_reads();
@@ -169,7 +181,7 @@ class Replica {
   bool awaits_values(Read& read, Effects& effects);
   void serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects);
   void list(const kv::Request& request, const Asker& asker, Effects& effects);
-  bool is_large_get(const kv::Request& request) const;
+  bool is_large_get(const Read& read) const;
   void refuse_late(Instant now, Effects& effects);
   ErrorCode explain_timeout(const Waiting::Expired& expired) const;
   Instant wake_at(Instant now) const;
@@ -178,14 +190,14 @@ class Replica {
   Calls calls_;
   Parts parts_;
   std::vector<Waiting::Key> admitted_;  ///< Held calls that continue in the next turn.
-  bool watches_have_more_ = false;
+  bool has_store_ = true;
   bool is_stopping_ = false;
   bool reads_are_behind_ = false;  ///< The last step has left ready reads.
   bool keeps_trail_ = false;
   Trail trail_;
   Trail last_trail_;
   // No decision depends on keeps_trail_, trail_ and last_trail_.
-  METASTORE_FIELDS(state_, calls_, parts_, admitted_, watches_have_more_, is_stopping_, reads_are_behind_);
+  METASTORE_FIELDS(state_, calls_, parts_, admitted_, has_store_, is_stopping_, reads_are_behind_);
 };
 
 }  // namespace metastore

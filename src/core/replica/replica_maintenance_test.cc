@@ -50,7 +50,7 @@ TEST_CASE("HashKV returns the hashed revision, and its hash does not depend on t
   std::uint32_t expected = 0;
   for (const std::uint64_t slice : {1, 1'000, 2'000, 10'000}) {
     Config config = test_config();
-    config.limits.hash_bytes_a_step = slice;
+    config.limits.range_bytes_a_step = slice;
     Driver driver(config);
     driver.lead();
     put_keys(driver, 10);
@@ -113,7 +113,7 @@ TEST_CASE(
 
 TEST_CASE("HashKV starts again when a compaction removes records, and hashes the remaining ones") {
   Config config = test_config();
-  config.limits.hash_bytes_a_step = 1;
+  config.limits.range_bytes_a_step = 1;
   Driver driver(config);
   driver.lead();
   put_keys(driver, 5);
@@ -132,7 +132,7 @@ TEST_CASE("HashKV starts again when a compaction removes records, and hashes the
 
 TEST_CASE("HashKV fails if its revision is compacted meanwhile, and stops at the client's deadline") {
   Config config = test_config();
-  config.limits.hash_bytes_a_step = 1;
+  config.limits.range_bytes_a_step = 1;
   Driver driver(config);
   driver.lead();
   put_keys(driver, 5);
@@ -141,7 +141,6 @@ TEST_CASE("HashKV fails if its revision is compacted meanwhile, and stops at the
   driver.now = driver.now + Duration::milliseconds(5);
   driver.turn();
   CHECK(driver.error(1) == ErrorCode::deadline_exceeded);
-  driver.turn();
   CHECK_FALSE(driver.error(2).has_value());
   compact(driver, 3, 6);
   CHECK(driver.error(2) == ErrorCode::compacted);

@@ -50,6 +50,8 @@ void Replica::serve_reads(Instant now, Effects& effects) {
         (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
       // The keys of leases would show that entry. Another round waits for it.
       calls_.reads.gather(std::move(read));
+    } else if (!has_store_ && read.caller.kind != auth::Caller::Kind::member) {
+      calls_.answer(read.key, ErrorCode::stopped, effects);
     } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
       calls_.answer(read.key, *denial, effects);
     } else if (!read.leaders_answer.empty()) {
@@ -62,9 +64,7 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     } else if (awaits_values(read, effects)) {
       // It is served again when they have come.
     } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
-      // A step serves only one get of a large value. Many would keep small reads waiting, and then time out. So they
-      // take turns with lists, on the budget of those.
-      if (reads_are_behind_ && is_large_get(read.request)) {
+      if (is_large_get(read)) {
         list(read.request, *asker, effects);
         bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
         continue;
@@ -82,8 +82,8 @@ bool Replica::awaits_values(Read& read, Effects& effects) {
   const std::vector<mvcc::Record> records = state_.applier->values_to_read(read.request);
   std::uint64_t bytes = 0;
   for (const mvcc::Record record : records) bytes += record.is_missing() ? record.size() : 0;
-  if (bytes > state_.config.limits.held_values_bytes_max) {
-    calls_.refuse_at(&Limits::held_values_bytes_max, *calls_.waiting.take(read.key), effects);
+  if (const Limit limit = state_.memory.exceeded(Use::reads, bytes, &Limits::held_values_bytes_max)) {
+    calls_.refuse_at(limit, *calls_.waiting.take(read.key), effects);
   } else if (bytes > 0) {
     // Its keys may change meanwhile. Their new values stay in memory, so that it never waits twice.
     state_.holds.hold({mvcc::Holder::Kind::read, read.key}, records, store.current_revision());
@@ -92,11 +92,13 @@ bool Replica::awaits_values(Read& read, Effects& effects) {
   return bytes > 0;
 }
 
-bool Replica::is_large_get(const kv::Request& request) const {
-  const auto* get = get_if<kv::RangeRequest>(&request.body());
+bool Replica::is_large_get(const Read& read) const {
+  // With credit, the budget of a step bounds large gets. But many would keep small reads waiting.
+  if (!reads_are_behind_ && calls_.scheduler.has_credit(read.caller.connection)) return false;
+  const auto* get = get_if<kv::RangeRequest>(&read.request.body());
   if (get == nullptr || !get->range.is_single()) return false;
   const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
-  return record && record.size() > state_.config.limits.range_chunk_bytes;
+  return record && record.size() > calls_.scheduler.reply_bytes_max(read.caller.connection);
 }
 
 void Replica::serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects) {

@@ -13,6 +13,13 @@
 
 namespace metastore {
 
+bool Replica::turns_away(RequestId id, Effects& effects) {
+  if (has_store_ && calls_.held_bytes() <= state_.memory.share(Use::calls)) return false;
+  has_store_ ? calls_.refuse_at(&Limits::memory_bytes_max, id, effects)
+             : calls_.refuse(id, ErrorCode::stopped, effects);
+  return true;
+}
+
 void Replica::on_request(Instant now, const ClientRequest& client, Effects& effects) {
   // The last member may have published its level a moment ago.
   const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
@@ -44,6 +51,9 @@ void Replica::admit(Instant now, RequestId id, Effects& effects) {
 
 void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effects) {
   if (is_stopping_) return effects.replies.push_back({client.id, ErrorCode::stopped});
+  // A health check must not fail for the load of clients.
+  const bool is_probe = client.caller.kind == auth::Caller::Kind::member;
+  if (!is_probe && turns_away(client.id, effects)) return;
   Result<kv::Request> decoded = kv::decode(client.method, client.message, state_.config.limits);
   if (!decoded) {
     // The quota is checked before the form, so an invalid write on a full member is told about the quota first.
@@ -74,12 +84,11 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
       [[fallthrough]];
     case kv::Consistency::linearizable: {
       const bool is_local = consistency == kv::Consistency::local;
-      // A health check must not fail for the load of clients.
-      const bool is_probe = client.caller.kind == auth::Caller::Kind::member;
       if (!is_probe && calls_.waiting.size() >= state_.config.limits.reads_pending_max) {
         return calls_.refuse_at(&Limits::reads_pending_max, client.id, effects);
       }
-      const Waiting::Key key = calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline);
+      const Waiting::Key key =
+          calls_.waiting.add(client.id, Waiting::For::read, now, client.deadline, client.caller.connection);
       if (client.method == kv::Method::lease_time_to_live && !state_.is_leader()) {
         return parts_.leader_calls.ask({key, client.method, client.message, client.caller});
       }
@@ -125,8 +134,9 @@ void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnReq
                             do_all_know(state_.members, CommandLevel::unbounded_txns);
   Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller,
                                      is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
-  Proposal proposal{.key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline),
-                    .command = std::move(command)};
+  Proposal proposal{
+      .key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline, client.caller.connection),
+      .command = std::move(command)};
   if (keeps_trail_) trail_.proposed.emplace_back(proposal.key, client.id);
   if (is_large(txn)) return parts_.large_transactions.add(std::move(proposal));
   parts_.proposals.on_client_proposal(now);
@@ -160,7 +170,7 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
   }
   switch (stream.method) {
     case kv::Method::watch:
-      calls_.watches.open(stream.id);
+      calls_.watches.open(stream.id, stream.caller.connection);
       break;
     case kv::Method::lease_keep_alive:
       calls_.keep_alives.open(stream.id);
@@ -178,6 +188,7 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
 void Replica::on_stream_request(Instant now, const StreamRequest& message, Effects& effects) {
   const std::optional<kv::Method> method = calls_.streams.find(message.id);
   if (!method.has_value()) return;  // The stream has ended, and the client does not know it yet.
+  if (turns_away(message.id, effects)) return;
   if (calls_.admissions.holds(message.id)) {
     if (calls_.admissions.stream_bytes() < state_.config.limits.admission_bytes_max)
       return calls_.admissions.add(message.id, message);
@@ -211,7 +222,8 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
   } else {
     const std::uint64_t refusals = calls_.watches.refusals();
     calls_.watches.request(message.id, *request, state_.store(), state_.header(), now, responses);
-    if (calls_.watches.refusals() > refusals) effects.log_lines.push_back(limit_line(&Limits::watchers_bytes_max));
+    if (calls_.watches.refusals() > refusals)
+      effects.log_lines.push_back(limit_line(state_.memory.limit(Use::watchers)));
   }
   Calls::send(std::move(responses), effects);
   if (calls_.watches.is_flooded(message.id)) calls_.refuse_at(&Limits::admission_bytes_max, message.id, effects);

@@ -26,7 +26,6 @@ Config small_config() {
   config.limits.mark_entries = 3;
   config.limits.snapshot_part_bytes = 500;
   config.limits.snapshot_window_bytes = 1'500;
-  config.limits.snapshot_bytes_a_step = 700;
   config.limits.snapshot_keys_a_step = 7;
   return config;
 }

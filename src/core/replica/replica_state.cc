@@ -35,7 +35,7 @@ ReplicaState::ReplicaState(const Config& config_, Recovered recovered, Instant n
       raft(raft_config(config), recovered_log(recovered), now),
       applier(recovered.image ? std::move(recovered.image->applier)
                               : std::make_unique<kv::Applier>(config.residence())),
-      holds(config.limits.fetched_bytes_max),
+      holds(std::min(32 * config.limits.fetch_bytes, Memory(config.limits).reserve())),
       last_proposal_id(config.id_base()) {
   if (recovered.image) {
     members = std::move(recovered.image->members);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/base/memory.h"
 #include "core/kv/applier.h"
 #include "core/raft/raft.h"
 #include "core/replica/config.h"
@@ -29,6 +30,18 @@ struct ReplicaState {
   /// The hash of the whole replicated state at the last applied entry.
   std::uint64_t hash() const { return applier->hash() + members.hash(); }
 
+  /// Whether what must stay leaves too little memory for work, or for a delete of all keys. `more_bytes` count too.
+  bool is_memory_full(std::uint64_t more_bytes = 0) const {
+    return memory.kept() + more_bytes > memory.kept_max(store().deletion_bytes());
+  }
+  /// Writes that are not in a checkpoint yet. On their way, they take about four times as much memory.
+  std::uint64_t backlog_bytes() const { return raft.unapplied_bytes() + store().unsaved_bytes(); }
+  /// From so many unsaved bytes on, writers wait. Fewer than checkpoint_bytes wait for the interval, not for the
+  /// engine.
+  std::uint64_t backlog_bytes_max() const {
+    return std::max(std::min(memory.share(Use::log) / 4, config.limits.checkpoint_waiting_bytes_max / 2),
+                    config.limits.checkpoint_bytes);
+  }
   bool has_leader() const { return raft.leader() != MemberId(); }
   bool is_leader() const { return raft.role() == raft::Role::leader; }
   bool is_learner() const;
@@ -55,6 +68,7 @@ struct ReplicaState {
   std::vector<Envelope>& messages();
 
   const Config config;
+  Memory memory{config.limits};
   raft::Raft raft;
   raft::Output raft_output;              ///< Moved into the effects at the end of the turn.
   std::vector<Envelope> sent;            ///< See messages().
@@ -65,7 +79,7 @@ struct ReplicaState {
   LogIndex applied_index;
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
-  METASTORE_FIELDS(raft, raft_output, sent, applier, holds, members, cluster_version, applied_index, counts,
+  METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index, counts,
                    last_proposal_id);
 };
 

@@ -39,12 +39,15 @@ std::vector<Bytes> Batches::join(Bytes head, Events events, std::uint64_t block_
       parts.reserve(1 + events.size());
       parts.push_back(std::move(head));
       for (const Event event : events) parts.push_back(events_[event]);
+      shared_bytes_ += size;
       return parts;
     }
     joined_ = Bytes::build(size, [&](char* out) {
       for (const Event event : events) out = copy_bytes(out, events_[event].view());
     });
     joined_events_.assign(events.begin(), events.end());
+  } else {
+    shared_bytes_ += joined_.size();
   }
   return {std::move(head), joined_};
 }

@@ -41,6 +41,9 @@ class Batches {
   /// it has the same events.
   std::vector<Bytes> join(Bytes head, Events events, std::uint64_t block_bytes_max);
 
+  /// What join() has returned without a copy.
+  std::uint64_t shared_bytes() const { return shared_bytes_; }
+
   /// Ends all batches.
   void clear();
 
@@ -53,6 +56,7 @@ class Batches {
 
   std::vector<Bytes> events_;
   std::uint64_t bytes_ = 0;
+  std::uint64_t shared_bytes_ = 0;
   std::vector<Link> links_;  ///< Batch n ends with link n - 1.
   Batch listed_ = Batch::empty;
   std::vector<Event> listed_events_;

@@ -17,7 +17,9 @@ const std::string open_end(1, '\0');
 /// Streams with many watchers each. All watch all keys, and each test decides how fast the clients drain.
 struct Crowd {
   Crowd(const Limits& crowd_limits, std::uint64_t streams, int watchers)
-      : limits(crowd_limits), hub(crowd_limits, Duration::seconds(10), 1, holds) {
+      : limits(crowd_limits),
+        own_limits(crowd_limits),
+        hub(own_limits, Duration::seconds(10), 1, holds, memory, scheduler) {
     for (std::uint64_t stream = 1; stream <= streams; ++stream) {
       hub.open(RequestId(stream));
       for (int i = 0; i < watchers; ++i) {
@@ -37,7 +39,9 @@ struct Crowd {
     hub.on_applied(store);
   }
   bool flush() {
-    const bool has_more = hub.flush(store, header, Instant(), out);
+    hub.flush(store, header, Instant(), out);
+    while (const auto grant = scheduler.next()) hub.produce(grant->id, store, out);
+    const bool has_more = hub.has_more() || scheduler.has_more();
     for (const Response& response : std::exchange(out, {})) take(response);
     return has_more;
   }
@@ -73,6 +77,9 @@ struct Crowd {
   Limits limits;
   mvcc::Store store;
   mvcc::Holds holds;
+  const Limits own_limits;
+  Memory memory{own_limits};
+  Scheduler scheduler{own_limits, memory};
   Hub hub;
   kv::Header header{ClusterId(1), MemberId(2), Term(3)};
   std::vector<Response> out;

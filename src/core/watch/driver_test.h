@@ -18,7 +18,8 @@ namespace metastore::watch {
 constexpr RequestId first_stream(1);
 
 struct Driver {
-  explicit Driver(const Limits& limits = {}) : hub(limits, Duration::seconds(10), 1, holds) {}
+  explicit Driver(const Limits& given = {})
+      : limits(given), hub(limits, Duration::seconds(10), 1, holds, memory, scheduler) {}
 
   void put(const std::string& key, const std::string& value = "v") {
     mvcc::Transaction transaction(store);
@@ -51,9 +52,16 @@ struct Driver {
   void ask(const Request& request, RequestId id = first_stream) { hub.request(id, request, store, header, now, out); }
   void watch(CreateRequest request, RequestId id = first_stream) { ask(request, id); }
 
+  /// Returns whether there is more to do.
+  bool step() {
+    hub.flush(store, header, now, out);
+    while (const auto grant = scheduler.next()) hub.produce(grant->id, store, out);
+    return hub.has_more() || scheduler.has_more();
+  }
+
   /// Flushes until there is nothing more to do, and returns the decoded responses.
   std::vector<etcdserverpb::WatchResponse> flush() {
-    while (hub.flush(store, header, now, out)) {
+    while (step()) {
       hub.check_invariants();
     }
     hub.check_invariants();
@@ -81,6 +89,9 @@ struct Driver {
   std::map<RequestId, std::pair<std::uint64_t, std::string>> arriving;
   mvcc::Store store;
   mvcc::Holds holds;
+  const Limits limits;
+  Memory memory{limits};
+  Scheduler scheduler{limits, memory};
   Hub hub;
   kv::Header header{ClusterId(1), MemberId(2), Term(3)};
   Instant now = Instant::from_nanoseconds(1);

@@ -43,10 +43,10 @@ TEST_CASE("the memory of all watchers is limited, and a removed watcher frees it
   driver.watch({.key = "a", .range_end = "z"});
   driver.watch({.key = "b"});
   driver.watch({.key = "c"});
-  CHECK(driver.hub.watcher_count() == 4);
+  CHECK(driver.hub.watchers().size() == 4);
   driver.ask(CancelRequest{0});
   driver.watch({.key = "a", .range_end = std::string(300, 'z')});
-  CHECK(driver.hub.watcher_count() == 4);
+  CHECK(driver.hub.watchers().size() == 4);
   driver.flush();
   driver.hub.close(stream);
   driver.hub.check_invariants();
@@ -159,7 +159,7 @@ TEST_CASE("invalid watches are created and canceled at once, and the stream cont
   driver.ask(CancelRequest{5});
   driver.ask(CancelRequest{77});
   CHECK(described(driver.flush()) == "5: canceled header@1\n");
-  CHECK(driver.hub.watcher_count() == 1);
+  CHECK(driver.hub.watchers().size() == 1);
 }
 
 TEST_CASE("a progress request is answered only if every watcher of the stream is up to date and started") {
@@ -220,7 +220,7 @@ TEST_CASE("watchers that get the same events share one block, unless the events 
   driver.watch({.key = "a", .range_end = "c", .no_delete = true});
   driver.flush();
   const auto parts = [&] {
-    driver.hub.flush(driver.store, driver.header, driver.now, driver.out);
+    driver.step();
     std::vector<std::vector<Bytes>> all;
     for (Response& response : std::exchange(driver.out, {})) all.push_back(std::move(response.parts));
     REQUIRE(all.size() == 3);
@@ -366,14 +366,14 @@ TEST_CASE("during random operations, every watcher gets exactly its events in or
           }
           break;
         default:
-          driver.hub.flush(driver.store, driver.header, driver.now, driver.out);
+          driver.step();
       }
       deliver();
     }
     // All clients drain, so every watcher must catch up.
     for (int round = 0; round < 2'000; ++round) {
       for (std::uint64_t s = 1; s <= 3; ++s) driver.hub.drained(RequestId(s), std::exchange(undrained[s], 0));
-      driver.hub.flush(driver.store, driver.header, driver.now, driver.out);
+      driver.step();
       deliver();
     }
     for (const auto& [id, expected] : watchers) {
@@ -385,6 +385,19 @@ TEST_CASE("during random operations, every watcher gets exactly its events in or
       }
     }
   }
+}
+
+TEST_CASE("a watcher that lags a little does not wait for one that lags much") {
+  Driver driver({.watch_catch_up_records = 2});
+  for (int i = 0; i < 100; ++i) driver.put("a");
+  driver.hub.open(first_stream);
+  driver.watch({.key = "a", .start_revision = 2});
+  driver.watch({.key = "a", .start_revision = 101});
+  driver.step();
+  CHECK(driver.hub.watchers().find(first_stream, 0)->next == Revision(4));
+  CHECK(driver.hub.watchers().find(first_stream, 1)->state == WatcherState::live);
+  driver.flush();
+  CHECK(driver.hub.events_sent() == 101);
 }
 
 }  // namespace

@@ -3,11 +3,6 @@
 #include "core/base/assert.h"
 
 namespace metastore::watch {
-namespace {
-
-mvcc::Holder holder_of(RequestId stream) { return {mvcc::Holder::Kind::outbox, stream.value()}; }
-
-}  // namespace
 
 void Outboxes::add(LargeEvents events, Revision pinned) {
   Outbox& outbox = outboxes_[events.stream()];
@@ -34,10 +29,6 @@ void Outboxes::close(RequestId stream) {
   outboxes_.erase(found);
 }
 
-void Outboxes::make_ready(RequestId stream) {
-  if (!std::exchange(outboxes_.at(stream).is_ready, true)) ready_.push_back(stream);
-}
-
 bool Outboxes::has_values(RequestId stream, const LargeEvents& events, const mvcc::Store& store,
                           std::uint64_t bytes_max) {
   if (holds_.is_waiting(holder_of(stream))) return false;
@@ -49,22 +40,15 @@ bool Outboxes::has_values(RequestId stream, const LargeEvents& events, const mvc
   return false;
 }
 
-std::optional<Response> Outboxes::take(const mvcc::Store& store, std::uint64_t bytes_max) {
-  while (!ready_.empty()) {
-    const RequestId stream = ready_.front();
-    ready_.pop_front();
-    if (!contains(stream)) continue;
-    Outbox& outbox = outboxes_.at(stream);
-    outbox.is_ready = false;
-    auto* const events = get_if<LargeEvents>(&outbox.waiting.front());
-    if (events != nullptr && !has_values(stream, *events, store, bytes_max)) continue;
-    const auto* message = get_if<Bytes>(&outbox.waiting.front());
-    Response part = events != nullptr ? events->read(store, bytes_max) : Response{stream, message->size(), {*message}};
-    if (events == nullptr || events->is_finished()) outbox.waiting.pop_front();
-    if (outbox.waiting.empty()) close(stream);
-    return part;
-  }
-  return std::nullopt;
+std::optional<Response> Outboxes::take(RequestId stream, const mvcc::Store& store, std::uint64_t bytes_max) {
+  Outbox& outbox = outboxes_.at(stream);
+  auto* const events = get_if<LargeEvents>(&outbox.waiting.front());
+  if (events != nullptr && !has_values(stream, *events, store, bytes_max)) return std::nullopt;
+  const auto* message = get_if<Bytes>(&outbox.waiting.front());
+  Response part = events != nullptr ? events->read(store, bytes_max) : Response{stream, message->size(), {*message}};
+  if (events == nullptr || events->is_finished()) outbox.waiting.pop_front();
+  if (outbox.waiting.empty()) close(stream);
+  return part;
 }
 
 std::vector<RequestId> Outboxes::pinning_before(Revision revision) const {

@@ -29,12 +29,9 @@ class Outboxes {
   void add(RequestId stream, Bytes message);
   void close(RequestId stream);
 
-  /// The stream can take more.   Requires: contains(stream).
-  void make_ready(RequestId stream);
-  bool has_ready() const { return !ready_.empty(); }
-  /// The next part for the stream whose turn it is. That stream is no longer ready. None if no stream is.
-  /// A stream whose next values are missing holds them, and is not ready either.
-  std::optional<Response> take(const mvcc::Store& store, std::uint64_t bytes_max);
+  /// The stream's next part. None if it must wait for missing values, which it then holds.
+  std::optional<Response> take(RequestId stream, const mvcc::Store& store, std::uint64_t bytes_max);
+  void release_values(RequestId stream) { holds_.release(holder_of(stream)); }
 
   Revision pinned() const { return pins_.empty() ? mvcc::unpinned : pins_.begin()->first; }
   std::vector<RequestId> pinning_before(Revision revision) const;
@@ -46,19 +43,18 @@ class Outboxes {
     Revision pinned;
     std::deque<Variant<Bytes, LargeEvents>> waiting;
     std::uint64_t held_bytes = 0;
-    bool is_ready = false;
-    METASTORE_FIELDS(pinned, waiting, held_bytes, is_ready);
+    METASTORE_FIELDS(pinned, waiting, held_bytes);
   };
 
+  static mvcc::Holder holder_of(RequestId stream) { return {mvcc::Holder::Kind::outbox, stream.value()}; }
   /// Returns false if it must wait for values.
   bool has_values(RequestId stream, const LargeEvents& events, const mvcc::Store& store, std::uint64_t bytes_max);
 
   mvcc::Holds& holds_;
   std::map<RequestId, Outbox> outboxes_;
   absl::btree_set<std::pair<Revision, RequestId>> pins_;
-  std::deque<RequestId> ready_;  ///< In the order of their turns. Some may have been closed meanwhile.
   std::uint64_t held_bytes_ = 0;
-  METASTORE_FIELDS(outboxes_, pins_, ready_, held_bytes_);
+  METASTORE_FIELDS(outboxes_, pins_, held_bytes_);
 };
 
 }  // namespace metastore::watch

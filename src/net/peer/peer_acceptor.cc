@@ -39,7 +39,8 @@ PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
 void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
   const auto strangers = static_cast<std::uint64_t>(
       std::count_if(connections_.begin(), connections_.end(), [](const auto& other) { return !other->is_admitted(); }));
-  if (strangers >= context_.limits.peer_strangers_max) {
+  constexpr std::uint64_t strangers_max = 32;
+  if (strangers >= strangers_max) {
     return on_refused(MemberId(), connection->remote_address(),
                       {RefusalReason::not_a_peer, "too many connections that do not say who they are"});
   }

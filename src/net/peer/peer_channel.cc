@@ -9,6 +9,11 @@
 namespace metastore::net {
 namespace {
 
+constexpr Duration ping_interval = Duration::milliseconds(500);
+/// Between connection attempts. It doubles at each failure.
+constexpr Duration backoff_min = Duration::milliseconds(20);
+constexpr Duration backoff_max = Duration::seconds(1);
+
 constexpr std::uint64_t message_overhead_bytes = 128;
 constexpr std::uint64_t entry_overhead_bytes = 32;
 /// More doublings exceed every possible limit.
@@ -79,11 +84,11 @@ void PeerChannel::queue(Envelope message) {
 
 void PeerChannel::call_soon() {
   // A call that began before the peer was back may wait for its whole timeout.
-  const bool is_stuck = state_ == State::calling && now() - called_at_ >= milliseconds(context_.limits.peer_ping_ms);
+  const bool is_stuck = state_ == State::calling && now() - called_at_ >= ping_interval;
   if (addresses_.empty() || (state_ != State::waiting && !is_stuck)) return;
   attempt_.reset();
   state_ = State::waiting;
-  due_ = std::min(due_, std::max(now(), called_at_ + milliseconds(context_.limits.peer_retry_min_ms)));
+  due_ = std::min(due_, std::max(now(), called_at_ + backoff_min));
   arm();
 }
 
@@ -154,7 +159,7 @@ void PeerChannel::run() {
       if (now() - heard_ >= silence) return end(Ending::silent, "no word for too long");
       owes_ping_ = true;
       flush();
-      due_ = now() + milliseconds(context_.limits.peer_ping_ms);
+      due_ = now() + ping_interval;
       return arm();
     }
   }
@@ -243,7 +248,7 @@ bool PeerChannel::on_welcome(const Frame& frame) {
   is_loss_logged_ = false;
   logged_refusals_.clear();
   settling_ping_ = answered_ping_ = next_ping_ - 1;
-  due_ = now() + milliseconds(context_.limits.peer_ping_ms);
+  due_ = now() + ping_interval;
   arm();
   if (lane_ == Lane::urgent) {
     reported_connected_ = true;
@@ -281,9 +286,7 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   state_ = State::waiting;
 
   const std::uint64_t doublings = std::min(failures_++, doublings_max);
-  const Duration longest = milliseconds(context_.limits.peer_retry_max_ms);
-  const Duration pause =
-      std::min(longest, milliseconds(context_.limits.peer_retry_min_ms) * (std::int64_t{1} << doublings));
+  const Duration pause = std::min(backoff_max, backoff_min * (std::int64_t{1} << doublings));
   due_ = now() + prng_.between(pause / 2, pause);
   arm();
 

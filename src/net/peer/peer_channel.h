@@ -103,6 +103,7 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   void flush();
   /// The peer is alive: cuts the backoff short.
   void call_soon();
+  std::uint64_t queued_bytes() const { return queued_bytes_; }
   bool is_connected() const { return state_ == State::connected; }
   /// The run that answers at the peer's URL; null without a connection.
   const PeerIdentity* answering() const { return is_connected() ? &answering_ : nullptr; }

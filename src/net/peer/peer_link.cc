@@ -17,7 +17,14 @@ bool is_ordered(const Envelope& message) {
 }  // namespace
 
 PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports)
-    : context_{ports, limits, self, {limits.peer_receive_bytes_max, 0}, {}, {}, {}, this},
+    : context_{ports,
+               limits,
+               self,
+               {std::clamp(limits.memory_bytes_max / 8, frame_bytes_max(limits), 6 * frame_bytes_max(limits)), 0},
+               {},
+               {},
+               {},
+               this},
       acceptor_(context_),
       prng_(seed, "peers") {
   context_.peer_called = &call_back_;
@@ -143,6 +150,12 @@ std::vector<PeerQueue> PeerLink::queues() const {
 const PeerIdentity* PeerLink::answering(MemberId peer) const {
   const auto found = peers_.find(peer);
   return found == peers_.end() ? nullptr : found->second->urgent.answering();
+}
+
+std::uint64_t PeerLink::held_bytes() const {
+  std::uint64_t bytes = context_.budget.held_bytes;
+  for (const auto& [id, channels] : peers_) bytes += channels->urgent.queued_bytes() + channels->bulk.queued_bytes();
+  return bytes;
 }
 
 bool PeerLink::is_connected(MemberId peer) const {

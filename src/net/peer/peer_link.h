@@ -34,6 +34,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
 
   /// Whether messages of every size reach `peer` now, as far as this member can know.
   bool is_connected(MemberId peer) const;
+  std::uint64_t held_bytes() const;
   /// See PeerChannel::answering().
   const PeerIdentity* answering(MemberId peer) const;
   const PeerIdentity& self() const { return context_.self; }

@@ -124,7 +124,6 @@ class TlsNetwork::Listener final : public port::Listener, public port::Acceptor 
     pending.handshake.start();
     if (network_.silent_.size() > unfinished_max) network_.silent_.front()->handshake.fail("too many silent callers");
   }
-  Duration rest() override { return acceptor_.rest(); }
 
   TlsNetwork& network_;
   port::Acceptor& acceptor_;

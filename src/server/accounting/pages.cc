@@ -33,7 +33,7 @@ struct ClientWatchers {
 std::vector<ClientWatchers> watchers_by_client(const AccountingSources& sources, std::size_t limit) {
   std::map<BytesView, ClientWatchers> clients;
   const std::int64_t next_revision = sources.replica.store().current_revision().next().value();
-  for (const auto& [stream, lag] : sources.replica.calls().watches.lags(watch_streams_looked_at)) {
+  for (const auto& [stream, lag] : sources.replica.calls().watches.watchers().lags(watch_streams_looked_at)) {
     const auto [client, unsent_bytes] = sources.calls.backlog_of(stream);
     // The others are steps of Lock and Election.
     if (client.empty()) continue;
@@ -135,9 +135,15 @@ class AccountingWriter {
     status.quota_bytes < 0 ? json_.null("quota_bytes") : json_.number("quota_bytes", status.quota_bytes);
     json_.number("keys", replica_.store().live_keys());
     json_.number("leases", replica_.lessor().size());
-    json_.number("watchers", replica_.calls().watches.watcher_count());
+    json_.number("watchers", replica_.calls().watches.watchers().size());
     json_.number("connections", sources_.connections);
     json_.number("proposals_pending", replica_.proposals_pending());
+    json_.number("memory_limit_bytes", replica_.config().limits.memory_bytes_max);
+    json_.flag("is_memory_full", replica_.is_memory_full());
+    json_.object("memory_bytes", [&] {
+      for (std::size_t use = 0; use < use_names.size(); ++use)
+        json_.number(use_names[use], replica_.memory().charged(static_cast<Use>(use)));
+    });
     json_.flag("is_auth_enabled", replica_.accounts().is_enabled());
     json_.table("alarms", status.alarms, [&](const kv::Alarm& alarm) {
       json_.string("alarm", name(alarm.type));

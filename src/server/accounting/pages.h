@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "api/call_table.h"
+#include "api/calls/call_table.h"
 #include "core/auth/caller.h"
 #include "core/base/time.h"
 #include "core/host/port/member_facts.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "core/base/result.h"
 #include "core/base/urls.h"
 #include "core/host/port/network.h"

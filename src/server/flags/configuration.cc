@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/memory.h"
 #include "core/base/utf8.h"
 #include "core/replica/config.h"
 #include "recorder/ring.h"
@@ -250,9 +251,28 @@ Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::strin
   return Done{};
 }
 
-/// `limits` are the defaults.
-Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates, Limits limits,
+/// A number of bytes, with the units of Kubernetes: "512Mi" or "512MiB" is binary, "512M" or "512MB" is decimal.
+std::optional<std::uint64_t> parse_size(std::string_view text) {
+  std::uint64_t bytes = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
+  std::string_view unit(end, text.data() + text.size());
+  unit.remove_prefix(unit.starts_with(' '));
+  unit.remove_suffix(unit.ends_with('B'));
+  const bool is_binary = unit.size() == 2 && unit[1] == 'i';
+  const std::size_t power = unit.empty() ? 0 : std::string_view("KMGT").find(unit[0]) + 1;
+  if (error != std::errc() || unit.size() != (power > 0 ? 1U + is_binary : 0U) ||
+      bytes > UINT64_MAX >> (10 * power + 1))
+    return std::nullopt;
+  for (std::size_t i = 0; i < power; ++i) bytes *= is_binary ? 1'024 : 1'000;
+  return bytes;
+}
+
+Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates, std::uint64_t memory_bytes,
                                       std::vector<std::string>& warnings) {
+  const auto given = flags.memory_limit.empty() ? 0 : parse_size(flags.memory_limit);
+  if (!given) return "--memory-limit: '" + flags.memory_limit + "' is not a size such as 512MiB";
+  if (*given > memory_bytes) warnings.emplace_back("--memory-limit exceeds the memory of the control group or machine");
+  Limits limits = limits_for_memory(*given > 0 ? *given : std::max(memory_bytes, memory_bytes_min));
   limits.request_bytes_max = flags.max_request_bytes;
   limits.txn_ops_max = flags.max_txn_ops;
   limits.connection_streams_max = flags.max_concurrent_streams;
@@ -270,6 +290,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
   if (const Verdict verdict = set_limits(flags.limits, limits, warnings); !verdict) return verdict.error();
+  if (limits.memory_bytes_max < memory_bytes_min) return std::string("--memory-limit must be at least 32MiB");
   return limits;
 }
 
@@ -384,13 +405,13 @@ Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::
   return Done{};
 }
 
-Verdict read_member_flags(const Flags& flags, const Limits& defaults, Configuration& configuration) {
+Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Configuration& configuration) {
   MemberOptions& member = configuration.member;
   if (const Verdict verdict = read_replica_flags(flags, member.config, configuration.warnings); !verdict)
     return verdict;
   const auto tuning = tuning_of(flags, member.config, configuration.warnings);
   if (!tuning) return tuning.error();
-  const auto limits = limits_of(flags, tuning.value().gates, defaults, configuration.warnings);
+  const auto limits = limits_of(flags, tuning.value().gates, memory_bytes, configuration.warnings);
   if (!limits) return limits.error();
   const auto auth = auth_of(flags, configuration.warnings);
   if (!auth) return auth.error();
@@ -418,7 +439,7 @@ Verdict read_member_flags(const Flags& flags, const Limits& defaults, Configurat
 }
 
 /// Like configure(); the error is a sentence.
-Result<Configuration, std::string> interpret(const Flags& typed, const Limits& defaults) {
+Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t memory_bytes) {
   const Result<Flags, std::string> expanded = without_short_form(typed);
   if (!expanded) return expanded.error();
   Flags flags = expanded.value();
@@ -452,7 +473,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, const Limits& d
       .log = log.value(),
       .warnings = warnings_of(flags, log.value()),
   };
-  if (const Verdict verdict = read_member_flags(flags, defaults, configuration); !verdict) return verdict.error();
+  if (const Verdict verdict = read_member_flags(flags, memory_bytes, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
@@ -462,8 +483,8 @@ Result<Configuration, std::string> interpret(const Flags& typed, const Limits& d
 
 }  // namespace
 
-Result<Configuration, Exit> configure(const Flags& flags, const Limits& defaults) {
-  Result<Configuration, std::string> configuration = interpret(flags, defaults);
+Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes) {
+  Result<Configuration, std::string> configuration = interpret(flags, memory_bytes);
   if (!configuration)
     return after_warnings(flags.warnings, bad_configuration(with_lines(configuration.error(), flags)));
   return std::move(configuration).value();

@@ -58,8 +58,8 @@ struct Configuration {
   std::vector<std::string> warnings;  ///< To be logged.
 };
 
-/// `defaults` are the limits that no flag sets.
-Result<Configuration, Exit> configure(const Flags& flags, const Limits& defaults = {});
+/// `memory_bytes`: of the control group or the machine.
+Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes = Limits().memory_bytes_max);
 
 }  // namespace metastore::server
 

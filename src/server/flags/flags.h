@@ -214,8 +214,10 @@ using FlagDuration = Duration;
     "Name so many of the heaviest prefixes and clients in /metrics, which needs no login.")                          \
   X(FlagText, limits, "limits", "", "Limits of --help-limits to change: name=value,...")                             \
   X(FlagText, engine, "engine", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")             \
+  X(FlagText, memory_limit, "memory-limit", "",                                                                      \
+    "All memory of the member, such as 512MiB or 8GiB. The default is that of its control group or machine.")        \
   X(FlagNumber, value_cache_bytes, "value-cache-bytes", "0",                                                         \
-    "Bytes of large values that stay in memory; older ones are read from disk. 0: a quarter of the memory.")         \
+    "Bytes of large values that stay in memory; older ones are read from disk. 0: a quarter of --memory-limit.")     \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
     "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
   X(FlagNumber, trace_size, "trace-size", "536870912", "Bytes that the flight recorder keeps; 0 turns it off.")      \

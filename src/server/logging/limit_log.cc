@@ -16,17 +16,17 @@ constexpr Duration limit_period = Duration::seconds(10);
 void LimitLog::log(const std::vector<LogLine>& lines) {
   std::vector<LogLine> passed;
   for (const LogLine& line : lines) {
-    if (line.message != limit_message) {
+    const Limit limit = limit_of(line);
+    if (limit == nullptr) {
       passed.push_back(line);
       continue;
     }
-    const Limit limit = limit_named(get_as<std::string>(line.fields.front().value));
     Count& count = counts_[name(limit)];
     if (++count.total == 1 || loop_.now() >= count.period_began + limit_period) count = {count.total, 0, loop_.now()};
     if (++count.logged > limit_lines_max) continue;
     std::vector<LogField>& fields = passed.emplace_back(line).fields;
     fields.push_back({"value", limits_.*limit});
-    fields.push_back({"raise-with", "--limits=" + std::string(name(limit)) + "=N"});
+    fields.push_back({"raise-with", flag_of(limit) + "=N"});
     fields.push_back({"times", count.total});
   }
   if (!passed.empty()) log_.log(passed);

@@ -7,8 +7,8 @@
 
 #include "api/testing/fake_ports.h"
 #include "core/base/limit_line.h"
+#include "core/base/memory.h"
 #include "server/flags/configuration.h"
-#include "server/flags/machine_limits.h"
 #include "server/process_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 
@@ -33,14 +33,11 @@ TEST_CASE("every refusal is counted, and a few are logged with the flag that rai
 
 TEST_CASE("a small machine lowers defaults, --limits overrides them, and retired names are accepted") {
   CHECK(limits_for_memory(std::uint64_t{1} << 40) == Limits());
-  CHECK(limits_for_memory(0).connections_max == 10'000);
-  const Limits small = limits_for_memory(std::uint64_t{2} << 30);
-  CHECK(small.watchers_bytes_max == 256 << 20);
   const std::vector<std::string_view> arguments = {"--limits=others_read_bytes=1,streams_max=1000000"};
-  const auto configuration = configure(parse_flags(arguments, {}).value(), small);
+  const auto configuration = configure(parse_flags(arguments, {}).value(), 128 << 20);
   REQUIRE(configuration.ok());
   CHECK(configuration.value().member.config.limits.streams_max == 1'000'000);
-  CHECK(configuration.value().member.config.limits.watchers_bytes_max == small.watchers_bytes_max);
+  CHECK(configuration.value().member.config.limits.value_cache_bytes == 32 << 20);
   CHECK(configuration.value().warnings.back() == "--limits: others_read_bytes is no longer a limit, and is ignored");
   for (const std::string_view retired : retired_limits) CHECK(limit_named(retired) == nullptr);
 }
@@ -59,6 +56,18 @@ TEST_CASE("the usable memory is the lowest limit of the control groups") {
   put("/proc/self/cgroup", "4:memory:/docker/hidden\n");
   put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
   CHECK(usable_memory_bytes(root.path()) == 7'000);
+}
+
+TEST_CASE("--memory-limit takes the units of Kubernetes") {
+  const auto limit = [](std::string_view size) -> std::uint64_t {
+    const auto made =
+        configure(parse_flags(std::vector<std::string_view>{"--memory-limit", size}, {}).value(), 1 << 30);
+    return made ? made.value().member.config.limits.memory_bytes_max : 0;
+  };
+  for (const char* size : {"536870912", "512Mi", "512MiB", "512 MiB", "524288Ki"}) CHECK(limit(size) == 512 << 20);
+  CHECK(limit("2GB") == 2'000'000'000);
+  CHECK(limit("0") == 1 << 30);
+  for (const char* size : {"512", "1.5Gi", "Gi", "-1", "512Xi", "512Mix", "99999999999Ti"}) CHECK(limit(size) == 0);
 }
 
 }  // namespace

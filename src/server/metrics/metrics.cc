@@ -303,6 +303,16 @@ void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
 }
 
+void write_memory(MetricsPage& page, const Replica& replica) {
+  page.gauge("metastore_memory_limit_bytes", "The value of --memory-limit.")
+      .sample(replica.config().limits.memory_bytes_max);
+  page.gauge("metastore_memory_full", "Whether this member refuses writes for lack of memory.")
+      .sample(std::uint64_t{replica.is_memory_full()});
+  page.gauge("metastore_memory_bytes", "Memory that is charged to the limit.");
+  for (std::size_t use = 0; use < use_names.size(); ++use)
+    page.sample(replica.memory().charged(static_cast<Use>(use)), {{"use", use_names[use]}});
+}
+
 void write_values(MetricsPage& page, const ReplicaMetrics& replica, const Limits& limits) {
   page.gauge("metastore_value_cache_bytes", "Large values in memory.").sample(replica.cached_bytes);
   page.gauge("metastore_value_cache_limit_bytes", "The value of --value-cache-bytes.").sample(limits.value_cache_bytes);
@@ -344,6 +354,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
+  write_memory(page, sources.replica);
   write_values(page, metrics, sources.replica.config().limits);
   write_recorder(page, sources.recorded);
   write_limits(page, sources.limits);

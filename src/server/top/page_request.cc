@@ -19,7 +19,7 @@ PageRequest::PageRequest(port::Loop& loop, port::Network& network, const Url& ur
     : loop_(loop), on_end_(on_end), answer_timeout_(wish.answer_timeout) {
   request_ = "GET " + wish.target + " HTTP/1.1\r\n";
   request_ += api::header_line("Host", url.is_unix() ? "localhost" : address_text(url.host, url.port));
-  // This says that no web page has made the request (api/http/http_access.h).
+  // This says that no web page has made the request (api/routes/http_access.h).
   request_ += api::header_line("Sec-Fetch-Site", "none");
   if (!wish.authorization.empty()) request_ += api::header_line("Authorization", wish.authorization);
   request_ += "\r\n";

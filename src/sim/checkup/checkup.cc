@@ -68,7 +68,12 @@ bool Checkup::applies(std::string_view section) {
   const Plan& plan = stage_.plan;
   if (is_leader_changing_) return false;
   const ReplicaStatus status = member().status();
+  const auto has_memory = [](const auto& machine) {
+    return machine->is_down() ||
+           !machine->replica().is_memory_full(3 * checkup_bytes + machine->replica().memory().kept_max() / 10);
+  };
   const auto fits = [&](std::uint64_t bytes) {
+    if (!std::ranges::all_of(machines_, has_memory)) return false;
     return plan.quota_bytes < 0 || std::cmp_less(bytes + checkup_bytes, plan.quota_bytes * 9 / 10);
   };
   if (section == "[full]") return !status.alarms.empty();

@@ -134,8 +134,7 @@ void Client::begin(Request request, Duration patience) {
   stage_.judge.on_invoked(*operation_);
   patience_ticket_ = stage_.world.after(patience + grace, finishing_);
   const std::string message = encode_request(operation_->request);
-  constexpr std::uint64_t open_call_bytes = 2'048;  // What the gateway charges for a stream of HTTP/2.
-  operation_->request_bytes = open_call_bytes + message.size();
+  operation_->request_bytes = api::open_call_bytes + message.size();
   const CallTerms terms{.patience = patience, .user = id_ <= stage_.plan.user_clients() ? id_ : 0};
   call_.emplace(*transport_, method_of(operation_->request), terms, finishing_).send(message);
 }

@@ -28,7 +28,7 @@ Line* find_room(std::list<Line>& lines, std::uint64_t calls_max) {
 class ClientTransport::Backlog final : private port::Task {
  public:
   Backlog(ClientTransport& transport, Duration length) : transport_(transport) {
-    transport.post(AnswersBackedUp{true});
+    transport.post(MemoryCharged{Use::answers, Memory(transport.plan().limits).share(Use::answers)});
     ticket_ = transport.world_.after(length, *this);
   }
   ~Backlog() { transport_.world_.cancel(ticket_); }
@@ -37,7 +37,7 @@ class ClientTransport::Backlog final : private port::Task {
  private:
   void run() override {
     is_over_ = true;
-    transport_.post(AnswersBackedUp{false});
+    transport_.post(MemoryCharged{Use::answers, 0});
   }
 
   ClientTransport& transport_;
@@ -125,8 +125,9 @@ RequestId ClientTransport::post_call(kv::Method method, Bytes message, const Cal
   ASSERT(is_open() && network_ == nullptr);
   const RequestId id(next_request_++);
   if (call != nullptr) posted_.emplace(id, call);
-  const port::Credentials credentials =
+  port::Credentials credentials =
       terms.token.empty() ? credentials_[terms.user] : port::Credentials{.token = terms.token};
+  credentials.connection = 1 + id.value() % 4;
   const Instant deadline = terms.patience > Duration() ? loop_->now() + terms.patience : Instant::never();
   if (kv::kind(method) == kv::Kind::stream) {
     inbox_->post_call(StreamOpened{id, method, deadline, terms.requires_leader}, credentials);

@@ -13,6 +13,9 @@ namespace {
 std::optional<std::string> error_of(const api::CallResult& result) {
   if (result.code == StatusCode::ok) return std::nullopt;
   if (result.outcome == Outcome::refused) return std::string(refused_by_connection);
+  // A call that ends within a message is reset. The oracle "whole answers" judges why it ended.
+  if (result.text == "stream closed: CANCEL") return std::string(text(ErrorCode::deadline_exceeded));
+  if (result.text == "stream closed: INTERNAL_ERROR") return std::string(text(ErrorCode::leader_changed));
   return result.text.starts_with("stream closed: ") || result.text == "connection closed" ? "" : result.text;
 }
 

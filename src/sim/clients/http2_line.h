@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "api/grpc/http2_client.h"
+#include "api/http2/http2_client.h"
 #include "core/host/port/network.h"
 #include "sim/clients/exchange.h"
 

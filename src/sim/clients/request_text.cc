@@ -216,7 +216,8 @@ std::string request_text(const Request& request) {
                  [](const Leases&) { return std::string("leases"); },
                  [](const HashKv& asked) { return "hash_kv" + number_text("revision", asked.revision); },
                  [](const Alarm& alarm) {
-                   return alarm.disarmed == 0 ? "alarms" : "disarm " + std::to_string(alarm.disarmed);
+                   return alarm.disarmed == 0 ? "alarms"
+                                              : "disarm " + std::to_string(static_cast<std::int64_t>(alarm.disarmed));
                  },
                  [](const Defragment&) { return std::string("defragment"); },
                  [](const HashState&) { return std::string("hash_state"); }},

@@ -153,8 +153,9 @@ void SlowQuestion::follow_answers(const Scene& scene, Recording& recording) {
   for (const RequestId id : recording.sending) {
     Wait& wait = *recording.find(id);
     // A replica that could send more would not sleep.
-    const bool lacks_credit = scene.effects->wake_at > scene.at.now ||
-                              wait.undrained_bytes + limits.range_chunk_bytes > limits.stream_credit_bytes;
+    const bool lacks_credit =
+        scene.effects->wake_at > scene.at.now ||
+        wait.undrained_bytes + grant_bytes(limits) > scene.replica->calls().scheduler.window_bytes();
     wait.enter(lacks_credit ? Stage::client : Stage::apply, recording.clock);
   }
 }

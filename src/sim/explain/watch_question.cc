@@ -44,11 +44,10 @@ void WatchQuestion::see(const Scene& scene) {
   for (const Dialogue::Line& line : scene.dialogue->lines()) {
     if (line.call->method == kv::Method::watch) on_line(scene, line, recording);
   }
-  bool concerns_all = recording.is_paused;
+  bool concerns_all = scene.replica->calls().scheduler.is_short_of_memory();
   for (const Input& input : scene.inputs) {
-    const auto* backlog = get_if<AnswersBackedUp>(&input.event);
-    if (backlog != nullptr) recording.is_paused = backlog->is_on;
-    concerns_all = concerns_all || backlog != nullptr || holds_alternative<ImageInstalled>(input.event);
+    concerns_all =
+        concerns_all || holds_alternative<MemoryCharged>(input.event) || holds_alternative<ImageInstalled>(input.event);
   }
   if (concerns_all) {
     for (const auto& [id, stream] : recording.streams) recording.unsettled.insert(id);
@@ -99,11 +98,11 @@ void WatchQuestion::on_response(Followed& watcher, WallTime at, const WatchRepor
 bool WatchQuestion::look_for_lag(const Scene& scene, RequestId id, Stream& stream) const {
   const watch::Hub& hub = scene.replica->calls().watches;
   const std::uint64_t undrained_bytes = hub.undrained_bytes(id);
-  const bool is_full = undrained_bytes >= scene.replica->config().limits.stream_credit_bytes;
+  const bool is_full = undrained_bytes >= scene.replica->calls().scheduler.window_bytes();
   bool is_settled = !is_full && !hub.has_outbox(id);
   for (auto& [watch_id, watcher] : stream) {
     // Its cancellation may wait in an outbox.
-    const watch::Watcher* const state = hub.find(id, watch_id);
+    const watch::Watcher* const state = hub.watchers().find(id, watch_id);
     if (state == nullptr) continue;
     if (state->state == watch::WatcherState::live) {
       const auto since = std::exchange(watcher.lags_since, std::nullopt);

@@ -44,7 +44,6 @@ class WatchQuestion {
   struct Recording {
     std::map<RequestId, Stream> streams;
     std::set<RequestId> unsettled;  ///< Only these streams can have a watcher that lags, or begins to.
-    bool is_paused = false;
   };
 
   bool is_asked_for(const Dialogue::Line& line) const;

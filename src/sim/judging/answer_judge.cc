@@ -3,14 +3,12 @@
 #include <algorithm>
 
 #include "core/base/limit_line.h"
-#include "core/base/quiet_time.h"
 
 namespace metastore::sim {
 
 void AnswerJudge::on_booted() {
   calls_.clear();
   unfinished_.clear();
-  is_backed_up_ = false;
   fetches_ = 0;
   freed_bytes_ = subject_.replica().store().freed_bytes();
 }
@@ -26,7 +24,6 @@ void AnswerJudge::on_input(const Input& input) {
     calls_.erase(closed->id);
     unfinished_.erase(closed->id);
   }
-  if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) is_backed_up_ = backlog->is_on;
   if (holds_alternative<ImageInstalled>(input.event)) has_installed_ = true;
   if (holds_alternative<Fetched>(input.event)) {
     --fetches_;
@@ -40,7 +37,8 @@ void AnswerJudge::on_turn(const Effects& effects) {
   // A write loses its reply at these limits too. The oracle "refusals" judges them.
   const bool is_full = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
     const Limit limit = limit_of(line);
-    return limit == &Limits::held_values_bytes_max || limit == &Limits::ranges_held_bytes;
+    return limit == &Limits::held_values_bytes_max || limit == &Limits::ranges_held_bytes ||
+           limit == &Limits::memory_bytes_max;
   });
   for (const Reply& reply : effects.replies) {
     const auto* error = get_if<ErrorCode>(&reply.result);
@@ -48,13 +46,21 @@ void AnswerJudge::on_turn(const Effects& effects) {
   }
   fetches_ += effects.fetches.size();
   for (const RequestId id : unfinished_) {
-    if (calls_[id].undrained_bytes == 0 && !is_backed_up_ && !awaits_fetch(id) &&
-        effects.wake_at >= subject_.loop->now() + quiet_period) {
+    if (calls_[id].undrained_bytes == 0 && !awaits_credit(id) && !awaits_fetch(id) &&
+        effects.wake_at > subject_.loop->now()) {
       fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
   has_installed_ = false;
+  was_memory_full_ = subject_.replica().is_memory_full();
   freed_bytes_ = subject_.replica().store().freed_bytes();
+}
+
+bool AnswerJudge::awaits_credit(RequestId id) const {
+  const Scheduler& scheduler = subject_.replica().calls().scheduler;
+  return std::ranges::any_of(scheduler.queue(), [&](const auto& queued) {
+    return queued.second.id == id && !scheduler.has_credit(queued.first.first);
+  });
 }
 
 bool AnswerJudge::awaits_fetch(RequestId id) const {
@@ -62,7 +68,9 @@ bool AnswerJudge::awaits_fetch(RequestId id) const {
   const auto waits_as = [&](mvcc::Holder::Kind kind) {
     return subject_.replica().holds().is_waiting({kind, id.value()});
   };
-  return fetches_ > 0 && (waits_as(answer) || waits_as(small_answer) || waits_as(outbox));
+  // Without memory for answers, cursors keep what they have fetched, and so the room for other fetches.
+  return (fetches_ > 0 || !subject_.replica().calls().scheduler.has_credit(0)) &&
+         (waits_as(answer) || waits_as(small_answer) || waits_as(outbox));
 }
 
 void AnswerJudge::on_chunk(const Chunk& chunk) {
@@ -83,6 +91,8 @@ void AnswerJudge::on_chunk(const Chunk& chunk) {
 
 void AnswerJudge::on_end(RequestId id, std::optional<ErrorCode> error) {
   const bool is_backup = calls_[id].stream == kv::Method::snapshot;
+  // A further request of its stream can be refused. The oracle "refusals" judges that.
+  const bool is_watch = calls_[id].stream == kv::Method::watch;
   const std::uint64_t freed_before = calls_[id].freed_before;
   const bool is_cut = unfinished_.erase(id) > 0;
   calls_.erase(id);
@@ -93,10 +103,12 @@ void AnswerJudge::on_end(RequestId id, std::optional<ErrorCode> error) {
         is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
     if (pinned > subject_.replica().config().limits.pinned_bytes_max) return;
+    if (was_memory_full_ && pinned > subject_.replica().memory().reserve()) return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
   }
   const bool is_over = error == ErrorCode::deadline_exceeded || error == ErrorCode::stopped ||
-                       error == ErrorCode::no_leader || (error == ErrorCode::leader_changed && has_installed_);
+                       error == ErrorCode::no_leader || (error == ErrorCode::too_many_requests && is_watch) ||
+                       (error == ErrorCode::leader_changed && (has_installed_ || !subject_.replica().has_store()));
   if (is_cut && !is_over) fail(id, "ends within a message");
 }
 

@@ -34,6 +34,7 @@ class AnswerJudge {
 
   /// Whether this call itself lacks a value, and the disk is at work.
   bool awaits_fetch(RequestId id) const;
+  bool awaits_credit(RequestId id) const;
   void on_chunk(const Chunk& chunk);
   void on_end(RequestId id, std::optional<ErrorCode> error);
   void fail(RequestId id, const std::string& what);
@@ -46,10 +47,10 @@ class AnswerJudge {
   std::uint64_t freed_bytes_ = 0;   ///< By the store, before this turn.
   std::uint64_t replies_in_parts_ = 0;
   std::uint64_t events_in_parts_ = 0;
+  bool was_memory_full_ = false;
   std::uint64_t given_up_ = 0;
   std::uint64_t fetches_ = 0;  ///< Under way.
   std::uint64_t fetched_ = 0;
-  bool is_backed_up_ = false;  ///< The member was told to send no large answers.
 };
 
 }  // namespace metastore::sim

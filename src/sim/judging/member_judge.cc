@@ -49,6 +49,7 @@ void MemberJudge::on_booted(const MemberSettings& settings, std::uint64_t boots)
   leases_.on_booted();
   judge_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
   answers_.on_booted();
+  memory_.on_booted();
   waiters_.on_booted();
   handover_.on_booted();
   subject_.replica().check_invariants();
@@ -64,6 +65,7 @@ void MemberJudge::on_input(const Input& input, BytesView encoded) {
   leases_.on_input(input);
   service_.on_input(input);
   answers_.on_input(input);
+  memory_.on_input(input);
   waiters_.on_input(input);
   handover_.on_input(input);
   judge_.promptness().on_input(subject_.world.now(), subject_.id, input);
@@ -110,6 +112,7 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
   if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});
   answers_.on_turn(effects);
+  memory_.on_turn(effects);
   waiters_.on_turn(effects);
   handover_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
@@ -306,6 +309,7 @@ void MemberJudge::count(Counts& counts) const {
   twin_.count(counts);
   leases_.count(counts);
   answers_.count(counts);
+  memory_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);

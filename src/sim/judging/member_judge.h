@@ -16,6 +16,7 @@
 #include "sim/judging/answer_judge.h"
 #include "sim/judging/handover_judge.h"
 #include "sim/judging/lease_judge.h"
+#include "sim/judging/memory_judge.h"
 #include "sim/judging/raft_judge.h"
 #include "sim/judging/refusal_judge.h"
 #include "sim/judging/service_judge.h"
@@ -65,6 +66,7 @@ class MemberJudge {
   LeaseJudge leases_{subject_, judge_};
   ServiceJudge service_{subject_, judge_};
   AnswerJudge answers_{subject_, judge_};
+  MemoryJudge memory_{subject_, judge_};
   WaiterJudge waiters_{subject_, judge_};
   HandoverJudge handover_{subject_, judge_};
   Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,

@@ -19,10 +19,6 @@ void PromptnessChecker::excuse(Instant now, MemberId member) {
 void PromptnessChecker::on_input(Instant now, MemberId member, const Input& input) {
   if (holds_alternative<ImageInstalled>(input.event)) excuse(now, member);
   if (const auto* closed = get_if<StreamClosed>(&input.event)) members_[member].waiting.erase(closed->id);
-  if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) {
-    members_[member].is_backed_up = backlog->is_on;
-    members_[member].restart(now);
-  }
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request == nullptr) return;
   kv::RangeRequest range;
@@ -61,7 +57,7 @@ void PromptnessChecker::on_turn(Instant now, MemberId member, bool is_leader, co
 }
 
 Instant PromptnessChecker::due(const Asked& asked, Instant disturbed_at) const {
-  if (asked.waiting.empty() || asked.is_backed_up) return Instant::never();
+  if (asked.waiting.empty()) return Instant::never();
   if (asked.target && asked.targeted_at > disturbed_at) return asked.since;
   return std::max(asked.since, disturbed_at) + terms_.election_timeout * 2 + terms_.election();
 }

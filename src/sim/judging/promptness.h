@@ -23,6 +23,8 @@ class PromptnessChecker {
   explicit PromptnessChecker(const ServiceTerms& terms) : terms_(terms) {}
 
   void on_input(Instant now, MemberId member, const Input& input);
+  /// A large answer waits until clients have taken earlier ones. The oracles "credit" and "fairness" judge it.
+  void on_queued(MemberId member, RequestId id) { members_[member].waiting.erase(id); }
   void on_turn(Instant now, MemberId member, bool is_leader, const Effects& effects);
   void on_stopping(MemberId member) { members_.erase(member); }
 
@@ -38,7 +40,6 @@ class PromptnessChecker {
     std::uint64_t sequence = 0;      ///< Of its newest forwarded proposal.
     std::optional<LogIndex> target;  ///< The leader's last entry when the time was over.
     Instant targeted_at;
-    bool is_backed_up = false;  ///< Its clients have not taken earlier answers.
     void restart(Instant at);
   };
 

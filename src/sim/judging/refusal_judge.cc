@@ -70,6 +70,8 @@ std::uint64_t RefusalJudge::reached(Limit limit) const {
   if (limit == &Limits::unapplied_entries_max) return raft.commit_index().value() - applied_.value();
   if (limit == &Limits::checkpoint_waiting_bytes_max) return unsaved_bytes_;
   if (has_run_) return UINT64_MAX;
+  // Under a small limit, each use may take a 32nd.
+  if (limit == &Limits::memory_bytes_max) return 32 * (streamed_bytes_ + reached(&Limits::ranges_held_bytes));
   if (limit == &Limits::backups_max) return backups_;
   if (limit == &Limits::admission_bytes_max) return streamed_bytes_;
   // The other limits count keys and values, of which each call can hold all.
@@ -82,13 +84,13 @@ bool RefusalJudge::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::too_many_requests:
       return is_overloaded_;
     case ErrorCode::no_space:
-      return alarmed_at_ >= call.since ||
+      return std::max(alarmed_at_, tight_at_) >= call.since ||
              (config.quota_bytes >= 0 &&
               std::cmp_greater_equal(size_max_ + kv::cost(call.method, call.request.view()), config.quota_bytes));
     case ErrorCode::corrupt:
       return alarmed_at_ >= call.since;
     case ErrorCode::stopped:
-      return is_stopping_ || has_run_;
+      return is_stopping_ || has_run_ || !had_store_ || !replica_.has_store();
     case ErrorCode::deadline_exceeded:
       return now_ >= call.deadline;
     case ErrorCode::timeout:
@@ -137,6 +139,7 @@ std::string RefusalJudge::judge_ends(const Effects& effects) {
 std::string RefusalJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   size_max_ = std::max(size_max_, status.size_bytes);
   if (has_alarm_ || !status.alarms.empty()) alarmed_at_ = now_;
+  if (std::exchange(was_full_, replica_.is_memory_full()) || was_full_) tight_at_ = now_;
   std::string wrong = judge_limits(effects);
   if (wrong.empty()) wrong = judge_ends(effects);
   // A call may be held for one timeout, and wait for another.
@@ -157,6 +160,7 @@ void RefusalJudge::remember_state(const ReplicaStatus& status) {
   applied_ = status.applied_index;
   unsaved_bytes_ = replica_.store().unsaved_bytes();
   has_alarm_ = !status.alarms.empty();
+  had_store_ = replica_.has_store();
 }
 
 }  // namespace metastore::sim

@@ -62,6 +62,9 @@ class RefusalJudge {
   LogIndex committed_;
   LogIndex applied_;
   std::uint64_t unsaved_bytes_ = 0;
+  Instant tight_at_;  ///< When memory was last full.
+  bool was_full_ = replica_.is_memory_full();
+  bool had_store_ = true;
   bool has_alarm_ = false;
 };
 

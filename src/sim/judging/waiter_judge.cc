@@ -37,10 +37,6 @@ void WaiterJudge::find_waiters() {
 }
 
 void WaiterJudge::on_input(const Input& input) {
-  if (const auto* backlog = get_if<AnswersBackedUp>(&input.event)) {
-    is_backed_up_ = backlog->is_on;
-    on_resumed();
-  }
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request == nullptr || request->id < api::first_recipe_step) return;
   find_waiters();
@@ -62,6 +58,8 @@ bool WaiterJudge::is_free(const LockCall& call) const {
 }
 
 void WaiterJudge::on_turn(const Effects& effects) {
+  const bool is_backed_up = subject_.replica().calls().scheduler.is_short_of_memory();
+  if (std::exchange(is_backed_up_, is_backed_up) != is_backed_up) on_resumed();
   const Instant now = subject_.world.now();
   find_waiters();
   for (Waiter& waiter : waiters_) {

@@ -66,7 +66,7 @@ void Dialogue::resume(const Replica& replica, Open& stream, const Stamp& at) {
   // The queued responses may have been for former watchers with the ids of today's.
   answered_.splice(answered_.end(), stream.uncreated);
   for (auto next = stream.watches.begin(); next != stream.watches.end();) {
-    if (const auto one = next++; hub.find(stream.call.id, one->first) == nullptr)
+    if (const auto one = next++; hub.watchers().find(stream.call.id, one->first) == nullptr)
       canceled_.push_back(stream.watches.extract(one));
   }
   lines_.push_back({Line::Kind::resumed, at, &stream.call});

@@ -135,10 +135,10 @@ TEST_CASE("a replay finds what a watcher misses, or gets wrongly, even if it is 
     CHECK(member.judge->judged().events == 1);
   }
   SUBCASE("nothing, while the member has no room for answers") {
-    member.turn({AnswersBackedUp{true}});
+    member.turn({MemoryCharged{Use::answers, 1 << 30}});
     member.ask(put);
     CHECK(member.judge->judged().events == 0);
-    member.turn({AnswersBackedUp{false}});
+    member.turn({MemoryCharged{Use::answers, 0}});
     CHECK(member.found == "");
     CHECK(member.judge->judged().events == 1);
   }
@@ -191,8 +191,8 @@ TEST_CASE("a stream that was sending a large revision at the anchor is judged on
   ClusterJudge cluster;
   Recorded member(cluster);
   member.watch({.keys = {"a", "e"}});
-  const std::string value(300'000, 'x');
-  member.ask(Txn{.success = {Put{"a", value}, Put{"b", value}, Put{"c", value}}});
+  const std::string value(380'000, 'x');
+  member.ask(Txn{.success = {Put{"a", value}, Put{"b", value}, Put{"c", value}, Put{"d", value}}});
   const watch::Hub& hub = member.replica.calls().watches;
   REQUIRE(hub.has_outbox(stream));
   member.anchor();

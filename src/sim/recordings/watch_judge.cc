@@ -218,20 +218,20 @@ std::string WatchJudge::judge_cancel(Stream& stream, const Watcher& watcher, con
 }
 
 bool WatchJudge::is_excused(const Replica& replica, const Stream& stream) {
-  // A large revision is sent in parts, of which only few are under way.
+  // That is the smallest window.
   const Limits& limits = replica.config().limits;
-  return std::cmp_greater_equal(stream.undrained_bytes, std::min(limits.stream_credit_bytes, limits.range_chunk_bytes));
+  return std::cmp_greater_equal(stream.undrained_bytes, grant_bytes(limits));
 }
 
 bool WatchJudge::awaits_values(const Replica& replica, RequestId stream) {
   using enum mvcc::Holder::Kind;
   const mvcc::Holds& holds = replica.holds();
   return holds.is_waiting({live_watchers}) || holds.is_waiting({lagging_watchers}) ||
-         holds.is_waiting({outbox, stream.value()});
+         holds.is_waiting({lagging_watchers, 1}) || holds.is_waiting({outbox, stream.value()});
 }
 
 std::optional<Finding> WatchJudge::judge_silence(const Replica& replica, Instant now) {
-  was_paused_ = was_paused_ || replica.calls().large_answers.is_paused() || awaits_values(replica, RequestId());
+  was_paused_ = was_paused_ || replica.calls().scheduler.is_short_of_memory() || awaits_values(replica, RequestId());
   if (now < looks_at_) return std::nullopt;
   // An interval is up to a tenth longer. So one ends between two looks, also if the process was suspended.
   looks_at_ = now + replica.config().watch_progress_interval * 12 / 10;
@@ -268,7 +268,7 @@ std::optional<Finding> WatchJudge::on_turn_over(const Replica& replica, std::spa
   const Instant now = inputs.back().now;
   if (auto finding = judge_silence(replica, now)) return finding;
   // Without room for answers, watchers pause together with the large answers.
-  if (effects.wake_at <= now || replica.calls().large_answers.is_paused()) return std::nullopt;
+  if (effects.wake_at <= now || replica.calls().scheduler.is_short_of_memory()) return std::nullopt;
   for (const RequestId id : std::exchange(owed_, {})) {
     const auto found = streams_.find(id);
     if (found == streams_.end() || found->second.owed.empty() || is_excused(replica, found->second)) continue;

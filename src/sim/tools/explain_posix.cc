@@ -2,7 +2,7 @@
 #include <charconv>
 #include <map>
 
-#include "api/store_messages.h"
+#include "api/calls/store_messages.h"
 #include "sim/explain/key_question.h"
 #include "sim/explain/lease_question.h"
 #include "sim/explain/slow_question.h"

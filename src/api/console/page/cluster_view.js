@@ -13,6 +13,14 @@ const tile = (title, value, ...details) =>
   h('section.panel.tile', {'aria-label': title}, h('h2', title), h('div.figure', value), h('div.quiet', details));
 const memberName = member => member.name ? name(fromText(member.name)) : h('span.quiet', 'not started');
 
+function memoryTile(facts) {
+  const uses = Object.entries(facts.memory_bytes).filter(([, bytes]) => bytes > 0).sort((a, b) => b[1] - a[1]);
+  const total = uses.reduce((sum, [, bytes]) => sum + bytes, 0);
+  const split = uses.map(([use, bytes]) => `${use} ${size(bytes)}`);
+  return tile('Memory', [size(total), bar(total / facts.memory_limit_bytes, facts.is_memory_full ? 'bad' : '')],
+    h('span', {title: split.join('\n')}, [`of ${size(facts.memory_limit_bytes)}`, ...split.slice(0, 3)].join(' · ')));
+}
+
 function stateTiles(facts) {
   const voters = facts.members.filter(member => !member.is_learner);
   const leader = facts.members.find(member => member.id === facts.leader_id);
@@ -30,6 +38,7 @@ function stateTiles(facts) {
     tile('Size', [size(facts.size_bytes), facts.quota_bytes && bar(used, tone)],
       facts.quota_bytes ? `${percent(used)} of ${size(facts.quota_bytes)}` : 'no quota',
       ` · ${size(facts.size_in_use_bytes)} in use`),
+    cluster.isRoot && memoryTile(facts),
     cluster.isRoot && tile('Keys', count(facts.keys), [plural(facts.leases, 'lease'), plural(facts.watchers, 'watcher'),
       plural(facts.connections, 'connection')].join(' · '))];
 }

@@ -1,6 +1,6 @@
 // The receiver of the answer to a client's call: a gRPC stream (api/http2_calls), an HTTP request (api/http_call), or a
-// health page that reads a key first (api/http_exchange). The only caller is the table of calls (api/call_table.h),
-// which knows no protocols.
+// health page that reads a key first (api/http_exchange). The only caller is the table of calls
+// (api/calls/call_table.h), which knows no protocols.
 #ifndef METASTORE_CORE_HOST_PORT_CALL_SINK_H_
 #define METASTORE_CORE_HOST_PORT_CALL_SINK_H_
 

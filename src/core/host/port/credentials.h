@@ -20,6 +20,7 @@ struct Credentials {
   std::string user;
   std::uint64_t auth_revision = 0;  ///< 0 until Authenticate has returned it.
   Bytes address = {};               ///< Of the connection. It proves nothing, and reaches the replica with the caller.
+  std::uint64_t connection = 0;     ///< Its number; likewise.
   bool operator==(const Credentials&) const = default;
 };
 

@@ -90,6 +90,15 @@ class Observer {
   virtual void on_effects(const Effects& effects) = 0;
 };
 
+/// Tells the replica of memory that no other part of the host reports. It is asked before each turn.
+class Meter {
+ public:
+  virtual void measure(Instant now, std::vector<Input>& inputs) = 0;
+
+ protected:
+  ~Meter() = default;
+};
+
 /// For metrics.
 struct RecorderCounts {
   std::uint64_t events = 0;
@@ -108,6 +117,7 @@ class Recorder {
   /// The effects are about to be executed. The recorder may move erases between checkpoints.
   virtual void end_turn(Effects& effects) = 0;
   virtual const RecorderCounts& counts() const = 0;
+  virtual std::uint64_t held_bytes() const = 0;
 };
 
 /// Learns once of each change in the member's life. After a failure, production exits and the simulator crashes the

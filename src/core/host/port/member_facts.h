@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/memory.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/host/port/credentials.h"
@@ -40,6 +41,7 @@ class MemberFacts {
   virtual bool has_leader() const = 0;
   /// Without a leader: until when a call that requires one waits for it. `deadline` is the call's.
   virtual Instant awaits_leader_until(Instant deadline) const = 0;
+  virtual const Memory& memory() const = 0;
   virtual bool is_learner() const = 0;
   /// Whether so many changes wait for the engine, or behind a large entry, that large writes should wait too, before
   /// they must be refused.

@@ -55,8 +55,6 @@ class Connection {
 class Acceptor {
  public:
   virtual void on_accepted(std::unique_ptr<Connection> connection) = 0;
-  /// Asked after each connection: how long the next one should wait in the system's queue.
-  virtual Duration rest() { return {}; }
 
  protected:
   ~Acceptor() = default;

@@ -22,6 +22,8 @@ class Process {
  public:
   virtual ~Process() = default;
   virtual ProcessUse use() const = 0;
+  /// Gives freed pages back to the system at once, if the process has more anonymous memory than this.
+  virtual void trim_above(std::uint64_t bytes) const = 0;
 };
 
 }  // namespace metastore::port

@@ -26,7 +26,7 @@ void Backups::begin(Instant now, const StreamRequest& request, Effects& effects)
   if (backups_.size() >= state_.config.limits.backups_max) {
     return calls_.refuse_at(&Limits::backups_max, request.id, effects);
   }
-  backups_.emplace(request.id, Backup());
+  backups_.emplace(request.id, Backup{.cursor = {calls_.streams.caller(request.id).connection}});
 }
 
 void Backups::on_read(Instant now, const BackupRead& slice) {
@@ -36,12 +36,12 @@ void Backups::on_read(Instant now, const BackupRead& slice) {
   backup.unsent = slice;
   // A busy member leaves most of the processor to its other clients.
   if (std::exchange(backup.applied, state_.applied_index) == state_.applied_index) return;
-  backup.rests_until = now + Duration::microseconds(static_cast<std::int64_t>(state_.config.limits.backup_rest_us));
+  backup.rests_until = now + Duration::microseconds(static_cast<std::int64_t>(state_.config.limits.upkeep_rest_us));
 }
 
 void Backups::on_drained(const StreamDrained& drained) {
   if (const auto found = backups_.find(drained.id); found != backups_.end()) {
-    found->second.undrained_bytes -= drained.bytes;
+    found->second.cursor.on_drained(drained.bytes);
   }
 }
 
@@ -77,6 +77,7 @@ void Backups::run(Instant now, Effects& effects) {
       ++next;
     } else {
       effects.backup_steps.push_back({BackupStep::Kind::drop, id});
+      calls_.scheduler.withdraw(backup.cursor);
       next = backups_.erase(next);
     }
   }
@@ -111,12 +112,17 @@ void Backups::copy(RequestId id, Backup& backup, Effects& effects) {
   if (backup.copying->is_finished()) backup.copying.reset();
 }
 
-bool Backups::has_credit(const Backup& backup) const {
-  return backup.undrained_bytes == 0 || backup.undrained_bytes < state_.config.limits.stream_credit_bytes;
-}
-
 void Backups::advance(Instant now, RequestId id, Backup& backup, Effects& effects) {
   if (backup.copying.has_value()) return copy(id, backup, effects);
+  if (backup.has_unsent()) return calls_.scheduler.ask(backup.cursor, {Grant::Of::backup, id});
+  if (backup.is_reading || now < backup.rests_until) return;
+  backup.is_reading = true;
+  effects.backup_steps.push_back({BackupStep::Kind::read, id});
+}
+
+void Backups::produce(RequestId id, Effects& effects) {
+  if (!is_open(id)) return;
+  Backup& backup = backups_.at(id);
   Bytes& pages = backup.unsent.pages;
   const auto send = [&](const Bytes& blob) {
     Bytes before = kv::build_message([&](auto& out) {
@@ -125,23 +131,19 @@ void Backups::advance(Instant now, RequestId id, Backup& backup, Effects& effect
     });
     Bytes after = kv::build_message([&](auto& out) { out.text(4, state_.cluster_version); });
     const std::uint64_t bytes = before.size() + blob.size() + after.size();
-    backup.undrained_bytes += bytes;
+    calls_.scheduler.on_sent(backup.cursor, bytes);
+    calls_.scheduler.charge(backup.cursor.connection, bytes);
     effects.chunks.push_back({id, bytes, {std::move(before), blob, std::move(after)}, true});
   };
-  while (!pages.empty() && has_credit(backup)) {
-    const Bytes blob = pages.slice(0, std::min(pages.size(), blob_bytes_max));
-    pages = pages.slice(blob.size(), pages.size() - blob.size());
-    send(blob);
-  }
-  if (backup.is_reading || !has_credit(backup)) return;
-  if (!backup.unsent.digest.empty()) {
+  if (pages.empty()) {
     send(backup.unsent.digest);
-    calls_.end_stream(id, std::nullopt, effects);
     effects.log_lines.push_back({LogLevel::info, "successfully sent database snapshot to client", {}});
-  } else if (now >= backup.rests_until) {
-    backup.is_reading = true;
-    effects.backup_steps.push_back({BackupStep::Kind::read, id});
+    return calls_.end_stream(id, std::nullopt, effects);
   }
+  const Bytes blob = pages.slice(0, std::min(pages.size(), blob_bytes_max));
+  pages = pages.slice(blob.size(), pages.size() - blob.size());
+  send(blob);
+  if (backup.has_unsent()) calls_.scheduler.ask(backup.cursor, {Grant::Of::backup, id});
 }
 
 bool Backups::may_free() const {
@@ -154,7 +156,7 @@ Instant Backups::wake_at(Instant now) const {
   for (const auto& [id, backup] : backups_) {
     if (backup.is_reading) continue;
     if (!is_open(id)) return now;
-    if (backup.has_begun && has_credit(backup)) earliest = std::min(earliest, std::max(now, backup.rests_until));
+    if (backup.has_begun && !backup.has_unsent()) earliest = std::min(earliest, std::max(now, backup.rests_until));
   }
   return earliest;
 }

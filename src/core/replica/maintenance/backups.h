@@ -26,6 +26,8 @@ class Backups {
   void begin(Instant now, const StreamRequest& request, Effects& effects);
   void on_read(Instant now, const BackupRead& slice);
   void on_drained(const StreamDrained& drained);
+  /// The call has got a grant.
+  void produce(RequestId id, Effects& effects);
   void run(Instant now, Effects& effects);
   /// Whether a compaction may free records now.
   bool may_free() const;
@@ -42,15 +44,15 @@ class Backups {
     LogIndex applied;                    ///< When the last slice came.
     Instant rests_until;
     BackupRead unsent;
-    std::uint64_t undrained_bytes = 0;
+    Cursor cursor;
     std::uint64_t first_erase = 0;  ///< From this one on, erases wait for it.
     std::uint64_t kept_bytes = 0;   ///< The size of their records.
+    bool has_unsent() const { return !unsent.pages.empty() || !unsent.digest.empty(); }
     // Empty whenever a replica can be saved: copying.
-    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, undrained_bytes, first_erase, kept_bytes);
+    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, cursor, first_erase, kept_bytes);
   };
 
   bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
-  bool has_credit(const Backup& backup) const;
   /// Why the call cannot go on, if so.
   std::optional<ErrorCode> failure(const Backup& backup) const;
   /// The first erase that must wait for a call.

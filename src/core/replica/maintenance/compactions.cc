@@ -17,7 +17,9 @@ Revision Compactions::freeable() const {
 }
 
 void Compactions::end_greedy_readers(Effects& effects) {
-  const Revision oldest = state_.store().oldest_within(state_.config.limits.pinned_bytes_max);
+  const std::uint64_t pinned_bytes_max = state_.config.limits.pinned_bytes_max;
+  const bool is_tight = state_.is_memory_full() && state_.memory.reserve() < pinned_bytes_max;
+  const Revision oldest = state_.store().oldest_within(is_tight ? state_.memory.reserve() : pinned_bytes_max);
   const Revision pinned = freeable();
   if (pinned >= oldest) return;
   calls_.large_answers.end_before(oldest, effects);
@@ -25,7 +27,8 @@ void Compactions::end_greedy_readers(Effects& effects) {
     calls_.end_stream(id, ErrorCode::compacted, effects);
   }
   snapshots_.give_up_before(oldest);
-  if (freeable() > pinned) effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
+  if (freeable() > pinned)
+    effects.log_lines.push_back(limit_line(is_tight ? &Limits::memory_bytes_max : &Limits::pinned_bytes_max));
 }
 
 void Compactions::run(Instant now, Effects& effects) {

@@ -1,6 +1,6 @@
 // Compaction of the history. The leader proposes automatic compactions. After each compaction, every member frees the
 // removed records in slices. Records that a reader has pinned stay until it is done. If they exceed
-// pinned_bytes_max, the oldest readers are ended.
+// pinned_bytes_max, or the reserve of a full member, the oldest readers are ended.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 

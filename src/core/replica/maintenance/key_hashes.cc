@@ -9,6 +9,8 @@ namespace metastore {
 namespace {
 
 constexpr mvcc::Holder hash_holder{mvcc::Holder::Kind::key_hash};
+/// As many as etcd keeps.
+constexpr std::size_t hashes_kept = 10;
 
 }  // namespace
 
@@ -35,13 +37,18 @@ void KeyHashes::begin(Instant now, const ClientRequest& client, const kv::HashKv
 }
 
 Instant KeyHashes::wake_at(Instant now) const {
-  return pending_.empty() || state_.holds.is_waiting(hash_holder) ? Instant::never() : now;
+  return pending_.empty() || calls_.scheduler.is_queued(cursor_) || state_.holds.is_waiting(hash_holder)
+             ? Instant::never()
+             : now;
 }
 
-void KeyHashes::run(Instant now, Effects& effects) {
+void KeyHashes::run(Instant now) {
   // A large store takes longer than a request may wait.
   if (!pending_.empty()) pending_.front().key = calls_.waiting.prolong(pending_.front().key, now);
-  if (state_.holds.is_waiting(hash_holder)) return;
+  if (wake_at(now) == now) calls_.scheduler.ask(cursor_, {Grant::Of::hash});
+}
+
+void KeyHashes::produce(Effects& effects) {
   state_.holds.release(hash_holder);
   while (!pending_.empty() && !calls_.waiting.contains(pending_.front().key)) pending_.pop_front();
   if (pending_.empty()) return;
@@ -54,11 +61,13 @@ void KeyHashes::run(Instant now, Effects& effects) {
   }
   // A compaction has removed records since the scan began, so it starts again with the remaining ones.
   if (store.compact_revision() != first.scan.result().compacted) first.scan = mvcc::HashScan(store, revision);
-  if (!first.scan.go_on(store, state_.config.limits.hash_bytes_a_step)) {
+  const std::uint64_t bytes = state_.config.limits.range_bytes_a_step;
+  calls_.scheduler.charge(cursor_.connection, bytes);
+  if (!first.scan.go_on(store, bytes)) {
     return state_.holds.hold(hash_holder, first.scan.due());
   }
   results_.push_back(first.scan.result());
-  if (results_.size() > state_.config.limits.hashes_told) results_.pop_front();
+  if (results_.size() > hashes_kept) results_.pop_front();
   calls_.answer(first.key, hash_kv_response(state_.header(), first.current, results_.back()), effects);
   pending_.pop_front();
 }

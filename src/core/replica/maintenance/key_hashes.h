@@ -18,8 +18,9 @@ class KeyHashes {
   KeyHashes(ReplicaState& state, Calls& calls) : state_(state), calls_(calls) {}
 
   void begin(Instant now, const ClientRequest& client, const kv::HashKvRequest& request, Effects& effects);
-  /// Continues the first request, within the budget of a step.
-  void run(Instant now, Effects& effects);
+  void run(Instant now);
+  /// Continues the first request, for one grant.
+  void produce(Effects& effects);
   /// Ends all requests, because a snapshot has replaced the state that they hash.
   void end_all(ErrorCode error, Effects& effects);
   bool is_idle() const { return pending_.empty(); }
@@ -34,10 +35,11 @@ class KeyHashes {
 
   ReplicaState& state_;
   Calls& calls_;
+  Cursor cursor_;  ///< All requests share it.
   std::deque<Pending> pending_;
   std::deque<mvcc::HashOfKeys> results_;
   // Empty whenever a replica can be saved: pending_.
-  METASTORE_FIELDS(results_);
+  METASTORE_FIELDS(cursor_, results_);
 };
 
 }  // namespace metastore

@@ -36,6 +36,7 @@ void SpaceAlarm::refuse(Instant now, const ClientRequest& client, Effects& effec
 
 bool SpaceAlarm::exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes, std::optional<Waiting::Key> key,
                          Effects& effects) {
+  if (applied.reply.ok() && applied.cost > 0 && state_.is_memory_full() && !state_.is_learner()) is_wanted_ = true;
   if (!applied.reply.ok() || quota_.has_room(in_use_bytes, applied.cost)) return false;
   if (!is_wanted_ && !proposed_.has_value()) {
     effects.log_lines.push_back(
@@ -55,30 +56,52 @@ void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
     log("alarm raised", *applied.raised);
     if (applied.raised->type == kv::AlarmType::nospace) {
       effects.log_lines.back().fields.push_back({"largest-prefixes", describe_largest(state_.store())});
+      if (quota_.has_healed()) below_quota_.insert(applied.raised->member);
       // One member's alarm stops the writes of all members, so this member need not raise its own.
       answer_refused(effects);
     }
   }
-  if (applied.cleared.has_value()) log("alarm disarmed", *applied.cleared);
+  if (!applied.cleared.has_value()) return;
+  log("alarm disarmed", *applied.cleared);
+  if (applied.cleared->type == kv::AlarmType::nospace) below_quota_.erase(applied.cleared->member);
 }
 
 void SpaceAlarm::run(Instant now, Effects& effects) {
+  const Memory& memory = state_.memory;
+  // The margin keeps the alarm from coming back at once.
+  if (state_.is_memory_full(is_memory_full_ ? memory.kept_max() / 10 : 0) != is_memory_full_) {
+    is_memory_full_ = !is_memory_full_;
+    effects.log_lines.push_back(
+        {is_memory_full_ ? LogLevel::warn : LogLevel::info,
+         is_memory_full_ ? "memory is full; compact, delete keys, or raise --memory-limit" : "memory has room again",
+         {{"kept-bytes", memory.kept()}, {"memory-limit", state_.config.limits.memory_bytes_max}}});
+  }
   raise_if_wanted(now, effects);
-  if (quota_.has_healed()) clear_if_healed(now, effects);
+  if (quota_.has_healed() && !is_memory_full_) clear_if_healed(now, effects);
+}
+
+bool SpaceAlarm::may_clear(MemberId raiser) const {
+  if (raiser == state_.config.member) return state_.has_leader() && !state_.raft.lacks_committed_entries();
+  if (!state_.raft.accepts_proposals()) return false;
+  const Member* const member = state_.members.find(raiser);
+  if (member == nullptr || !knows(*member, CommandLevel::own_alarms)) return true;
+  return !changes_.is_connected(raiser, Instant::never()) && !below_quota_.contains(raiser);
 }
 
 void SpaceAlarm::clear_if_healed(Instant now, Effects& effects) {
   const kv::Alarms& alarms = state_.applier->alarms();
-  if (!alarms.is_raised(kv::AlarmType::nospace) || !state_.raft.accepts_proposals()) return;
-  // A new leader may not have applied the entries that have filled the store again.
+  if (!alarms.is_raised(kv::AlarmType::nospace)) return;
+  const std::vector<kv::Alarm> raised = alarms.list(kv::AlarmType::nospace);
+  const auto alarm = std::ranges::find_if(raised, [this](const kv::Alarm& one) { return may_clear(one.member); });
+  if (alarm == raised.end() || state_.applied_index < state_.raft.compacted_index()) return;
+  // After an election, this member may not have applied the entries that have filled the store again.
   if (state_.raft.mark_at(state_.applied_index).term != state_.raft.term()) return;
   if (clearing_.has_value() && calls_.waiting.contains(*clearing_)) return;
   effects.log_lines.push_back({LogLevel::info,
                                "enough of the quota is free; disarming alarm",
                                {{"size-in-use-bytes", quota_.size_bytes()}, {"quota-size-bytes", quota_.bytes()}}});
-  const kv::Alarm alarm = alarms.list(kv::AlarmType::nospace).front();
   clearing_ = proposals_.propose_own(
-      now, kv::encode_alarm(state_.next_proposal_id(), alarm, kv::AlarmAction::deactivate), effects);
+      now, kv::encode_alarm(state_.next_proposal_id(), *alarm, kv::AlarmAction::deactivate), effects);
 }
 
 void SpaceAlarm::raise_if_wanted(Instant now, Effects& effects) {

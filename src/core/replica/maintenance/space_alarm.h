@@ -1,6 +1,9 @@
 // Enforces the quota of the state. A write without room raises the alarm NOSPACE. Its client is refused after that, so
 // that it finds the alarm when it looks. The alarm stays until an operator clears it (etcd: Quota and alarms).
-// With Config::heals_quota, the leader clears it once enough is free, also for members that are down.
+// A voter whose memory is full raises it too. That changes the verdict of no entry before the alarm's own.
+//
+// With Config::heals_quota, a member clears its alarm once enough is free, because only it knows its memory. The leader
+// clears those of members that cannot.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_SPACE_ALARM_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_SPACE_ALARM_H_
 
@@ -19,17 +22,20 @@ namespace metastore {
 
 class SpaceAlarm {
  public:
-  SpaceAlarm(ReplicaState& state, Calls& calls, ProposalRouter& proposals)
+  SpaceAlarm(ReplicaState& state, Calls& calls, ProposalRouter& proposals, const Reconfiguration& changes)
       : state_(state),
         calls_(calls),
         proposals_(proposals),
+        changes_(changes),
         quota_(state.config.quota_bytes, state.config.heals_quota) {
     on_file(state.config.unused_file_bytes);
   }
 
   const Quota& quota() const { return quota_; }
   /// Whether a request of this cost may be proposed.
-  bool has_room(std::uint64_t cost) const { return quota_.has_room(quota_.counted_bytes(), cost); }
+  bool has_room(std::uint64_t cost) const {
+    return quota_.has_room(quota_.counted_bytes(), cost) && (cost == 0 || !state_.is_memory_full());
+  }
   void refuse(Instant now, const ClientRequest& client, Effects& effects);
 
   /// The size of the applied state has changed.
@@ -49,17 +55,21 @@ class SpaceAlarm {
  private:
   void raise_if_wanted(Instant now, Effects& effects);
   void clear_if_healed(Instant now, Effects& effects);
+  bool may_clear(MemberId raiser) const;
   void answer_refused(Effects& effects);
 
   ReplicaState& state_;
   Calls& calls_;
   ProposalRouter& proposals_;
+  const Reconfiguration& changes_;
   Quota quota_;
   std::vector<Waiting::Key> refused_;  ///< Answered once the alarm is raised.
   bool is_wanted_ = false;
-  std::optional<Waiting::Key> proposed_;  ///< The proposal of this member's alarm, if it is under way.
-  std::optional<Waiting::Key> clearing_;  ///< The last proposal to clear an alarm.
-  METASTORE_FIELDS(quota_, refused_, is_wanted_, proposed_, clearing_);
+  std::optional<Waiting::Key> proposed_;   ///< The proposal of this member's alarm, if it is under way.
+  std::optional<Waiting::Key> clearing_;   ///< The last proposal to clear an alarm.
+  absl::btree_set<MemberId> below_quota_;  ///< The quota does not explain their alarms.
+  bool is_memory_full_ = false;            ///< As last logged.
+  METASTORE_FIELDS(below_quota_, is_memory_full_, quota_, refused_, is_wanted_, proposed_, clearing_);
 };
 
 }  // namespace metastore

@@ -25,9 +25,11 @@ std::string published_version(CommandLevel level) {
   return std::string(etcd_version) + std::string(level_mark) + std::to_string(static_cast<std::uint32_t>(level));
 }
 
+bool knows(const Member& member, CommandLevel level) { return level_of(member.version) >= level; }
+
 bool do_all_know(const Members& members, CommandLevel level) {
-  const auto knows = [level](const auto& entry) { return level_of(entry.second.version) >= level; };
-  return !members.all().empty() && std::ranges::all_of(members.all(), knows);
+  return !members.all().empty() &&
+         std::ranges::all_of(members.all(), [level](const auto& entry) { return knows(entry.second, level); });
 }
 
 }  // namespace metastore

@@ -6,11 +6,12 @@
 
 namespace metastore {
 
-Calls::Calls(const Config& config, mvcc::Holds& holds)
-    : waiting(config.request_timeout()),
+Calls::Calls(const Config& config, mvcc::Holds& holds, const Memory& memory)
+    : scheduler(config.limits, memory),
+      waiting(config.request_timeout()),
       reads(config.id_base()),
-      watches(config.limits, config.watch_progress_interval, config.seed, holds),
-      large_answers(config.limits, holds) {}
+      watches(config.limits, config.watch_progress_interval, config.seed, holds, memory, scheduler),
+      large_answers(config.limits, holds, memory, scheduler) {}
 
 void Calls::answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects) {
   const auto id = waiting.take(key);
@@ -54,6 +55,16 @@ void Calls::expire_canceled(Instant now, Effects& effects) {
   if (canceled.empty() || canceled.size() * searched_for_each < waiting.size()) return;
   for (const RequestId id : canceled) large_answers.cancel(id, effects);
   waiting.expire(std::exchange(canceled, {}), now);
+}
+
+void Calls::set_full(std::uint64_t connection, bool is_full, bool has_lent) {
+  scheduler.set_full(connection, is_full);
+  if (!is_full || !has_lent) return;
+  const auto end = scheduler.queue().lower_bound({connection + 1, 0});
+  for (auto queued = scheduler.queue().lower_bound({connection, 0}); queued != end; ++queued) {
+    watches.drained(queued->second.id, 0);
+    large_answers.drained(queued->second.id, 0);
+  }
 }
 
 void Calls::send(std::vector<watch::Response> responses, Effects& effects) {

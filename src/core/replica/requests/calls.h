@@ -26,7 +26,7 @@ namespace metastore {
 constexpr RequestId own_request;
 
 struct Calls {
-  Calls(const Config& config, mvcc::Holds& holds);
+  Calls(const Config& config, mvcc::Holds& holds, const Memory& memory);
 
   /// Replies to the request behind `key`, unless it has been answered.
   void answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects);
@@ -41,8 +41,15 @@ struct Calls {
   void cancel(RequestId id, Effects& effects);
   /// Expires the canceled calls. That searches all waiting requests, so it does nothing while only few are canceled.
   void expire_canceled(Instant now, Effects& effects);
+  /// `has_lent`: cursors may hold fetched values. Those of a full connection then leave that room to others.
+  void set_full(std::uint64_t connection, bool is_full, bool has_lent);
+  /// The approximate memory of the calls themselves, without watchers and sorted keys.
+  std::uint64_t held_bytes() const {
+    return (waiting.size() + large_answers.size()) * 512 + admissions.stream_bytes() + watches.outboxes_bytes();
+  }
   static void send(std::vector<watch::Response> responses, Effects& effects);
 
+  Scheduler scheduler;
   Waiting waiting;
   Admissions admissions;
   Reads reads;
@@ -51,7 +58,7 @@ struct Calls {
   KeepAlives keep_alives;
   LargeAnswers large_answers;
   absl::btree_set<RequestId> canceled;
-  METASTORE_FIELDS(waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled);
+  METASTORE_FIELDS(scheduler, waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled);
 };
 
 }  // namespace metastore

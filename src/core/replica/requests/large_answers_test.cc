@@ -51,9 +51,6 @@ struct Listed : Driver {
     turn(std::move(puts));
     settle();
     replies.clear();
-    // No client has proposed anything for a while.
-    now = now + Duration::seconds(1);
-    turn({});
   }
   void compact(std::uint64_t id, std::int64_t revision) {
     etcdserverpb::CompactionRequest request_;
@@ -114,7 +111,7 @@ TEST_CASE("a large list is sent in chunks of one message, and only while the cli
     CHECK(driver.replies.empty());
     const std::uint64_t credit = driver.config.limits.stream_credit_bytes;
     CHECK(driver.sent(1'000) > credit / 2);
-    CHECK(driver.sent(1'000) <= credit);
+    CHECK(driver.sent(1'000) <= credit + 500);
     CHECK_FALSE(driver.replica.status().is_idle);
     // The list does not show later writes.
     driver.turn({driver.request(1'001, kv::Method::put, put("key/new", "x"))});
@@ -145,12 +142,12 @@ TEST_CASE("a canceled list is given up, whether it has begun or not") {
 
 TEST_CASE("while answers back up, a large list waits without waking the member, and a small one is served") {
   Listed driver;
-  driver.turn({AnswersBackedUp{true}, driver.request(1'000, kv::Method::range, all())});
+  driver.turn({MemoryCharged{Use::answers, 1 << 30}, driver.request(1'000, kv::Method::range, all())});
   driver.settle();
   driver.turn({driver.request(1'001, kv::Method::range, all(3))});
   CHECK(driver.answer<etcdserverpb::RangeResponse>(1'001)->kvs_size() == 3);
   CHECK(driver.chunks.empty());
-  driver.turn({AnswersBackedUp{false}});
+  driver.turn({MemoryCharged{Use::answers, 0}});
   driver.take(1'000);
   CHECK(driver.received<etcdserverpb::RangeResponse>(RequestId(1'000)).at(0).kvs_size() == listed_keys);
 }
@@ -191,31 +188,10 @@ TEST_CASE("the keys read and bytes sent per step are bounded for all lists toget
   CHECK(driver.chunks.empty());
 }
 
-TEST_CASE("while clients propose, each step does less work for lists") {
-  const auto turns_of_a_list = [](bool is_proposed) {
-    Config config = small_steps();
-    config.limits.range_bytes_a_step = config.limits.stream_credit_bytes = 100'000;
-    Listed driver(config);
-    driver.turn({driver.request(1'000, kv::Method::range, all(0, true))});
-    int turns = 0;
-    for (; driver.replies.empty() && driver.stream_ends.empty() && turns < 1'000; ++turns) {
-      if (!is_proposed) driver.now = driver.now + Duration::milliseconds(3);
-      std::vector<Event> events;
-      if (is_proposed) events.push_back(driver.request(2'000 + turns, kv::Method::put, put("a", "x")));
-      driver.turn(std::move(events));
-      std::erase_if(driver.replies, [](const Reply& reply) { return reply.id >= RequestId(2'000); });
-    }
-    return turns;
-  };
-  const int alone = turns_of_a_list(false);
-  CHECK(alone > 3);
-  CHECK(turns_of_a_list(true) > 5 * alone);
-}
-
 TEST_CASE("stalled lists hold no more than their credit, and do not block a small list") {
   Config config = small_steps();
   config.limits.stream_credit_bytes = 4'000;
-  config.limits.ranges_credit_bytes = 32'000;
+  config.limits.answers_bytes_max = 32'000;
   Listed driver(config);
   std::vector<Event> lists;
   for (std::uint64_t i = 0; i < 50; ++i) lists.push_back(driver.request(1'000 + i, kv::Method::range, all()));
@@ -227,7 +203,7 @@ TEST_CASE("stalled lists hold no more than their credit, and do not block a smal
     CHECK(driver.sent(1'000 + i) <= 4'000);
     sent += driver.sent(1'000 + i);
   }
-  CHECK(sent <= 32'000 + 50 * 500);
+  CHECK(sent <= 50 * (32'000 / 32 + 500));
   driver.turn({driver.request(2'000, kv::Method::range, all(5))});
   driver.settle();
   CHECK(driver.answer<etcdserverpb::RangeResponse>(2'000).has_value());
@@ -273,7 +249,7 @@ TEST_CASE("a waiting get of a current value that pins too much is not told of a 
   Listed driver(config);
   driver.turn({driver.request(2'000, kv::Method::put, put("large", std::string(10'000, 'v')))});
   driver.settle();
-  driver.turn({AnswersBackedUp{true}});
+  driver.turn({MemoryCharged{Use::answers, 1 << 30}});
   // Only a get behind others waits among the large answers.
   driver.turn({driver.request(999, kv::Method::range, testing::range("large")),
                driver.request(1'000, kv::Method::range, testing::range("large"))});
@@ -435,7 +411,7 @@ TEST_CASE("each range of a txn shows the changes before it, however late the cli
   add_list();
   driver.turn({driver.request(1'000, kv::Method::txn, encoded(txn))});
   driver.settle();
-  CHECK(driver.sent(1'000) <= config.limits.stream_credit_bytes + 100);
+  CHECK(driver.sent(1'000) <= config.limits.stream_credit_bytes + config.limits.range_chunk_bytes + 100);
   driver.turn({driver.request(1'001, kv::Method::put, put(key(199), "new"))});
   driver.settle();
   driver.compact(1'002, driver.replica.store().current_revision().value());

@@ -4,9 +4,10 @@
 
 namespace metastore {
 
-Waiting::Key Waiting::add(RequestId request, For what, Instant now, Instant client_deadline) {
+Waiting::Key Waiting::add(RequestId request, For what, Instant now, Instant client_deadline, std::uint64_t connection) {
   const Key key = ++last_key_;
-  const auto added = requests_.emplace_hint(requests_.end(), key, Request{request, now, client_deadline, what});
+  const auto added =
+      requests_.emplace_hint(requests_.end(), key, Request{request, now, client_deadline, what, connection});
   if (is_impatient(added->second)) client_deadlines_.emplace(client_deadline, key);
   if (what == For::proposal) ++proposals_;
   return key;
@@ -30,7 +31,7 @@ std::optional<Asker> Waiting::take_asker(Key key) {
   if (found == requests_.end()) return std::nullopt;
   const Request& request = found->second;
   const Asker asker{request.id, request.client_deadline, request.what == For::proposal,
-                    request.since + request_timeout_};
+                    request.since + request_timeout_, request.connection};
   erase(found);
   return asker;
 }

@@ -24,7 +24,8 @@ struct Asker {
   Instant deadline;  ///< The client's.
   bool was_proposed = false;
   Instant timeout_at = Instant::never();  ///< This member's own limit.
-  METASTORE_FIELDS(id, deadline, was_proposed, timeout_at);
+  std::uint64_t connection = 0;
+  METASTORE_FIELDS(id, deadline, was_proposed, timeout_at, connection);
 };
 
 class Waiting {
@@ -45,7 +46,7 @@ class Waiting {
   explicit Waiting(Duration request_timeout) : request_timeout_(request_timeout) {}
 
   /// Requires: `now` never falls from call to call.
-  Key add(RequestId request, For what, Instant now, Instant client_deadline);
+  Key add(RequestId request, For what, Instant now, Instant client_deadline, std::uint64_t connection = 0);
   /// Takes out the request `key`. None if it was answered before.
   std::optional<RequestId> take(Key key);
   std::optional<Asker> take_asker(Key key);
@@ -72,7 +73,8 @@ class Waiting {
     Instant since;
     Instant client_deadline;
     For what;
-    METASTORE_FIELDS(id, since, client_deadline, what);
+    std::uint64_t connection = 0;
+    METASTORE_FIELDS(id, since, client_deadline, what, connection);
   };
 
   /// The next request to expire, and when. Ties go to the older request.

@@ -44,6 +44,8 @@ void RowWriter::erase(Table table, BytesView key) {
 Bytes RowWriter::take() {
   const Bytes rows = Bytes::copy_of(rows_);
   rows_.clear();
+  constexpr std::size_t kept_bytes_max = 1 << 20;
+  if (rows.size() > kept_bytes_max) std::string().swap(rows_);
   return rows;
 }
 

@@ -59,7 +59,7 @@ class RowWriter {
   void put(Table table, BytesView key, BytesView value_head, BytesView value_tail);
   void erase(Table table, BytesView key);
   std::size_t size() const { return rows_.size(); }
-  /// Takes out all rows as one block. The writer is empty afterwards and keeps its buffer.
+  /// Takes out all rows as one block. The writer is empty afterwards, and keeps only a small buffer.
   Bytes take();
 
  private:

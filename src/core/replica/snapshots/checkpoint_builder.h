@@ -32,6 +32,7 @@ class CheckpointBuilder {
   Revision written_revision() const { return written_revision_; }
   void on_written(LogIndex applied_index);
   bool is_under_way() const { return is_under_way_; }
+  std::uint64_t bytes_under_way() const { return is_under_way_ ? rows_bytes_ : 0; }
   /// The last applied entry in the newest checkpoint, durable or not.
   LogIndex emitted() const { return emitted_; }
   /// A snapshot has replaced the engine's state. Requires: !is_under_way().
@@ -72,11 +73,12 @@ class CheckpointBuilder {
   std::uint64_t first_kept_ = 0;
   std::deque<mvcc::RevisionPair> kept_erases_;
   RowWriter rows_;
+  std::uint64_t rows_bytes_ = 0;  ///< Of the last checkpoint.
   std::uint64_t members_version_ = 0;
   std::string cluster_version_;
   // Empty between turns: rows_.
-  METASTORE_FIELDS(written_, emitted_, emitted_at_, is_under_way_, revision_, written_revision_, keeps_from_,
-                   first_kept_, kept_erases_, members_version_, cluster_version_);
+  METASTORE_FIELDS(rows_bytes_, written_, emitted_, emitted_at_, is_under_way_, revision_, written_revision_,
+                   keeps_from_, first_kept_, kept_erases_, members_version_, cluster_version_);
 };
 
 }  // namespace metastore

@@ -32,6 +32,8 @@ void CheckpointSchedule::on_replaced() {
 Limit CheckpointSchedule::overload(std::uint64_t allowance) const {
   const std::uint64_t unapplied = state_.raft.commit_index().value() - state_.applied_index.value();
   if (unapplied > allowance * state_.config.limits.unapplied_entries_max) return &Limits::unapplied_entries_max;
+  if (state_.backlog_bytes() > std::max(state_.memory.share(Use::log), 4 * state_.config.limits.request_bytes_max))
+    return &Limits::memory_bytes_max;
   return checkpoints_.is_overdue(state_.store()) ? &Limits::checkpoint_waiting_bytes_max : nullptr;
 }
 

@@ -36,6 +36,7 @@ class CheckpointSchedule {
   LogIndex written() const { return checkpoints_.written(); }
   Revision written_revision() const { return checkpoints_.written_revision(); }
   LogIndex emitted() const { return checkpoints_.emitted(); }
+  std::uint64_t bytes_under_way() const { return checkpoints_.bytes_under_way(); }
   bool is_under_way() const { return checkpoints_.is_under_way(); }
   /// The limit that is exceeded if too many entries wait to be applied, or too many changes for the engine. Else null.
   /// `allowance` multiplies the limit of entries.

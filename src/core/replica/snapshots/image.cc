@@ -69,6 +69,7 @@ Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
   } else if (key == row_keys::revisions) {
     current_ = in.tagged<Revision>();
     compacted_ = in.tagged<Revision>();
+    records_->expect_compaction(compacted_);
   } else if (key == row_keys::cluster_version) {
     cluster_version = in.bytes();
   } else if (key == row_keys::auth) {

@@ -111,6 +111,10 @@ Image SnapshotExchange::take_installed(const ImageInstalled& event) {
   return image;
 }
 
+std::uint64_t SnapshotExchange::received_bytes() const {
+  return is_receiving() ? kv::resident_bytes(*receiver_.state(), state_.config.has_engine) : 0;
+}
+
 Instant SnapshotExchange::wake_at(Instant now) const {
   return sender_.has_more() || receiver_.has_more() ? now : sender_.wake_at();
 }

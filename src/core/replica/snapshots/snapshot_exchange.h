@@ -28,6 +28,8 @@ class SnapshotExchange {
   void run(Instant now, Effects& effects);
 
   bool is_idle() const { return sender_.empty() && !is_receiving(); }
+  /// The memory of the state that is being received.
+  std::uint64_t received_bytes() const;
   bool is_receiving() const { return receiver_.image() != 0; }
   /// From the mark in the log until take_installed(): nothing is applied, and no checkpoint is taken.
   bool is_installing() const { return installs_at_.has_value(); }

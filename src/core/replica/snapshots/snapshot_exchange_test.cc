@@ -22,7 +22,6 @@ Limits small_limits() {
   Limits limits;
   limits.snapshot_part_bytes = 1'000;
   limits.snapshot_window_bytes = 8'000;
-  limits.snapshot_bytes_a_step = 3'000;
   limits.snapshot_keys_a_step = 100;
   return limits;
 }
@@ -115,11 +114,11 @@ TEST_CASE("the size of parts, the bytes under way and the work per step are boun
   std::uint64_t total = 0;
   while (!exchange.receiver.complete().has_value()) {
     exchange.send();
-    CHECK(exchange.sent_bytes <= limits.snapshot_bytes_a_step + part_max);
+    CHECK(exchange.sent_bytes <= 2 * limits.snapshot_part_bytes + part_max);
     CHECK(exchange.sender.unacknowledged_bytes() <= limits.snapshot_window_bytes + part_max);
     CHECK(exchange.receiver.waiting_bytes() <= limits.snapshot_window_bytes + part_max);
     exchange.receive();
-    CHECK(exchange.staged_bytes <= limits.snapshot_bytes_a_step + part_max);
+    CHECK(exchange.staged_bytes <= 2 * limits.snapshot_part_bytes + part_max);
     total += exchange.staged_bytes;
     exchange.now = exchange.now + Duration::milliseconds(1);
   }
@@ -241,7 +240,7 @@ TEST_CASE("an image with any damaged part is refused, dropped and not requested 
           if (part.is_last) ++part.state_hash;
         }) == "the state has a wrong hash");
   CHECK(refusal([](SnapshotPart& part) {
-          if (part.number == 3) part.is_last = true;
+          if (part.number == 2) part.is_last = true;
         }) == "the image ends at another entry than its offer");
 }
 

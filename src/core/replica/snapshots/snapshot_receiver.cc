@@ -59,7 +59,7 @@ void SnapshotReceiver::run(Effects& effects, std::vector<Envelope>& out) {
 
 Status<std::string> SnapshotReceiver::take_some(Effects& effects) {
   Transfer& transfer = *transfer_;
-  std::uint64_t bytes_left = limits_.snapshot_bytes_a_step;
+  std::uint64_t bytes_left = 2 * limits_.snapshot_part_bytes;
   while (!transfer.waiting.empty() && bytes_left > 0) {
     const SnapshotPart part = std::move(transfer.waiting.front());
     transfer.waiting.pop_front();

@@ -54,6 +54,7 @@ class SnapshotReceiver {
   LogIndex index() const { return transfer_ ? transfer_->offer.mark.index : LogIndex(); }
   /// The size of the received parts that were not processed yet.
   std::uint64_t waiting_bytes() const { return transfer_ ? transfer_->waiting_bytes : 0; }
+  const kv::Applier* state() const { return transfer_.has_value() ? transfer_->image.applier.get() : nullptr; }
 
  private:
   struct Transfer {

@@ -23,7 +23,7 @@ SnapshotSender::SnapshotSender(MemberId self, std::uint64_t id_base, Duration of
                                mvcc::Holds& holds)
     : self_(self), offer_interval_(offer_interval), limits_(limits), holds_(holds), last_image_(id_base) {}
 
-Duration SnapshotSender::silence_max() const { return milliseconds(limits_.snapshot_silence_ms); }
+Duration SnapshotSender::silence_max() const { return milliseconds(2 * limits_.peer_silence_ms); }
 
 void SnapshotSender::open(Instant now, Term term, MemberId peer, ImageReader reader, std::uint64_t size_bytes) {
   close(peer);
@@ -78,7 +78,7 @@ bool SnapshotSender::on_reply(Instant now, MemberId peer, const raft::SnapshotRe
 
 void SnapshotSender::run(Instant now, const mvcc::Store& store, std::vector<Envelope>& out) {
   has_more_ = false;
-  bytes_left_ = limits_.snapshot_bytes_a_step;
+  bytes_left_ = 2 * limits_.snapshot_part_bytes;
   keys_left_ = limits_.snapshot_keys_a_step;
   for (auto& [peer, transfer] : transfers_) {
     if (now >= transfer.offer_at) {

@@ -44,7 +44,7 @@ void Prefetcher::run() {
   const std::uint64_t bytes_before = bytes_;
   seen_ = std::min(std::max({seen_, state_.applied_index, raft.compacted_index()}), raft.last_index());
   for (std::uint64_t read = 0;
-       seen_ < raft.last_index() && read < limits.apply_bytes_a_step && bytes_ < limits.fetched_bytes_max / 4;) {
+       seen_ < raft.last_index() && read < limits.apply_bytes_a_step && bytes_ < 8 * limits.fetch_bytes;) {
     seen_ = seen_.next();
     const raft::Entry& entry = raft.entry(seen_);
     read += entry.data.size() + 1;

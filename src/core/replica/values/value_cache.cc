@@ -31,12 +31,6 @@ std::optional<mvcc::Holder> ValueCache::on_fetched(const Fetched& event, Effects
   return state_.holds.end_fetch(event.id, true);
 }
 
-std::uint64_t ValueCache::budget_bytes() const {
-  const Limits& limits = state_.config.limits;
-  const std::uint64_t excess = std::max(state_.raft.applied_bytes(), limits.log_bytes_max) - limits.log_bytes_max;
-  return limits.value_cache_bytes - std::min(excess, limits.value_cache_bytes);
-}
-
 bool ValueCache::must_drop() const {
   return values().cached_bytes() > budget_bytes() && state_.config.has_engine &&
          values().can_drop(std::min(checkpoints_.written_revision(), state_.holds.floor()));

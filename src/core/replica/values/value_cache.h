@@ -1,4 +1,4 @@
-// Keeps the store's large values within value_cache_bytes, and moves them between memory and the engine (decisions:
+// Keeps the store's large values within their budget, and moves them between memory and the engine (decisions:
 // Values past a budget). It drops a value only when its checkpoint is durable. It fetches what readers hold, and fills
 // free room with the newest missing values.
 #ifndef METASTORE_CORE_REPLICA_VALUES_VALUE_CACHE_H_
@@ -26,8 +26,11 @@ class ValueCache {
 
  private:
   mvcc::Values& values() const { return state_.applier->store().values(); }
-  /// Entries that wait for a peer's snapshot or for a checkpoint are mostly values too. So they take from the budget.
-  std::uint64_t budget_bytes() const;
+  /// A large delete takes its memory faster than values can be dropped, so that stays free.
+  std::uint64_t budget_bytes() const {
+    return std::min(state_.memory.budget(Use::cache),
+                    left_of(state_.memory.share(Use::cache), state_.store().deletion_bytes()));
+  }
   bool must_drop() const;
   void warm();
 

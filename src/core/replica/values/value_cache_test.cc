@@ -55,21 +55,13 @@ struct Spilled : testing::Driver {
   }
 };
 
-TEST_CASE("entries that stay in memory beyond their own limit take from the budget") {
-  Config config = tight();
-  config.limits.log_bytes_max = 100;
-  Spilled member(config);
-  REQUIRE(member.values().cached_bytes() > 1'000);
-  // A long entry that adds no large value. It must stay until the next checkpoint.
-  etcdserverpb::TxnRequest txn;
-  txn.add_compare()->set_key(std::string(budget, 'k'));
-  txn.add_success()->mutable_request_put()->set_key("small");
-  member.save();
-  member.ask(1, kv::Method::put, testing::put("first", "small"));
-  member.ask(2, kv::Method::txn, encoded(txn));
-  CHECK(member.values().cached_bytes() == 0);
-  member.save();
-  CHECK(member.values().cached_bytes() > 1'000);
+TEST_CASE_FIXTURE(Spilled, "the cache yields to other uses of the memory, and is filled again") {
+  REQUIRE(values().cached_bytes() > 1'000);
+  turn({MemoryCharged{Use::requests, replica.memory().usable()}});
+  CHECK(values().cached_bytes() == 0);
+  turn({MemoryCharged{Use::requests, 0}});
+  save();
+  CHECK(values().cached_bytes() > 1'000);
 }
 
 TEST_CASE_FIXTURE(Spilled, "a get waits for its value alone, and the value leaves memory with the reply") {

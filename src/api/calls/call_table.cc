@@ -1,0 +1,314 @@
+#include "api/calls/call_table.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "api/grpc/rpc.h"
+#include "core/base/assert.h"
+#include "core/base/scheduler.h"
+#include "core/kv/first_key.h"
+#include "core/kv/request.h"
+
+namespace metastore::api {
+namespace {
+
+/// How often held calls look whether a leader is known.
+constexpr Duration leader_glance = Duration::milliseconds(5);
+
+bool may_be_read(kv::Method method) {
+  return method == kv::Method::range || method == kv::Method::range_stream || method == kv::Method::txn;
+}
+
+}  // namespace
+
+CallTable::Call& CallTable::add(const CallStart& start, bool is_counted) {
+  ASSERT(start.id == unary_first_.plus(unary_.size()));
+  if (is_counted) counts_.started(start.method, start.context.client_version);
+  return unary_.push_back({.sink = &start.sink,
+                           .tag = start.tag,
+                           .account = start.account,
+                           .method = start.method,
+                           .require_leader = start.context.require_leader,
+                           .is_counted = is_counted,
+                           .deadline = start.context.deadline,
+                           .began = loop_.now()});
+}
+
+void CallTable::begin(const CallStart& start, std::uint64_t request_bytes) {
+  add(start, true).received_bytes = static_cast<std::uint32_t>(request_bytes);
+  counts_.received(start.method, request_bytes);
+}
+
+void CallTable::begin_stream(const CallStart& start) {
+  add(start, true);
+  // A stream may stay for long, and would keep the places of all unary calls behind it.
+  streams_.emplace(start.id, take_unary(start.id));
+}
+
+bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& credentials) {
+  Call& call = unary(id);
+  if (call.sink == nullptr) {
+    take_unary(id);
+    return true;
+  }
+  call.client = call.account->label.of(credentials, facts_);
+  if (kv::has_keys(call.method)) call.prefix = ledger_.prefix_of(kv::first_key(call.method, request.view()));
+  const bool lacks_leader = call.require_leader && !facts_.has_leader();
+  if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
+    refuse(id, ErrorCode::no_leader);
+    return false;
+  }
+  if (!budget_.submit(request.size())) {
+    call.account->report(budget_.limit(Pool::requests), "a call is refused: too many wait for their answers");
+    refuse(id, ErrorCode::too_many_requests);
+    return false;
+  }
+  call.request_bytes = request.size();
+  call.is_submitted = true;
+  if (may_be_read(call.method)) call.read = request;
+  const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
+  if (!lacks_leader && budget_.is_large_request(request.size())) {
+    large_.push_back({{id, call.method, std::move(request), call.deadline, asked_at}, credentials, {}});
+    post_large();
+    return true;
+  }
+  if (!lacks_leader) {
+    inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
+    return true;
+  }
+  if (held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
+  held_.push_back({{id, call.method, std::move(request), call.deadline, asked_at},
+                   credentials,
+                   facts_.awaits_leader_until(call.deadline)});
+  return true;
+}
+
+void CallTable::post_large() {
+  // A small write waits for all entries before it, so only a few large ones are in the log at a time.
+  for (; !large_.empty() && large_bytes_ <= budget_.bytes_max(Pool::reserved) / 12; large_.pop_front()) {
+    Held& next = large_.front();
+    Call& call = unary(next.request.id);
+    call.is_large = true;
+    large_bytes_ += call.request_bytes;
+    if (call.sink == nullptr) {
+      take_unary(next.request.id);
+    } else {
+      inbox_.post_call(std::move(next.request), next.credentials);
+    }
+  }
+}
+
+void CallTable::run() {
+  for (Held& held : std::exchange(held_, {})) {
+    const RequestId id = held.request.id;
+    if (unary(id).sink == nullptr) {
+      take_unary(id);
+    } else if (facts_.has_leader()) {
+      inbox_.post_call(std::move(held.request), held.credentials);
+    } else if (held.until <= loop_.now()) {
+      refuse(id, ErrorCode::no_leader);
+    } else {
+      held_.push_back(std::move(held));
+    }
+  }
+  if (!held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
+  answer_refused();
+}
+
+void CallTable::answer_refused() {
+  if (!refused_.empty()) reply(std::exchange(refused_, {}));
+}
+
+RequestId CallTable::probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink) {
+  const RequestId id = ids_.take();
+  add({.id = id, .method = request.method, .context = {}, .sink = sink, .tag = {}}, false);
+  inbox_.post_call(ClientRequest{id, request.method, std::move(request.message), Instant::never()}, credentials);
+  return id;
+}
+
+void CallTable::open_stream(RequestId id, const port::Credentials& credentials) {
+  const auto found = streams_.find(id);
+  if (found == streams_.end()) return;
+  Call& call = found->second;
+  call.is_open = true;
+  call.client = call.account->label.of(credentials, facts_);
+  inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader}, credentials);
+}
+
+void CallTable::send_request(StreamRequest request) {
+  const auto found = streams_.find(request.id);
+  if (found == streams_.end()) return;
+  counts_.received(found->second.method, request.message.size());
+  ledger_.advance(loop_.now());
+  ledger_.add(found->second.client, {.requests = 1, .received_bytes = request.message.size()});
+  inbox_.post(std::move(request));
+}
+
+std::pair<BytesView, std::uint64_t> CallTable::backlog_of(RequestId stream) const {
+  const auto found = streams_.find(stream);
+  if (found == streams_.end()) return {};
+  return {found->second.client.name.view(), found->second.unsent_bytes};
+}
+
+void CallTable::end_requests(const StreamRequestsEnded& end) {
+  if (streams_.contains(end.id)) inbox_.post(end);
+}
+
+CallTable::Call& CallTable::unary(RequestId id) {
+  ASSERT(id >= unary_first_);
+  ASSERT(id < unary_first_.plus(unary_.size()));
+  return unary_[id.value() - unary_first_.value()];
+}
+
+CallTable::Call CallTable::take_unary(RequestId id) {
+  Call& call = unary(id);
+  ASSERT(!call.is_ended);
+  Call taken = std::move(call);
+  unary(id).is_ended = true;
+  if (taken.is_large) large_bytes_ -= taken.request_bytes;
+  budget_.on_answered(taken.request_bytes);
+  while (!unary_.empty() && unary_.front().is_ended) {
+    unary_.pop_front();
+    unary_first_ = unary_first_.next();
+  }
+  return taken;
+}
+
+void CallTable::cancel(RequestId id) {
+  const auto found = streams_.find(id);
+  if (found == streams_.end()) {
+    Call& call = unary(id);
+    on_end(call, StatusCode::canceled);
+    call.sink = nullptr;
+    call.account = nullptr;
+    if (may_be_read(call.method) && call.is_submitted) inbox_.post(RequestCanceled{id});
+    return;
+  }
+  const Call stream = std::move(streams_.extract(found).mapped());
+  on_end(stream, StatusCode::canceled);
+  if (stream.is_open) inbox_.post(StreamClosed{id});
+}
+
+void CallTable::on_drained(const StreamDrained& event) {
+  const auto found = streams_.find(event.id);
+  if (found == streams_.end()) return;
+  Call& call = found->second;
+  call.unsent_bytes -= event.bytes;
+  call.withheld_bytes += event.bytes;
+  // Returning credit costs the replica a turn, and these streams send many small messages. So their credit is returned
+  // in larger amounts. The amount must stay below the smallest window.
+  const bool is_chatty = call.method == kv::Method::watch || call.method == kv::Method::lease_keep_alive;
+  if (is_chatty && call.withheld_bytes < grant_bytes(limits_) / 4) return;
+  inbox_.post(StreamDrained{event.id, std::exchange(call.withheld_bytes, 0)});
+}
+
+void CallTable::on_end(const Call& call, StatusCode status) {
+  if (!call.is_counted) return;
+  const Instant now = loop_.now();
+  counts_.handled(call.method, status, now - call.began);
+  add_to_ledger(call, status, now);
+  if (now - call.began <= slow_ || streams_responses(call.method)) return;
+  if (now >= warns_again_at_) {
+    warns_again_at_ = now + Duration::seconds(1);
+    warnings_left_ = 10;
+  }
+  if (warnings_left_ == 0) return;
+  --warnings_left_;
+  log_->log({{LogLevel::warn,
+              "request stats",
+              {{"time spent", std::to_string((now - call.began).milliseconds()) + "ms"},
+               {"response type", std::string(kv::path(call.method))},
+               {"request size", call.request_bytes}}}});
+}
+
+void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) {
+  ledger_.advance(now);
+  const std::uint64_t errors = status == StatusCode::ok ? 0 : 1;
+  if (kv::kind(call.method) == kv::Kind::stream) {
+    // That is how a client ends a stream.
+    if (status != StatusCode::canceled) ledger_.add(call.client, {.errors = errors});
+    return;
+  }
+  const Load load{1, errors, call.received_bytes, call.sent_bytes,
+                  static_cast<std::uint64_t>((now - call.began).nanoseconds())};
+  ledger_.add_unary(call.method, call.client, call.prefix, load);
+  if (!ledger_.is_slow(load)) return;
+  port::Awaited awaited = awaited_by(call);
+  const bool has_given_up =
+      status == StatusCode::canceled || status == StatusCode::deadline_exceeded || status == StatusCode::unavailable;
+  if (awaited == port::Awaited::entry && !call.is_open && !has_given_up) awaited = port::Awaited::applied_entry;
+  ledger_.add_slow(
+      {now, call.method, status, call.client.name, call.prefix.name, load, facts_.waits(awaited, call.began, now)});
+}
+
+port::Awaited CallTable::awaited_by(const Call& call) {
+  if (call.awaited.has_value()) return *call.awaited;
+  switch (kv::consistency_of(call.method, call.read.view())) {
+    case kv::Consistency::local:
+      return port::Awaited::nothing;
+    case kv::Consistency::linearizable:
+      return port::Awaited::round;
+    default:
+      return port::Awaited::entry;
+  }
+}
+
+CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
+  const RequestId id = chunk.id;
+  if (const auto found = streams_.find(id); found != streams_.end()) return &found->second;
+  // The client has canceled the stream while this chunk was on its way.
+  if (id < unary_first_ || unary(id).is_ended) return nullptr;
+  if (Call call = take_unary(id); call.sink != nullptr) {
+    call.is_open = true;
+    call.awaited = awaited_by(call);
+    call.read = Bytes();
+    return &streams_.emplace(id, std::move(call)).first->second;
+  }
+  inbox_.post(StreamClosed{id});
+  return nullptr;
+}
+
+void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends) {
+  ledger_.advance(loop_.now());
+  for (Chunk& chunk : chunks) {
+    Call* const call = find_stream(chunk);
+    if (call == nullptr) continue;
+    for (const Bytes& part : chunk.parts) call->unsent_bytes += part.size();
+    std::optional<std::uint64_t> message_bytes;
+    if (chunk.message_bytes > 0) {
+      message_bytes = chunk.message_bytes;
+      counts_.sent(call->method, chunk.message_bytes);
+      call->sent_bytes += chunk.message_bytes;
+      if (kv::kind(call->method) == kv::Kind::stream) ledger_.add(call->client, {.sent_bytes = chunk.message_bytes});
+    }
+    call->sink->send(call->tag, message_bytes, chunk.parts);
+  }
+  for (const StreamEnd& end : ends) {
+    const auto found = streams_.find(end.id);
+    if (found == streams_.end()) continue;
+    const Call stream = std::move(streams_.extract(found).mapped());
+    on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
+    finish(stream, end.error);
+  }
+}
+
+void CallTable::reply(std::vector<Reply> replies) {
+  for (Reply& reply : replies) {
+    Call call = take_unary(reply.id);
+    if (call.sink == nullptr) continue;
+    if (const auto* error = get_if<ErrorCode>(&reply.result)) {
+      on_end(call, status_code(*error));
+      finish(call, *error);
+      continue;
+    }
+    Bytes& message = get_as<Bytes>(reply.result);
+    call.sent_bytes = message.size();
+    on_end(call, StatusCode::ok);
+    if (call.is_counted) counts_.sent(call.method, message.size());
+    call.sink->send(call.tag, message.size(), {&message, 1});
+    finish(call, std::nullopt);
+  }
+}
+
+}  // namespace metastore::api

@@ -1,0 +1,169 @@
+// All calls of clients that have not ended, each with the sink that takes its answer. The table hands requests to the
+// replica and its answers to the sinks; it knows neither protocols nor connections.
+#ifndef METASTORE_API_CALLS_CALL_TABLE_H_
+#define METASTORE_API_CALLS_CALL_TABLE_H_
+
+#include <absl/container/btree_map.h>
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "api/accounting/ledger.h"
+#include "api/calls/block_queue.h"
+#include "api/calls/call_context.h"
+#include "api/calls/call_counts.h"
+#include "api/calls/memory_budget.h"
+#include "api/calls/session_options.h"
+#include "api/calls/store_messages.h"
+#include "core/base/bytes.h"
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "core/host/port/call_sink.h"
+#include "core/host/port/credentials.h"
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+#include "core/host/port/member_facts.h"
+#include "core/kv/method.h"
+#include "core/replica/effects.h"
+#include "core/replica/input.h"
+
+namespace metastore::api {
+
+/// A call that begins.
+struct CallStart {
+  RequestId id;
+  kv::Method method = kv::Method::range;
+  const CallContext& context;
+  port::CallSink& sink;
+  port::CallTag tag;
+  Account* account = nullptr;  ///< Of its connection.
+};
+
+/// Invariants:
+/// 1. Calls begin in the order of their ids, without a gap.
+/// 2. Each ends once: by finish() of its sink or by cancel().
+class CallTable final : private port::Task {
+ public:
+  /// All arguments outlive the table.
+  CallTable(const Limits& limits, port::Loop& loop, port::Inbox& inbox, const port::MemberFacts& facts,
+            MemoryBudget& budget)
+      : limits_(limits), loop_(loop), inbox_(inbox), facts_(facts), budget_(budget), ledger_(loop.now()) {}
+  ~CallTable() { loop_.cancel(*this); }
+  CallTable(const CallTable&) = delete;
+  CallTable& operator=(const CallTable&) = delete;
+
+  RequestIds& ids() { return ids_; }
+  const CallCounts& counts() const { return counts_; }
+  /// Reading it brings it up to date.
+  Ledger& ledger() const { return ledger_; }
+  /// For the accounting: the client of a stream, and what it has not taken yet. Both are empty if it is not open.
+  std::pair<BytesView, std::uint64_t> backlog_of(RequestId stream) const;
+  /// Unary calls that take longer than `slow` get a warning, ten a second at most.
+  void log_slow_calls(port::Logger& log, Duration slow) {
+    log_ = &log;
+    slow_ = slow;
+  }
+
+  /// A unary call and the size of its request. submit() follows, even if the call is canceled before.
+  void begin(const CallStart& start, std::uint64_t request_bytes);
+  /// Hands the request to the replica. False if it is refused: the call ends in the next answer_refused(), because the
+  /// client may have canceled it in the bytes that brought it.
+  bool submit(RequestId id, Bytes request, const port::Credentials& credentials);
+  void answer_refused();
+  /// Hands on the large requests whose turn has come.
+  void post_large();
+
+  /// A request for one of the member's own pages. It is not counted among the clients' calls.
+  RequestId probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink);
+
+  void begin_stream(const CallStart& start);
+  /// These do nothing once the stream has ended.
+  void open_stream(RequestId id, const port::Credentials& credentials);
+  void send_request(StreamRequest request);
+  void end_requests(const StreamRequestsEnded& end);
+  /// The client has taken a part of an answer.
+  void on_drained(const StreamDrained& event);
+  /// The client no longer wants an answer.
+  void cancel(RequestId id);
+
+  /// Requires: each reply is the only one to a request that was submitted here.
+  void reply(std::vector<Reply> replies);
+  void stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends);
+
+ private:
+  struct Call {
+    port::CallSink* sink = nullptr;  ///< Null once the call is canceled.
+    port::CallTag tag = {};
+    Account* account = nullptr;  ///< Null once the call is canceled, and for probes.
+    kv::Method method = kv::Method::range;
+    bool require_leader = false;
+    bool is_counted = true;
+    bool is_submitted = false;
+    bool is_large = false;  ///< It counts in `large_bytes_`.
+    bool is_open = false;   ///< A stream that the replica knows.
+    bool is_ended = false;  ///< It keeps its place until those before it have ended.
+    Instant deadline = {};
+    Instant began = {};
+    std::uint64_t request_bytes = 0;   ///< As counted in the budget.
+    std::uint64_t unsent_bytes = 0;    ///< Of a stream.
+    std::uint64_t withheld_bytes = 0;  ///< Drained, and not reported yet.
+    // For the ledger.
+    std::optional<port::Awaited> awaited = {};  ///< Set when `read` is dropped.
+    Bytes read = {};                            ///< The request, if it may be a read.
+    std::uint32_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+    Label client = {};
+    Label prefix = {};
+  };
+
+  /// A unary call that requires a leader, during an election. The replica itself holds such streams.
+  struct Held {
+    ClientRequest request;
+    port::Credentials credentials;
+    Instant until;
+  };
+
+  /// Submits or refuses the held calls.
+  void run() override;
+  Call& add(const CallStart& start, bool is_counted);
+  /// Requires: the unary call has not been removed.
+  Call& unary(RequestId id);
+  Call take_unary(RequestId id);
+  /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled.
+  Call* find_stream(const Chunk& chunk);
+  void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
+  static void finish(const Call& call, std::optional<ErrorCode> error) { call.sink->finish(call.tag, error); }
+  void on_end(const Call& call, StatusCode status);
+  void add_to_ledger(const Call& call, StatusCode status, Instant now);
+  static port::Awaited awaited_by(const Call& call);
+
+  const Limits& limits_;
+  port::Loop& loop_;
+  port::Inbox& inbox_;
+  const port::MemberFacts& facts_;
+  MemoryBudget& budget_;
+  RequestIds ids_;
+  CallCounts counts_;
+  mutable Ledger ledger_;
+  port::Logger* log_ = nullptr;
+  Duration slow_ = Duration::max();
+  Instant warns_again_at_ = Instant::from_nanoseconds(0);
+  int warnings_left_ = 0;
+  /// Unary calls by id, from `unary_first_` on: they end in nearly the order in which they begin.
+  BlockQueue<Call> unary_;
+  RequestId unary_first_{1};
+  /// Streams, and unary calls that are answered in chunks.
+  absl::btree_map<RequestId, Call> streams_;
+  std::vector<Reply> refused_;
+  std::vector<Held> held_;
+  std::deque<Held> large_;  ///< Large requests that wait for those that the replica has.
+  std::uint64_t large_bytes_ = 0;
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_CALLS_CALL_TABLE_H_

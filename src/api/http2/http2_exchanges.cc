@@ -1,0 +1,77 @@
+#include "api/http2/http2_exchanges.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metastore::api {
+namespace {
+
+/// The memory of an exchange without its request and its response.
+constexpr std::uint64_t exchange_bytes = 2'048;
+
+}  // namespace
+
+void Http2Exchanges::on_received(HttpReceived received) {
+  Stream& stream = streams_.try_emplace(received.stream, *this, received.stream).first->second;
+  stream.request = std::move(received.request);
+  wake(stream);
+}
+
+void Http2Exchanges::on_drained(StreamId id) {
+  Stream& stream = streams_.at(id);
+  stream.is_sending = false;
+  wake(stream);
+}
+
+void Http2Exchanges::on_canceled(StreamId id) {
+  Stream& stream = streams_.at(id);
+  stream.exchange.cancel();
+  remove(stream);
+}
+
+void Http2Exchanges::wake(Stream& stream) {
+  count(stream);
+  if (!stream.is_sending && !std::exchange(stream.is_ready, true)) ready_.push_back(stream.id);
+  context_.flush.run();
+}
+
+void Http2Exchanges::advance(Instant now, std::uint64_t bytes_max) {
+  const Limits& limits = context_.options.limits;
+  // The client is slow. When it reads again, the connection is flushed, and that calls this function.
+  if (http2_.waiting_bytes() > limits.connection_write_bytes && !context_.account.has_room(Pool::answers)) return;
+  const std::uint64_t waiting_max = http2_.waiting_bytes() + bytes_max;
+  std::uint64_t share = std::min<std::uint64_t>(ready_.size(), limits.turn_requests);
+  for (; share > 0 && http2_.waiting_bytes() < waiting_max; --share) {
+    const auto found = streams_.find(ready_.front());
+    ready_.pop_front();
+    if (found != streams_.end()) advance(found->second, now, bytes_max);
+  }
+  if (!ready_.empty()) context_.flush.run();
+}
+
+void Http2Exchanges::advance(Stream& stream, Instant now, std::uint64_t bytes_max) {
+  stream.is_ready = false;
+  if (stream.is_sending) return;
+  if (stream.request) stream.exchange.begin(*std::exchange(stream.request, std::nullopt), now);
+  stream.exchange.send_requests();
+  const ResponseParts parts = stream.exchange.take_response(bytes_max);
+  http2_.respond(stream.id, parts);
+  stream.is_sending = !parts.chunks.empty();
+  parts.end == ResponseParts::End::none ? count(stream) : remove(stream);
+}
+
+void Http2Exchanges::count(Stream& stream) {
+  const std::uint64_t bytes =
+      exchange_bytes + stream.exchange.held_bytes() + (stream.request ? stream.request->held_bytes() : 0);
+  held_bytes_ += bytes - std::exchange(stream.held_bytes, bytes);
+  const std::uint64_t unsent = stream.exchange.unsent_bytes();
+  unsent_bytes_ += unsent - std::exchange(stream.unsent_bytes, unsent);
+}
+
+void Http2Exchanges::remove(Stream& stream) {
+  held_bytes_ -= stream.held_bytes;
+  unsent_bytes_ -= stream.unsent_bytes;
+  streams_.erase(StreamId(stream.id));
+}
+
+}  // namespace metastore::api

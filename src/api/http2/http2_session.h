@@ -1,0 +1,205 @@
+// The server's side of one HTTP/2 connection, with gRPC calls and other HTTP requests: bytes in, bytes out. It has no
+// socket and no clock, so the simulator runs the same code as production. Its transport does frames and flow control;
+// gRPC's rules and the limits for abusive clients are here.
+// Source: RFC 9113; grpc-go's server transport.
+#ifndef METASTORE_API_HTTP2_HTTP2_SESSION_H_
+#define METASTORE_API_HTTP2_HTTP2_SESSION_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/calls/call_context.h"
+#include "api/calls/memory_budget.h"
+#include "api/calls/session_options.h"
+#include "api/grpc/grpc.h"
+#include "api/http/http_message.h"
+#include "api/http2/flood_guard.h"
+#include "api/http2/reservations.h"
+#include "api/http2/transport.h"
+#include "api/http2/unfinished_requests.h"
+#include "core/base/bytes.h"
+#include "core/base/tagged.h"
+#include "core/base/time.h"
+#include "core/base/variant.h"
+#include "core/kv/method.h"
+#include "core/replica/input.h"
+
+namespace metastore::api {
+
+/// A unary call whose request is complete.
+struct CallReceived {
+  RequestId id;
+  StreamId stream;
+  kv::Method method = kv::Method::range;
+  Bytes message;
+  CallContext context;
+  bool operator==(const CallReceived&) const = default;
+};
+
+/// A streaming call begins. Its requests follow as StreamRequest, their end as StreamRequestsEnded.
+struct CallOpened {
+  RequestId id;
+  StreamId stream;
+  kv::Method method = kv::Method::watch;
+  CallContext context;
+  bool operator==(const CallOpened&) const = default;
+};
+
+/// The client has given up the call, or its stream or connection has ended.
+struct CallCanceled {
+  RequestId id;
+  bool operator==(const CallCanceled&) const = default;
+};
+
+/// A complete request that is not gRPC.
+struct HttpReceived {
+  StreamId stream;
+  HttpRequest request;
+  bool operator==(const HttpReceived&) const = default;
+};
+
+/// All chunks of its response so far are sent.
+struct HttpDrained {
+  StreamId stream;
+  bool operator==(const HttpDrained&) const = default;
+};
+
+/// As CallCanceled.
+struct HttpCanceled {
+  StreamId stream;
+  bool operator==(const HttpCanceled&) const = default;
+};
+
+/// Only write_to() makes a StreamDrained or an HttpDrained.
+using CallEvent = Variant<CallReceived, CallOpened, StreamRequest, StreamRequestsEnded, StreamDrained, CallCanceled,
+                          HttpReceived, HttpDrained, HttpCanceled>;
+
+/// Invariants:
+/// 1. Each CallReceived and CallOpened is followed by finish() or by one CallCanceled, never by both. No event of the
+///    call follows that. The same holds for HttpReceived, the end of its response, and HttpCanceled.
+/// 2. The same bytes give the same events, however they are split.
+class Http2Session final : private http2::TransportUser {
+ public:
+  /// `ids` is shared by all sessions of a member. It and `account` outlive this one.
+  Http2Session(const SessionOptions& options, RequestIds& ids, Account& account);
+  ~Http2Session();
+  Http2Session(const Http2Session&) = delete;
+  Http2Session& operator=(const Http2Session&) = delete;
+
+  void receive(BytesView bytes, Instant now, std::vector<CallEvent>& events);
+  /// Continues the answer to a call. `message_bytes` is the size of the message that begins with `parts`; without it
+  /// they continue the last one. Requires: the call has not ended.
+  void send(StreamId stream, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts);
+  /// Ends the answer. Requires: the call has not ended; if `status` is ok, all messages are complete.
+  void finish(StreamId stream, const GrpcStatus& status);
+  /// Begins, continues or ends the response to an HttpReceived. Requires: it has not ended.
+  void respond(StreamId stream, const ResponseParts& parts);
+  /// The connection has ended: cancels all calls that have not.
+  void close(std::vector<CallEvent>& events);
+
+  /// Appends what may be sent now, up to `bytes`; the last frame may exceed them. A stream that ends with what is sent
+  /// here (after a protocol error, or with GOAWAY) cancels its call.
+  void write_to(Rope& out, std::size_t bytes, std::vector<CallEvent>& events);
+  /// Replies that wait for flow control or for the socket.
+  std::uint64_t waiting_bytes() const { return waiting_bytes_; }
+  /// The memory of incomplete messages, and of open streams besides those of streaming calls.
+  std::uint64_t held_bytes() const;
+  /// Lets the client send the rest of one large request that waits for room. Returns its size, or 0.
+  std::uint64_t use_reserved_room(Instant now) { return is_closed_ ? 0 : reservations_.use_room(now); }
+  /// The percentage of the streams with unsent answers whose windows the client has kept shut since `stalled_by`. Only
+  /// these calls note how long a window is shut.
+  std::uint64_t stalled_percent(Instant now, Instant stalled_by);
+  /// Resets those streams.
+  void reset_stalled(Instant stalled_by);
+  /// Frames that wait to be written, without DATA.
+  std::size_t waiting_frames() const { return transport_.waiting_frames(); }
+  /// Since when the client has sent nothing more of a preface, headers or message that it began. The oldest one counts.
+  std::optional<Instant> unfinished_since() const;
+  /// Calls that have not ended.
+  std::size_t calls_open() const { return calls_open_; }
+
+  /// As in Transport.
+  void begin_shutdown() { transport_.begin_shutdown(); }
+  void end_shutdown() { transport_.end_shutdown(); }
+  bool is_announcing_shutdown() const { return !is_closed_ && transport_.is_announcing_shutdown(); }
+  /// Refuses all streams, and sends the client the reason.
+  void refuse_all(std::string_view reason) { transport_.fail({http2::Code::enhance_your_calm, reason}); }
+  /// The first gRPC call ends the connection with this reason, which is a literal.
+  void refuse_grpc(std::string_view reason) { grpc_refusal_ = reason; }
+  void allow_all_pings() { allows_all_pings_ = true; }
+  void send_ping() { transport_.ping(); }
+  /// Nothing more will be read, and everything is written.
+  bool is_finished() const { return is_closed_ || transport_.is_finished(); }
+
+ private:
+  using Stream = CallStream;
+
+  http2::Stream& on_opened() override;
+  void on_header(http2::Stream& stream, std::string_view name, std::string_view value) override;
+  void on_head_complete(http2::Stream& stream) override;
+  void on_body(http2::Stream& stream, BytesView bytes) override;
+  void on_request_end(http2::Stream& stream) override;
+  void on_reset(const http2::Stream* stream) override;
+  void on_ping() override;
+  void on_sent(http2::Stream& stream, std::uint64_t bytes, std::uint64_t message_bytes) override;
+  void on_closed(http2::Stream& stream) override;
+  void on_failed() override;
+
+  /// Requires: its call has not ended.
+  Stream& find_call(StreamId stream);
+
+  void on_grpc_headers(Stream& stream);
+  void on_grpc_body(Stream& stream, BytesView bytes);
+  void on_grpc_request_end(Stream& stream);
+  void end_answer(Stream& stream, const GrpcStatus& status);
+
+  void on_http_headers(Stream& stream);
+  void on_http_body(Stream& stream, BytesView bytes);
+  void on_http_request_end(Stream& stream);
+  void send_response(Stream& stream, const ResponseParts& parts);
+
+  /// Refuses the call if the budget has no room for it. False then.
+  bool admit(Stream& stream);
+  void refuse_at(Limit limit, Stream& stream);
+  void count_received(Stream& stream);
+  void begin_call(Stream& stream);
+  void end_call(Stream& stream);
+  void cancel_call(Stream& stream, std::vector<CallEvent>& events);
+  void cancel_all(std::vector<CallEvent>& events);
+  /// The client has broken a rule: the call fails with `status`, whatever has become of it.
+  void refuse(Stream& stream, const GrpcStatus& status);
+
+  const SessionOptions options_;
+  RequestIds& ids_;
+  Account& account_;
+  http2::Transport transport_;
+  std::vector<std::unique_ptr<Stream>> streams_;  ///< The open ones, and some that are kept for later.
+  std::vector<Stream*> unused_;
+  std::size_t streaming_calls_ = 0;  ///< Open streams that count in limits.streams_max.
+  std::size_t calls_open_ = 0;
+  std::uint64_t waiting_bytes_ = 0;
+  std::uint64_t received_bytes_ = 0;  ///< Of messages that are not handed out.
+  std::vector<Bytes> messages_;       ///< Scratch.
+  UnfinishedRequests unfinished_;
+  Reservations reservations_{options_, account_, transport_, unfinished_};
+  std::vector<Stream*> draining_;  ///< Streams of which this write_to() has sent something.
+  FloodGuard flood_guard_;
+  bool allows_all_pings_ = false;
+  std::string_view grpc_refusal_;
+
+  // Valid during receive() and write_to().
+  Instant now_;
+  std::vector<CallEvent>* events_ = nullptr;
+
+  std::optional<Instant> begun_at_;
+  bool is_closed_ = false;
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_HTTP2_HTTP2_SESSION_H_

@@ -1,0 +1,64 @@
+#include "api/http2/reservations.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace metastore::api {
+
+bool Reservations::pace(CallStream& stream) {
+  const std::uint64_t expected = stream.reserved_bytes > 0 ? 0 : expected_bytes(stream);
+  if (!account_.budget().is_large_request(expected)) {
+    transport_.open_window(stream);
+    return expected == 0 || account_.has_room_for_small_call();
+  }
+  if (without_room_.empty() && account_.has_room(Pool::reserved)) {
+    reserve(stream);
+    return true;
+  }
+  // Now it is not the client that leaves the request unfinished.
+  unfinished_.remove(stream.unfinished);
+  without_room_.insert(stream.number());
+  account_.wait_for(Pool::reserved);
+  return account_.has_room(Pool::requests);
+}
+
+std::uint64_t Reservations::expected_bytes(const CallStream& stream) const {
+  if (stream.is_request_ignored) return 0;
+  if (!stream.is_http) return stream.reader.expected_bytes();
+  const std::string_view digits = stream.request->header("content-length").value_or("0");
+  std::uint64_t length = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), length);
+  const std::uint64_t received = stream.request->body.size();
+  if (length >= received) return std::min(length, options_.body_bytes_max());
+  // Its length is unknown. Once it fills the first window, it may be the largest.
+  return received < options_.limits.stream_window_bytes ? received : options_.body_bytes_max();
+}
+
+void Reservations::reserve(CallStream& stream) {
+  stream.reserved_bytes = expected_bytes(stream);
+  account_.add(Pool::reserved, stream.reserved_bytes);
+  if (!stream.is_http) stream.reader.allocate_message();
+  // The client may have sent a first window before it read our settings. Its own count is then lower by that.
+  transport_.open_window(stream, stream.reserved_bytes + http2::first_window_bytes);
+}
+
+std::uint64_t Reservations::use_room(Instant now) {
+  if (without_room_.empty() || transport_.has_failed()) return 0;
+  std::uint64_t bytes = 0;
+  if (account_.has_room(Pool::reserved)) {
+    CallStream& stream =
+        static_cast<CallStream&>(*transport_.find(without_room_.extract(without_room_.begin()).value()));
+    reserve(stream);
+    unfinished_.on_part(stream.unfinished, now);
+    bytes = stream.reserved_bytes;
+  }
+  if (!without_room_.empty()) account_.wait_for(Pool::reserved);
+  return bytes;
+}
+
+void Reservations::release(CallStream& stream) {
+  account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
+  if (!without_room_.empty()) without_room_.erase(stream.number());
+}
+
+}  // namespace metastore::api

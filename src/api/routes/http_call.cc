@@ -1,0 +1,203 @@
+#include "api/routes/http_call.h"
+
+#include <string_view>
+#include <utility>
+
+#include "api/grpc/rpc.h"
+#include "api/http/query.h"
+#include "api/http/web_socket.h"
+#include "api/routes/http_access.h"
+
+namespace metastore::api {
+
+/// A larger message of a stream is converted and sent in pieces.
+constexpr std::size_t whole_message_bytes_max = 4 << 20;
+
+HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out,
+                   port::Task& on_ready, Format format)
+    : options_(options),
+      calls_(calls),
+      account_(account),
+      out_(out),
+      on_ready_(on_ready),
+      format_(std::move(format)),
+      method_(visit([](const auto& one) { return one.method(); }, format_)),
+      rpc_(rpc_type(method_)) {}
+
+void HttpCall::begin(const HttpRequest& request, const port::Credentials& client, Instant now) {
+  context_.credentials = client;
+  if (const auto header = request.header("grpc-timeout")) {
+    const auto timeout = parse_timeout(*header);
+    if (!timeout) return fail({StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*header)});
+    if (timeout.value() < Duration::max()) context_.deadline = now + timeout.value();
+  }
+  context_.require_leader = request.header("grpc-metadata-hasleader") == "true";
+  if (!can_use_certificate(request, options_)) context_.credentials.common_name.clear();
+  const std::string_view authorization =
+      request.header("authorization").value_or(web_socket_token(request).value_or(""));
+  // Not for the gateway: a browser would add a remembered password to the POST of any page.
+  if (!holds_alternative<KeyCall>(format_) || !is_basic(authorization)) {
+    context_.credentials.token = bare_token(request.header("grpc-metadata-token").value_or(authorization));
+    return;
+  }
+  const auto login = basic_login(authorization);
+  if (!login) return fail(login.error());
+  phase_ = Phase::authenticating;
+  context_.credentials.user = login.value().user;
+  call_unary(authenticate_request(context_.credentials.user, login.value().password));
+}
+
+void HttpCall::call_unary(StoreRequest request) {
+  id_ = calls_.ids().take();
+  calls_.begin({*id_, request.method, context_, *this, {}, &account_}, request.message.size());
+  // A refused call is answered when the connection is flushed.
+  if (!calls_.submit(*id_, std::move(request.message), context_.credentials)) on_ready_.run();
+}
+
+std::optional<Bytes> HttpCall::take_request() {
+  auto request = visit([](auto& format) { return format.take_request(); }, format_);
+  if (request && request.value().size() <= options_.message_bytes_max()) return std::move(request).value();
+  GrpcStatus status =
+      request ? message_too_large(request.value().size(), options_.message_bytes_max()) : request.error();
+  if (request) status.http_status = 413;
+  fail(std::move(status));
+  return std::nullopt;
+}
+
+void HttpCall::send_requests(Http1Session* web_socket) {
+  if (status_) return;
+  JsonCall* const json = get_if<JsonCall>(&format_);
+  if (web_socket != nullptr && !json->has_requests()) {
+    std::optional<std::string> messages = web_socket->take_messages();
+    if (!messages) return fail({StatusCode::canceled, "the WebSocket is closed"});
+    if (phase_ == Phase::asking) json->set_requests(std::move(*messages));
+    if (!json->has_requests()) return;
+  }
+  for (std::uint64_t share = options_.limits.turn_requests; phase_ == Phase::asking && !status_; --share) {
+    // The next write runs this function again.
+    if (unsent_bytes_ > 0 && !account_.has_room(Pool::answers)) return;
+    if (share == 0 || (web_socket != nullptr && !json->has_requests())) return on_ready_.run();
+    std::optional<Bytes> request = take_request();
+    if (!request) return;
+    const bool may_have_more =
+        json != nullptr && rpc_.streams_requests && (json->has_requests() || web_socket != nullptr);
+    if (!may_have_more) phase_ = Phase::asked;
+    if (kv::kind(method_) == kv::Kind::unary) return call_unary({method_, std::move(*request)});
+    send_on_stream(std::move(*request));
+  }
+}
+
+void HttpCall::send_on_stream(Bytes request) {
+  const RequestId id = id_ ? *id_ : calls_.ids().take();
+  if (!std::exchange(id_, id)) {
+    calls_.begin_stream({id, method_, context_, *this, {}, &account_});
+    calls_.open_stream(id, context_.credentials);
+  }
+  calls_.send_request({id, std::move(request)});
+  if (phase_ == Phase::asked) calls_.end_requests({id});
+}
+
+void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
+  if (phase_ == Phase::authenticating) {
+    context_.credentials.auth_revision = auth_revision_of(parts.front().view());
+    return;
+  }
+  if (message_bytes) expected_bytes_ = *message_bytes;
+  // The conversion needs whole fields, but a list has the length of a long record and its bytes in two parts.
+  if (parts.size() > 1 && rpc_.path.starts_with("/etcdserverpb.KV/")) {
+    std::string fields;
+    for (const Bytes& part : parts) fields += part.view();
+    parts = parts.first(1);
+    parts.front() = Bytes::copy_of(fields);
+  }
+  for (Bytes& part : parts) {
+    if (part.empty() && message_bytes != 0U) continue;
+    expected_bytes_ -= part.size();
+    unsent_bytes_ += part.size();
+    parts_.push_back({QueuedBytes(std::move(part), &account_), expected_bytes_ == 0});
+  }
+  on_ready_.run();
+}
+
+void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error) {
+  id_.reset();
+  on_ready_.run();
+  // A password does no harm while authentication is off, as with etcdctl.
+  if (phase_ == Phase::authenticating && (!error || error == ErrorCode::auth_not_enabled)) {
+    phase_ = Phase::asking;
+    return;
+  }
+  status_ = error ? status_of(*error) : GrpcStatus{};
+  if (error && !rpc_.streams_responses) drop_parts();
+}
+
+void HttpCall::cancel() {
+  if (id_) calls_.cancel(*std::exchange(id_, std::nullopt));
+}
+
+void HttpCall::fail(GrpcStatus status) {
+  cancel();
+  status_ = std::move(status);
+  on_ready_.run();
+}
+
+void HttpCall::drop_parts() {
+  parts_.clear();
+  unsent_bytes_ = 0;
+}
+
+void HttpCall::write(std::uint64_t bytes_max) {
+  std::uint64_t drained_bytes = 0;
+  while (!parts_.empty() && drained_bytes < bytes_max && convert_part(bytes_max)) {
+    drained_bytes += parts_.front().bytes.size();
+    unsent_bytes_ -= parts_.front().bytes.size();
+    parts_.pop_front();
+    // Clients such as etcd3gw parse each chunk as one message.
+    if (rpc_.streams_responses && holds_alternative<JsonCall>(format_)) send_body();
+  }
+  if (id_ && drained_bytes > 0) calls_.on_drained({*id_, drained_bytes});
+  if (parts_.empty() && status_) return end_response();
+  // Without a write, nothing else would bring the next turn.
+  if (response_.body.empty() && !parts_.empty()) on_ready_.run();
+  send_body();
+}
+
+bool HttpCall::convert_part(std::uint64_t bytes_max) {
+  const Part& part = parts_.front();
+  BytesView fields = part.bytes.view();
+  if (rpc_.streams_responses) {
+    fields = message_.append(fields);
+    if (!part.ends_message && message_.size() < whole_message_bytes_max) return true;
+  }
+  const auto is_finished =
+      visit([&](auto& format) { return format.write(fields, part.ends_message, response_, bytes_max); }, format_);
+  std::string().swap(message_);
+  if (is_finished) return is_finished.value();
+  fail(is_finished.error());
+  drop_parts();
+  return false;
+}
+
+void HttpCall::send_body() {
+  if (response_.body.empty()) return;
+  out_.chunks.push_back(std::exchange(response_.body, {}));
+  if (!out_.has_begun) out_.begin(response_);
+}
+
+void HttpCall::end_response() {
+  const bool is_ok = status_->code == StatusCode::ok;
+  if (!out_.has_begun) {
+    if (!is_ok) response_ = visit([this](const auto& format) { return format.error_response(*status_); }, format_);
+    return out_.set_whole(std::move(response_));
+  }
+  if (!is_ok) response_.body += visit([this](const auto& format) { return format.error_part(*status_); }, format_);
+  send_body();
+  out_.end = is_ok || rpc_.streams_responses ? ResponseParts::End::complete : ResponseParts::End::broken;
+}
+
+std::uint64_t HttpCall::held_bytes() const {
+  return message_.size() + context_.credentials.token.size() +
+         visit([](const auto& format) { return format.held_bytes(); }, format_);
+}
+
+}  // namespace metastore::api

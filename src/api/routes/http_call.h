@@ -1,0 +1,96 @@
+// One HTTP request that calls the store, by the JSON gateway or the key API. The answer waits here as protobuf. It
+// is converted only as fast as the socket takes it, and only then does the replica get credit for more. So a client
+// that stops reading holds no more than it would by gRPC.
+#ifndef METASTORE_API_ROUTES_HTTP_CALL_H_
+#define METASTORE_API_ROUTES_HTTP_CALL_H_
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/calls/call_context.h"
+#include "api/calls/call_table.h"
+#include "api/calls/session_options.h"
+#include "api/calls/store_messages.h"
+#include "api/grpc/grpc.h"
+#include "api/http/http1_session.h"
+#include "api/http/http_message.h"
+#include "api/json/json_gateway.h"
+#include "api/keys/key_call.h"
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "core/base/variant.h"
+#include "core/host/port/call_sink.h"
+#include "core/host/port/loop.h"
+
+namespace metastore::api {
+
+class HttpCall final : public port::CallSink {
+ public:
+  using Format = Variant<JsonCall, KeyCall>;
+
+  /// All references outlive this. `on_ready` runs when send_requests() or write() has more to do.
+  HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out, port::Task& on_ready,
+           Format format);
+  HttpCall(const HttpCall&) = delete;
+  HttpCall& operator=(const HttpCall&) = delete;
+
+  /// Takes deadline and credentials from the headers. A password is first exchanged for a token.
+  void begin(const HttpRequest& request, const port::Credentials& client, Instant now);
+  /// Sends a turn's share of the requests that wait. On a WebSocket, each message is a request.
+  void send_requests(Http1Session* web_socket);
+  /// Converts about `bytes_max` of the answer, into `out`.
+  void write(std::uint64_t bytes_max);
+  /// The store need not answer any more.
+  void cancel();
+
+  std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  /// Without the parts of the answer, which count themselves.
+  std::uint64_t held_bytes() const;
+
+ private:
+  struct Part {
+    QueuedBytes bytes;
+    bool ends_message = false;
+  };
+
+  void send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
+  void finish(port::CallTag, std::optional<ErrorCode> error) override;
+
+  void call_unary(StoreRequest request);
+  /// None if it is not valid: then the call has failed.
+  std::optional<Bytes> take_request();
+  void send_on_stream(Bytes request);
+  void fail(GrpcStatus status);
+  void drop_parts();
+  /// False if the first part is not finished.
+  bool convert_part(std::uint64_t bytes_max);
+  void send_body();
+  void end_response();
+
+  const SessionOptions& options_;
+  CallTable& calls_;
+  Account& account_;
+  ResponseParts& out_;
+  port::Task& on_ready_;
+  Format format_;
+  const kv::Method method_;
+  const RpcType& rpc_;
+  CallContext context_;
+  enum class Phase : std::uint8_t { authenticating, asking, asked } phase_ = Phase::asking;
+  std::optional<RequestId> id_;       ///< While the table of calls has it.
+  std::optional<GrpcStatus> status_;  ///< Once no more parts will come.
+
+  std::deque<Part> parts_;
+  std::uint64_t unsent_bytes_ = 0;                    ///< Of `parts_`.
+  std::uint64_t expected_bytes_ = 0;                  ///< Of the message that is arriving.
+  std::string message_;                               ///< The first parts of a stream's message.
+  HttpResponse response_{.content_type = json_text};  ///< Its body is what was converted and not sent.
+};
+
+}  // namespace metastore::api
+
+#endif  // METASTORE_API_ROUTES_HTTP_CALL_H_

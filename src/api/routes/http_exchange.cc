@@ -1,0 +1,128 @@
+#include "api/routes/http_exchange.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "api/http/web_socket.h"
+#include "api/routes/console.h"
+#include "api/routes/http_access.h"
+
+namespace metastore::api {
+namespace {
+
+HttpResponse peer_page(const HttpRequest& request, const port::MemberFacts& facts) {
+  const std::string_view path = path_of(request.target);
+  if (path != "/version" && path != "/members") return not_found();
+  if (request.method != "GET" && request.method != "HEAD") return method_not_allowed();
+  if (path == "/version") return version_response(facts.versions());
+  return {200, json_text, facts.members(), header_line("X-Etcd-Cluster-ID", facts.cluster_id())};
+}
+
+}  // namespace
+
+void HttpExchange::begin(HttpRequest request, Instant now) {
+  const SessionOptions& options = context_.options;
+  if (context_.admission == Admission::pages) return answer_page(request);
+  if (context_.admission == Admission::peers) return respond(peer_page(request, context_.facts));
+  if (context_.admission == Admission::grpc) {
+    return respond({421, plain_text, "only gRPC is served here; HTTP is served at --listen-client-http-urls\n"});
+  }
+  if (!context_.is_encrypted) {
+    if (const auto refusal = refuse_host(request, options)) return respond(*refusal);
+  }
+  access_headers_ = access_headers(request, options);
+  if (request.method == "OPTIONS") return respond({});
+  const bool is_json = options.serves_json && is_json_path(request.target);
+  const bool is_keys = options.serves_keys && request.target.starts_with(keys_path);
+  const bool is_console = options.serves_console && is_console_path(request.target);
+  const bool is_accounting = request.target.starts_with(accounting_path);
+  if (!is_json && !is_keys && !is_console && !is_accounting) return answer_page(request);
+  if (const auto refusal = refuse_origin(request, options, context_.is_encrypted)) return respond(*refusal);
+  if (is_console) return respond(console_response(request));
+  if (is_accounting) return call_accounting(request);
+  is_json ? call_json(request, now) : call_keys(request, now);
+}
+
+void HttpExchange::call_accounting(const HttpRequest& request) {
+  page_.emplace(context_.facts, context_.calls, response_, on_ready_);
+  page_->begin(request, can_use_certificate(request, context_.options) ? context_.client.common_name : "");
+}
+
+void HttpExchange::call_json(HttpRequest& request, Instant now) {
+  const auto method = find_json_method(request);
+  if (!method) return respond(json_error(method.error()));
+  if (is_web_socket_request(request)) {
+    HttpResponse handshake = web_socket_handshake(request);
+    if (handshake.status != 101) return respond(std::move(handshake));
+    response_.begin(std::move(handshake));
+  }
+  call(JsonCall(method.value(), std::move(request.body)), request, now);
+}
+
+void HttpExchange::call_keys(const HttpRequest& request, Instant now) {
+  auto parsed = parse_key_request(request);
+  if (!parsed) return respond(KeyCall::error_response(parsed.error()));
+  call(KeyCall(std::move(parsed).value(), request.body), request, now);
+}
+
+void HttpExchange::call(HttpCall::Format format, const HttpRequest& request, Instant now) {
+  call_.emplace(context_.options, context_.calls, context_.account, response_, on_ready_, std::move(format));
+  call_->begin(request, context_.client, now);
+}
+
+void HttpExchange::answer_page(const HttpRequest& request) {
+  const port::MemberFacts& facts = context_.facts;
+  check_ = HealthCheck::begin(request.target, facts);
+  const std::string_view path = path_of(request.target);
+  const bool is_client_port = context_.admission != Admission::pages;
+  const bool is_known =
+      check_ || path == "/metrics" || (is_client_port && (path == "/version" || path == "/debug/vars"));
+  if (!is_known) return respond(not_found());
+  if (request.method != "GET" && request.method != "HEAD") return respond(method_not_allowed());
+  if (check_) return continue_check();
+  if (path == "/version") return respond(version_response(facts.versions()));
+  if (path == "/debug/vars") return respond({200, json_text, facts.debug_variables()});
+  respond(metrics_response(facts.metrics()));
+  ++context_.counts.metrics;
+}
+
+void HttpExchange::respond(HttpResponse response) {
+  check_.reset();
+  response_.set_whole(std::move(response));
+  on_ready_.run();
+}
+
+void HttpExchange::continue_check() {
+  if (const auto probe = check_->next_probe()) {
+    probe_ = context_.calls.probe({kv::Method::range, *probe}, {.is_member = true}, *this);
+    return;
+  }
+  check_->count(context_.counts.health);
+  respond(check_->response());
+}
+
+void HttpExchange::finish(port::CallTag, std::optional<ErrorCode> error) {
+  check_->on_answer(error.has_value() ? std::optional(text(*error)) : std::nullopt);
+  continue_check();
+}
+
+void HttpExchange::send_requests(Http1Session* web_socket) {
+  if (call_) call_->send_requests(web_socket);
+  if (page_) page_->answer();
+}
+
+ResponseParts HttpExchange::take_response(std::uint64_t bytes_max) {
+  if (call_) call_->write(std::min(bytes_max, context_.options.limits.connection_write_bytes));
+  if (response_.head) response_.head->headers += std::exchange(access_headers_, {});
+  return std::exchange(response_, {.has_begun = response_.has_begun});
+}
+
+void HttpExchange::cancel() {
+  if (call_) call_->cancel();
+  if (page_) page_->cancel();
+  if (check_) context_.calls.cancel(probe_);
+  check_.reset();
+}
+
+}  // namespace metastore::api

@@ -1,0 +1,89 @@
+// What a member's memory is used for, and how much each use may take (docs/ARCHITECTURE.md, "Memory and fairness").
+// The figures are counted, never measured, so a replay makes the same decisions.
+#ifndef METASTORE_CORE_BASE_MEMORY_H_
+#define METASTORE_CORE_BASE_MEMORY_H_
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "core/base/fields.h"
+#include "core/base/limits.h"
+
+namespace metastore {
+
+/// The replica counts the first six. The host reports the others as MemoryCharged.
+enum class Use : std::uint8_t {
+  store,        ///< Keys, small values, history and leases.
+  cache,        ///< Large values.
+  log,          ///< Entries, changes that wait for the engine, and a snapshot that is being received.
+  reads,        ///< Fetched values and sorted keys.
+  calls,        ///< Calls that wait in the replica.
+  watchers,     ///< Their keys and positions.
+  connections,  ///< Of clients, with their streaming calls.
+  locks,        ///< Calls of Lock and Election.
+  requests,     ///< Received, and not answered yet.
+  answers,      ///< Produced, and not taken by a socket yet.
+  peers,        ///< Queued messages and unfinished frames.
+  recorder,     ///< Blocks that are not written yet, and the erases that it delays.
+  gaps,         ///< Free blocks between records. Only the store can use them.
+};
+inline constexpr std::array<std::string_view, 13> use_names = {
+    "store", "cache",    "log",     "reads", "calls",    "watchers", "connections",
+    "locks", "requests", "answers", "peers", "recorder", "gaps"};
+
+/// What is left of `bytes` without `taken`; at least 0.
+constexpr std::uint64_t left_of(std::uint64_t bytes, std::uint64_t taken) { return bytes - std::min(bytes, taken); }
+
+class Memory {
+ public:
+  /// `limits` outlives this.
+  explicit Memory(const Limits& limits) : limits_(limits) {}
+
+  void charge(Use use, std::uint64_t bytes) {
+    total_ += bytes - std::exchange(charged_[static_cast<std::size_t>(use)], bytes);
+  }
+  std::uint64_t charged(Use use) const { return charged_[static_cast<std::size_t>(use)]; }
+  std::uint64_t total() const { return total_; }
+  /// Whether `bytes` is so far from the charge that it is worth an input.
+  bool is_outdated(Use use, std::uint64_t bytes) const;
+
+  /// The limit, less the program itself and an eighth for the allocator and the kernel.
+  std::uint64_t usable() const;
+  /// What each use may take, whatever the others hold.
+  std::uint64_t reserve() const;
+  /// A quarter of what the other uses leave; at least the reserve. The cache leaves everything, and gets the rest.
+  std::uint64_t share(Use use) const;
+  /// The share, or the use's own limit if that is lower.
+  std::uint64_t budget(Use use) const { return std::min(share(use), limits_.*own_limit(use)); }
+  /// The limit that decides the budget.
+  Limit limit(Use use) const { return budget(use) < share(use) ? own_limit(use) : &Limits::memory_bytes_max; }
+  /// The limit that `bytes` of this use exceed, or null.
+  Limit exceeded(Use use, std::uint64_t bytes, Limit own) const;
+
+  /// What does not leave by itself, and how much of that there may be.
+  std::uint64_t kept() const;
+  std::uint64_t kept_max(std::uint64_t deletion_bytes = 0) const {
+    return left_of(usable(), std::max(8 * reserve(), deletion_bytes));
+  }
+
+ private:
+  Limit own_limit(Use use) const;
+
+  const Limits& limits_;
+  std::array<std::uint64_t, use_names.size()> charged_{};
+  std::uint64_t total_ = 0;
+  METASTORE_FIELDS(charged_, total_);
+};
+
+/// The smallest limit under which a member can keep so much.
+std::uint64_t memory_needed_for(std::uint64_t kept_bytes, std::uint64_t deletion_bytes = 0);
+
+/// The defaults under this limit. None of them decides what an entry does, so members may differ in them.
+Limits limits_for_memory(std::uint64_t memory_bytes);
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_BASE_MEMORY_H_

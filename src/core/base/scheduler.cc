@@ -1,0 +1,70 @@
+#include "core/base/scheduler.h"
+
+namespace metastore {
+
+std::uint64_t Scheduler::first_grant_bytes(std::uint64_t connection) const {
+  const std::uint64_t left = left_of(limits_.range_bytes_a_step, work_bytes_);
+  if (left < grant_bytes() || spent_.contains(connection) || !has_credit(connection)) return 0;
+  return round_.empty() ? std::min(left, window_bytes()) : grant_bytes();
+}
+
+std::uint64_t Scheduler::reply_bytes_max(std::uint64_t connection) const {
+  return has_credit(connection) ? grant_bytes() : small_answer_bytes;
+}
+
+bool Scheduler::has_credit_for_events(const Cursor& cursor) const {
+  if (cursor.undrained_bytes >= grant_bytes() && cursor.undrained_bytes >= window_bytes()) return false;
+  return has_room_for_events() && !full_.contains(cursor.connection);
+}
+
+void Scheduler::set_full(std::uint64_t connection, bool is_full) {
+  if (is_full) {
+    full_.insert(connection);
+  } else if (full_.erase(connection) > 0) {
+    join_round(connection);
+  }
+}
+
+void Scheduler::join_round(std::uint64_t connection) {
+  if (spent_.try_emplace(connection).second) round_.push_back(connection);
+}
+
+void Scheduler::ask(Cursor& cursor, Grant grant) {
+  if (cursor.undrained_bytes >= window_bytes() || is_queued(cursor)) return;
+  cursor.ticket = ++last_ticket_;
+  queue_.emplace(std::pair(cursor.connection, cursor.ticket), grant);
+  join_round(cursor.connection);
+}
+
+void Scheduler::charge(std::uint64_t connection, std::uint64_t work_bytes) {
+  // The largest value takes twelve grants. The bound keeps the search in next() short if grants are tiny.
+  constexpr std::uint64_t grants_max = 16;
+  work_bytes_ += work_bytes;
+  if (const auto spent = spent_.find(connection); spent != spent_.end())
+    spent->second += std::min(work_bytes, grants_max * grant_bytes());
+}
+
+std::optional<Grant> Scheduler::next() {
+  // New answers may have used up the step. The queue moves all the same.
+  while (has_more() && (!has_granted_ || work_bytes_ + grant_bytes() <= limits_.range_bytes_a_step)) {
+    const std::uint64_t connection = round_.front();
+    const auto first = queue_.lower_bound({connection, 0});
+    if (first == queue_.end() || first->first.first != connection || full_.contains(connection)) {
+      spent_.erase(connection);
+    } else if (std::uint64_t& spent = spent_[connection]; spent >= grant_bytes()) {
+      spent -= grant_bytes();
+      round_.push_back(connection);
+    } else {
+      has_granted_ = true;
+      // A grant costs something, even if its cursor must wait for the disk.
+      charge(connection, grant_bytes() / 512 + 1);
+      return queue_.extract(first).mapped();
+    }
+    round_.pop_front();
+  }
+  made_bytes_ = work_bytes_ = 0;
+  has_granted_ = false;
+  return std::nullopt;
+}
+
+}  // namespace metastore

@@ -1,0 +1,111 @@
+// Decides which long answer goes on, and when. Lists, large revisions, blocked watchers, backups and hashes are
+// cursors: each produces only when it is granted. Connections take turns by deficit round-robin, and so do the cursors
+// of one connection. A grant needs credit: of the stream, of its connection, and of the memory for all answers. Source:
+// Shreedhar and Varghese, "Efficient fair queuing using deficit round-robin".
+#ifndef METASTORE_CORE_BASE_SCHEDULER_H_
+#define METASTORE_CORE_BASE_SCHEDULER_H_
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "core/base/memory.h"
+#include "core/base/tagged.h"
+
+namespace metastore {
+
+/// An answer up to this size needs no credit. Its open call is charged as much.
+inline constexpr std::uint64_t small_answer_bytes = 2'048;
+
+/// What a cursor produces for one grant. A larger record is produced whole, and counts against later grants.
+inline std::uint64_t grant_bytes(const Limits& limits) {
+  return std::min({limits.range_chunk_bytes, limits.range_bytes_a_step, limits.stream_credit_bytes});
+}
+
+/// The state of one long answer. Its producer keeps it.
+struct Cursor {
+  std::uint64_t connection = 0;
+  std::uint64_t undrained_bytes = 0;  ///< Sent, and not yet taken by the connection.
+  std::uint64_t ticket = 0;           ///< Of its last place in the queue.
+
+  void on_drained(std::uint64_t bytes) { undrained_bytes = left_of(undrained_bytes, bytes); }
+  METASTORE_FIELDS(connection, undrained_bytes, ticket);
+};
+
+struct Grant {
+  enum class Of : std::uint8_t { answer, watch, backup, hash };
+  Of of = Of::answer;
+  RequestId id;
+  METASTORE_FIELDS(of, id);
+};
+
+class Scheduler {
+ public:
+  /// Both outlive this.
+  Scheduler(const Limits& limits, const Memory& memory) : limits_(limits), memory_(memory) {}
+
+  std::uint64_t grant_bytes() const { return metastore::grant_bytes(limits_); }
+  /// What a new answer may produce before it queues. It is 0 if older ones of its connection wait.
+  std::uint64_t first_grant_bytes(std::uint64_t connection) const;
+  /// The largest reply that may be made without a cursor.
+  std::uint64_t reply_bytes_max(std::uint64_t connection) const;
+  /// What the stream may have under way. It shrinks as memory fills, so that many stalled clients hold little.
+  std::uint64_t window_bytes() const { return std::clamp(room() / 32, grant_bytes(), limits_.stream_credit_bytes); }
+  bool has_credit(std::uint64_t connection) const { return has_room() && !full_.contains(connection); }
+  bool has_credit(const Cursor& cursor) const {
+    return cursor.undrained_bytes < window_bytes() && has_credit(cursor.connection);
+  }
+  /// Events may use the last eighth of the memory for answers, so that stalled lists stop no watcher.
+  bool has_room_for_events() const { return room() > 0; }
+  bool has_credit_for_events(const Cursor& cursor) const;
+
+  bool is_short_of_memory() const { return !has_room() || !full_.empty(); }
+
+  void set_full(std::uint64_t connection, bool is_full);
+  const absl::btree_set<std::uint64_t>& full() const { return full_; }
+
+  /// Queues the cursor for one grant, unless its window is used up. Then it must ask again when it has drained.
+  void ask(Cursor& cursor, Grant grant);
+  void withdraw(const Cursor& cursor) { queue_.erase({cursor.connection, cursor.ticket}); }
+  const auto& queue() const { return queue_; }
+  bool is_queued(const Cursor& cursor) const { return queue_.contains({cursor.connection, cursor.ticket}); }
+  /// `shared_bytes` of the `bytes` were counted for another stream.
+  void on_sent(Cursor& cursor, std::uint64_t bytes, std::uint64_t shared_bytes = 0) {
+    cursor.undrained_bytes += bytes;
+    made_bytes_ += bytes - shared_bytes;
+  }
+  /// Counts work, in bytes of answers, against this step and the connection's share.
+  void charge(std::uint64_t connection, std::uint64_t work_bytes);
+
+  /// The next grant of this step. None ends the step.
+  std::optional<Grant> next();
+  bool has_more() const { return !round_.empty() && has_room(); }
+
+ private:
+  std::uint64_t room() const {
+    return left_of(memory_.budget(Use::answers), memory_.charged(Use::answers) + made_bytes_);
+  }
+  bool has_room() const { return room() > memory_.budget(Use::answers) / 8; }
+  void join_round(std::uint64_t connection);
+
+  const Limits& limits_;
+  const Memory& memory_;
+  absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Grant> queue_;  ///< By connection and ticket.
+  std::uint64_t last_ticket_ = 0;
+  std::deque<std::uint64_t> round_;
+  absl::btree_map<std::uint64_t, std::uint64_t>
+      spent_;  ///< By each connection of the round, since its last turn began.
+  absl::btree_set<std::uint64_t> full_;
+  // Of this step. The host reports what was made before the next one.
+  std::uint64_t made_bytes_ = 0;
+  std::uint64_t work_bytes_ = 0;
+  bool has_granted_ = false;
+  METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_BASE_SCHEDULER_H_

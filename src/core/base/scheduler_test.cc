@@ -1,0 +1,79 @@
+#include "core/base/scheduler.h"
+
+#include <doctest/doctest.h>
+
+#include <map>
+
+namespace metastore {
+namespace {
+
+/// Cursors that always have more, and whose clients read at once.
+struct Producers {
+  void add(std::uint64_t connection, std::uint64_t part_bytes) {
+    cursors.push_back({{connection}, part_bytes});
+    scheduler.ask(cursors.back().first, {.id = RequestId(cursors.size() - 1)});
+  }
+  void run(int steps) {
+    for (; steps > 0; --steps) {
+      while (const auto grant = scheduler.next()) {
+        auto& [cursor, bytes] = cursors[grant->id.value()];
+        scheduler.charge(cursor.connection, bytes);
+        produced[cursor.connection] += bytes;
+        scheduler.ask(cursor, *grant);
+      }
+    }
+  }
+
+  const Limits limits = limits_for_memory(128 << 20);
+  Memory memory{limits};
+  Scheduler scheduler{limits, memory};
+  std::deque<std::pair<Cursor, std::uint64_t>> cursors;
+  std::map<std::uint64_t, std::uint64_t> produced;
+};
+
+TEST_CASE("connections get equal bytes, whatever the number of their cursors and the size of their records") {
+  Producers all;
+  all.add(1, 30'000);
+  all.add(2, 1'400'000);
+  for (int i = 0; i < 100; ++i) all.add(3, 131'072);
+  all.run(1'000);
+  for (const std::uint64_t other : {2U, 3U}) {
+    CHECK(all.produced[other] > all.produced[1] * 98 / 100);
+    CHECK(all.produced[other] < all.produced[1] * 102 / 100);
+  }
+}
+
+TEST_CASE("a full connection gets no grant until it has room, and nothing is granted without memory") {
+  Producers all;
+  for (const std::uint64_t connection : {1U, 2U}) all.add(connection, 131'072);
+  all.scheduler.set_full(1, true);
+  all.run(3);
+  CHECK(all.produced[1] == 0);
+  CHECK(all.produced[2] > 0);
+  all.scheduler.set_full(1, false);
+  all.memory.charge(Use::answers, all.memory.budget(Use::answers) - 1);
+  CHECK(!all.scheduler.has_more());
+  CHECK(all.scheduler.has_credit_for_events({1}));
+  CHECK(all.scheduler.reply_bytes_max(1) == small_answer_bytes);
+  all.memory.charge(Use::answers, 0);
+  all.run(1);
+  CHECK(all.produced[1] > 0);
+}
+
+TEST_CASE("all uses fit into the limit at once, and the cache yields first") {
+  for (const std::uint64_t mebibytes : {128U, 512U, 2'048U, 65'536U}) {
+    const Limits limits = limits_for_memory(mebibytes << 20);
+    for (const std::uint64_t stored : {std::uint64_t{0}, Memory(limits).kept_max()}) {
+      Memory memory(limits);
+      memory.charge(Use::store, stored);
+      CHECK(memory.budget(Use::cache) > 0);
+      for (auto use = Use::log; use != Use::gaps; use = static_cast<Use>(static_cast<int>(use) + 1))
+        memory.charge(use, memory.share(use));
+      CHECK(memory.total() + memory.budget(Use::cache) <= limits.memory_bytes_max / 10 * 9);
+      if (stored > 0) CHECK(memory_needed_for(stored) == limits.memory_bytes_max);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace metastore

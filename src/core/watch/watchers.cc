@@ -1,0 +1,163 @@
+#include "core/watch/watchers.h"
+
+#include "core/base/assert.h"
+
+namespace metastore::watch {
+
+void Watchers::open(RequestId id, std::uint64_t connection) {
+  ASSERT(streams_.try_emplace(id, Stream{.id = id, .cursor = {connection}}).second);
+}
+
+void Watchers::close(Stream& stream) {
+  for (Watcher* watcher : std::exchange(stream.blocked, {})) watcher->state = WatcherState::live;
+  while (!stream.watchers.empty()) erase(stream, *stream.watchers.begin()->second);
+  scheduler_.withdraw(stream.cursor);
+  streams_.erase(RequestId(stream.id));
+}
+
+Stream* Watchers::stream(RequestId id) {
+  const auto found = streams_.find(id);
+  return found == streams_.end() ? nullptr : &found->second;
+}
+
+void Watchers::resume(Stream& stream) {
+  if (is_free(stream)) {
+    for (Watcher* watcher : std::exchange(stream.blocked, {})) become_lagging(*watcher);
+  } else if (stream.has_outbox || !stream.blocked.empty()) {
+    scheduler_.ask(stream.cursor, {Grant::Of::watch, stream.id});
+  }
+}
+
+Watcher& Watchers::add(Stream& stream, std::unique_ptr<Watcher> watcher) {
+  Watcher& placed = *stream.watchers.emplace(watcher->id, std::move(watcher)).first->second;
+  placed.sequence = ++last_sequence_;
+  ++watcher_count_;
+  watchers_bytes_ += placed.held_bytes();
+  index_.insert(placed.range(), placed);
+  return placed;
+}
+
+std::vector<Watcher*> Watchers::take_lagging(Revision first, Revision last) {
+  std::vector<Watcher*> taken;
+  const auto begin = lagging_.lower_bound({first, 0});
+  auto end = begin;
+  for (; end != lagging_.end() && end->first.first <= last; ++end) taken.push_back(end->second);
+  lagging_.erase(begin, end);
+  return taken;
+}
+
+void Watchers::on_compacted(Revision revision) {
+  if (revision <= compact_revision_) return;
+  compact_revision_ = revision;
+  for (const auto& [position, watcher] : lagging_) {
+    if (position.first >= compact_revision_) break;
+    cancel_if_compacted(*watcher);
+  }
+  for (auto& [id, stream] : streams_) {
+    for (Watcher* watcher : stream.blocked) cancel_if_compacted(*watcher);
+  }
+}
+
+void Watchers::erase(Stream& stream, Watcher& watcher) {
+  if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
+  if (watcher.state == WatcherState::blocked) std::erase(stream.blocked, &watcher);
+  if (watcher.is_compacted) std::erase(compacted_, &watcher);
+  index_.erase(watcher.range(), watcher);
+  --watcher_count_;
+  watchers_bytes_ -= watcher.held_bytes();
+  stream.watchers.erase(watcher.id);
+}
+
+Watcher* Watchers::find(RequestId stream, std::int64_t id) const {
+  const auto found = streams_.find(stream);
+  if (found == streams_.end()) return nullptr;
+  const auto watcher = found->second.watchers.find(id);
+  return watcher == found->second.watchers.end() ? nullptr : watcher->second.get();
+}
+
+void Watchers::become_lagging(Watcher& watcher) {
+  watcher.state = WatcherState::lagging;
+  lagging_.emplace(std::pair(watcher.next, watcher.sequence), &watcher);
+}
+
+void Watchers::become_blocked(Stream& stream, Watcher& watcher) {
+  if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
+  watcher.state = WatcherState::blocked;
+  watcher.blocked_as = stream.blocked.empty() ? 0 : stream.blocked.back()->blocked_as + 1;
+  stream.blocked.push_back(&watcher);
+  scheduler_.ask(stream.cursor, {Grant::Of::watch, stream.id});
+  cancel_if_compacted(watcher);
+}
+
+void Watchers::cancel_if_compacted(Watcher& watcher) {
+  if (watcher.is_compacted || watcher.next >= compact_revision_) return;
+  watcher.is_compacted = true;
+  compacted_.push_back(&watcher);
+}
+
+void Watchers::rebuild() {
+  std::vector<Watcher*> all;
+  for (auto& [id, stream] : streams_) {
+    for (const auto& [watch_id, watcher] : stream.watchers) {
+      all.push_back(watcher.get());
+      if (watcher->state == WatcherState::lagging) become_lagging(*watcher);
+      if (watcher->state == WatcherState::blocked) stream.blocked.push_back(watcher.get());
+    }
+    // These numbers are unique, so this is a total order.
+    std::ranges::sort(stream.blocked, {}, &Watcher::blocked_as);
+  }
+  // The index keeps watchers of one range in the order of their creation, which is a total order.
+  std::ranges::sort(all, {}, &Watcher::sequence);
+  for (Watcher* watcher : all) index_.insert(watcher->range(), *watcher);
+}
+
+std::size_t Watchers::slow_count() const {
+  std::size_t count = lagging_.size();
+  for (const auto& [id, stream] : streams_) count += stream.blocked.size();
+  return count;
+}
+
+void Watchers::check_invariants() const {
+  index_.check_invariants();
+  std::size_t count = 0;
+  std::size_t lagging = 0;
+  std::uint64_t bytes = 0;
+  for (const auto& [id, stream] : streams_) {
+    std::size_t blocked = 0;
+    for (const auto& [watch_id, watcher] : stream.watchers) {
+      ++count;
+      bytes += watcher->held_bytes();
+      ASSERT(watcher->batch == Batch::empty || watcher->state != WatcherState::blocked);
+      if (watcher->state == WatcherState::blocked) ++blocked;
+      if (watcher->state != WatcherState::lagging) continue;
+      ++lagging;
+      ASSERT(lagging_.contains({watcher->next, watcher->sequence}));
+    }
+    ASSERT(blocked == stream.blocked.size());
+    ASSERT(blocked == 0 || stream.has_outbox || stream.cursor.undrained_bytes > 0 ||
+           scheduler_.is_queued(stream.cursor));
+  }
+  ASSERT(count == watcher_count_);
+  ASSERT(bytes == watchers_bytes_);
+  ASSERT(lagging == lagging_.size());
+}
+
+absl::btree_map<RequestId, StreamLag> Watchers::lags(std::size_t limit) const {
+  absl::btree_map<RequestId, StreamLag> lags;
+  const auto note = [&](const Watcher* watcher) {
+    StreamLag& lag = lags[watcher->stream];
+    ++lag.slow_watchers;
+    if (lag.last == nullptr || watcher->next < lag.last->next) lag.last = watcher;
+  };
+  std::size_t left = limit;
+  for (auto lagging = lagging_.begin(); lagging != lagging_.end() && left > 0; ++lagging, --left) note(lagging->second);
+  left = limit;
+  for (const auto& [id, stream] : streams_) {
+    for (std::size_t i = 0; i < stream.blocked.size() && left > 0; ++i, --left) note(stream.blocked[i]);
+    if (lags.size() < limit) lags.try_emplace(id);
+  }
+  for (auto& [id, lag] : lags) lag.watchers = streams_.find(id)->second.watchers.size();
+  return lags;
+}
+
+}  // namespace metastore::watch

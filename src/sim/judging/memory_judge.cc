@@ -1,0 +1,80 @@
+#include "sim/judging/memory_judge.h"
+
+namespace metastore::sim {
+
+void MemoryJudge::on_input(const Input& input) {
+  const Event& event = input.event;
+  if (const auto* request = get_if<ClientRequest>(&event)) {
+    run_.connections.emplace(request->id, request->caller.connection);
+  } else if (const auto* opened = get_if<StreamOpened>(&event); opened && opened->method == kv::Method::snapshot) {
+    run_.connections.emplace(opened->id, opened->caller.connection);
+  } else if (const auto* charged = get_if<MemoryCharged>(&event); charged && charged->use == Use::answers) {
+    run_.answers_bytes = charged->bytes;
+  } else if (const auto* told = get_if<ConnectionFull>(&event)) {
+    told->is_full ? void(run_.full.insert(told->connection)) : void(run_.full.erase(told->connection));
+    run_.waits.erase(told->connection);
+  }
+}
+
+void MemoryJudge::on_turn(const Effects& effects) {
+  judge_total();
+  const auto& queue = subject_.replica().calls().scheduler.queue();
+  std::erase_if(run_.waits, [&](const auto& wait) { return !queue.contains({wait.first, wait.second.ticket}); });
+  for (const Chunk& chunk : effects.chunks) {
+    if (const auto call = run_.connections.find(chunk.id); call != run_.connections.end())
+      judge_part(call->second, chunk);
+  }
+  for (const Reply& reply : effects.replies) run_.connections.erase(reply.id);
+  note_waits();
+}
+
+void MemoryJudge::judge_total() {
+  const Replica& replica = subject_.replica();
+  const Memory& memory = replica.memory();
+  full_turns_ += replica.is_memory_full();
+  const mvcc::Store& store = replica.store();
+  const std::uint64_t stored = memory.charged(Use::store) + memory.charged(Use::cache) + memory.charged(Use::reads) +
+                               store.values().missing_bytes();
+  if (replica.has_store() && stored + 16'384 < store.encoded_bytes())
+    fail("memory", "the store has more than is charged");
+  if (memory.total() <= replica.config().limits.memory_bytes_max) return;
+  std::string uses;
+  for (std::size_t use = 0; use < use_names.size(); ++use)
+    uses.append(" ").append(use_names[use]).append("=").append(std::to_string(memory.charged(static_cast<Use>(use))));
+  fail("memory", "the limit of " + std::to_string(replica.config().limits.memory_bytes_max) + " is exceeded:" + uses);
+}
+
+void MemoryJudge::judge_part(std::uint64_t connection, const Chunk& chunk) {
+  const Limits& limits = subject_.replica().config().limits;
+  if (run_.full.contains(connection) ||
+      run_.answers_bytes >= std::min(limits.clients_bytes_max, limits.memory_bytes_max / 5))
+    fail("credit", "call " + std::to_string(chunk.id.value()) + " gets a part without credit");
+  // A new answer may begin ahead of the queue.
+  if (chunk.message_bytes > 0 && !chunk.is_of_backup) return;
+  std::uint64_t bytes = 0;
+  for (const Bytes& part : chunk.parts) bytes += part.size();
+  for (auto& [waiting, wait] : run_.waits) {
+    if (waiting == connection) continue;
+    ++contested_parts_;
+    // A connection owes at most 17 rounds for one large record.
+    if ((wait.others_bytes[connection] += std::min(bytes, grant_bytes(limits))) > 20 * grant_bytes(limits))
+      fail("fairness",
+           "connection " + std::to_string(waiting) + " waits while " + std::to_string(connection) + " gets 20 grants");
+  }
+}
+
+void MemoryJudge::note_waits() {
+  const Scheduler& scheduler = subject_.replica().calls().scheduler;
+  for (const auto& [place, grant] : scheduler.queue()) {
+    if (!run_.full.contains(place.first)) run_.waits.try_emplace(place.first, Wait{place.second});
+    if (!scheduler.has_credit(place.first)) judge_.promptness().on_queued(subject_.id, grant.id);
+  }
+}
+
+void MemoryJudge::count(Counts& counts) const {
+  counts.add("judged: fairness, parts while others wait", contested_parts_);
+  if (subject_.plan.limits.memory_bytes_max < memory_bytes_min)
+    counts.add("judged: memory, turns of a full member", full_turns_);
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,243 @@
+"""A member in a control group is never killed: it waits, refuses or raises NOSPACE.
+
+Usage: memory_test.py METASTORE LOAD_CLIENT [--mebibytes N] [TEST...]
+The limit is 128 MiB by default. Where no control group can be made, the member gets --memory-limit, and its anonymous
+memory is sampled."""
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import re
+import resource
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+
+import hostile_test
+from frames import Connection, exchange, field, prefixed
+from http_client import HttpClient, b64, wait_until
+from servers import Cluster, Server, etcdctl
+
+METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
+IS_SIZED = sys.argv[3:4] == ["--mebibytes"]
+LIMIT = (int(sys.argv[4]) if IS_SIZED else 128) << 20
+ATTACKS = [name.removeprefix("test_") for name in dir(hostile_test.Hostile) if name.startswith("test_")]
+# Files on a disk in memory would count toward the limit.
+tempfile.tempdir = os.path.dirname(METASTORE)
+ALL_KEYS = field(1, b"\0") + field(2, b"\0")
+
+
+def make_group(name):
+    """A group below this process's own, in version 1 of the memory controller. None if that is not possible."""
+    own = re.search(":memory:(.*)", pathlib.Path("/proc/self/cgroup").read_text())
+    with contextlib.suppress(OSError):
+        if own:
+            group = pathlib.Path("/sys/fs/cgroup/memory" + own[1], name)
+            group.mkdir()
+            (group / "memory.limit_in_bytes").write_text(str(LIMIT))
+            return group
+    return None
+
+
+def load(server, *words):
+    done = subprocess.run([LOAD_CLIENT, server.endpoint, *words], capture_output=True, text=True, check=False)
+    return json.loads(done.stdout)["errors"] if done.stdout else done.stderr
+
+
+class Limited(unittest.TestCase):
+    def limit(self, server):
+        """Must be called before the server starts."""
+        group = make_group(f"metastore-test-{os.getpid()}-{server.name}")
+        if group:
+            self.addCleanup(group.rmdir)
+            server.wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(group / "cgroup.procs")]
+        else:
+            server.arguments = [*server.arguments, f"--memory-limit={LIMIT}"]
+        peak, is_over = [0], threading.Event()
+
+        def sample():
+            while not is_over.wait(0.02):
+                # The member may be down.
+                with contextlib.suppress(Exception):
+                    peak[0] = max(peak[0], server.resident("RssAnon"))
+
+        def judge():
+            is_over.set()
+            print(f"{self.id()}: {peak[0] >> 20} of {LIMIT >> 20} MiB", flush=True)
+            self.assertTrue(0 < peak[0] < LIMIT)
+            if group:
+                self.assertIn("oom_kill 0\n", (group / "memory.oom_control").read_text())
+
+        threading.Thread(target=sample).start()
+        self.addCleanup(judge)
+        return server
+
+    def start(self, *arguments):
+        self.server = self.enterContext(self.limit(Server(METASTORE, ["--quota-backend-bytes=-1", *arguments])))
+
+    def call(self, route, **fields):
+        return HttpClient(self, self.server.endpoint).call(route, **fields)
+
+    def compact(self):
+        self.call("kv/compaction", revision=self.call("kv/range", key=b64("none"))["header"]["revision"], physical=True)
+
+    def fill(self, value_bytes, is_enough):
+        """Adds keys, 5,000 at a time."""
+        one = Connection(self.server.client_port)
+        with one.socket:
+            while not is_enough():
+                for _ in range(50):
+                    start = b"/registry/things/" + os.urandom(6).hex().encode()
+                    puts = (field(1, start + b"%02d" % i) + field(2, bytes(value_bytes)) for i in range(100))
+                    one.call(b"KV/Txn", prefixed(b"".join(field(2, field(2, put)) for put in puts)))
+                try:
+                    exchange([one], lambda _: one.ended == len(one.calls))
+                except AssertionError:
+                    self.assertIn("NOSPACE", self.alarms())
+                    return
+
+    def alarms(self):
+        return [alarm["alarm"] for alarm in self.call("maintenance/alarm").get("alarms", [])]
+
+    def make_room(self):
+        self.call("kv/deleterange", key=b64("/"), range_end=b64("0"))
+        # Tombstones stay until a later revision is compacted.
+        self.call("kv/deleterange", key=b64("last"))
+        self.compact()
+
+    def store_bytes(self, server):
+        page = HttpClient(self, server.endpoint).request("GET", "/accounting/cluster")[1]
+        return json.loads(page)["memory_bytes"]["store"]
+
+    def calls(self, connections, count, path, message):
+        """Returns whether all have succeeded."""
+        made = [Connection(self.server.client_port) for _ in range(connections)]
+        try:
+            for i in range(count):
+                made[i % connections].call(path, prefixed(message))
+            exchange(made, lambda one: one.ended == len(one.calls))
+            return True
+        except (AssertionError, OSError):
+            return False
+        finally:
+            for one in made:
+                one.socket.close()
+
+    def attack(self, name):
+        attack = hostile_test.Attack(self.server.client_port)
+        # The member may close the connections.
+        with contextlib.suppress(AssertionError, OSError):
+            for _ in range(3):
+                getattr(attack, name)()
+        return attack
+
+    def large_work(self):
+        put = field(1, b"key") + field(2, bytes(1_400_000))
+        count = 200 if IS_SIZED else 60
+        return [(connections, count, *call) for connections in (1, count)
+                for call in [(b"KV/Put", put), (b"KV/Range", field(1, b"key"))]] + [
+            (20, 20, b"KV/Range", hostile_test.RANGE_ALL), (2, 2, b"Maintenance/Snapshot", b"")]
+
+    def start_with_keys(self):
+        self.start()
+        for batch in range(1000):
+            self.assertTrue(self.calls(1, 1, b"KV/Txn", hostile_test.hundred_puts(batch)))
+
+    def test_each_load_alone(self):
+        self.start_with_keys()
+        for work in self.large_work():
+            self.assertTrue(self.calls(*work) or (IS_SIZED and LIMIT < 2 << 30), work[:3])
+        for name in ATTACKS if IS_SIZED else []:
+            attack = self.attack(name)
+            self.assertEqual(load(self.server, "put", "requests=100", "in_flight=4"), 0, name)
+            attack.close()
+
+    def all_at_once(self):
+        with concurrent.futures.ThreadPoolExecutor(30) as threads:
+            work = threads.map(lambda work: self.calls(*work), self.large_work())
+            for attack in list(threads.map(self.attack, ATTACKS)):
+                attack.close()
+            list(work)
+
+    def test_all_loads_at_once(self):
+        self.start_with_keys()
+        self.all_at_once()
+        wait_until(lambda: etcdctl(self.server.endpoint, "put", "a", "1")[0] == 0)
+        self.fill(90, lambda: False)
+        self.all_at_once()
+        wait_until(lambda: etcdctl(self.server.endpoint, "get", "a")[0] == 0)
+
+    def test_a_full_member_refuses_writes_and_can_be_mended(self):
+        self.start("--auto-disarm-nospace")
+        for value_bytes in 8, 300:
+            self.call("kv/put", key=b64("last"))
+            self.fill(value_bytes, lambda: False)
+            self.assertIn("memory is full", self.server.log())
+            self.assertTrue(self.calls(4, 4, b"KV/Range", ALL_KEYS))
+            self.server.kill()
+            self.server.start(wait=False)
+            self.server.wait_ready("/health?exclude=NOSPACE")
+            self.assertIn('"needs-at-most-bytes"', self.server.log())
+            self.assertIn("space exceeded", etcdctl(self.server.endpoint, "put", "a", "1")[2])
+            self.make_room()
+            wait_until(lambda: not self.alarms())
+
+    def test_compacted_history_does_not_prevent_a_restart(self):
+        self.start()
+        for _ in range(8):
+            self.assertEqual(load(self.server, "put", "requests=150000", "in_flight=256", "keys=100", "value=90"), 0)
+            self.compact()
+        self.server.kill()
+        self.server.start()
+
+    def start_three(self, *arguments):
+        """Returns the member with the limit."""
+        cluster = Cluster(METASTORE, arguments=["--quota-backend-bytes=-1", *arguments])
+        small, self.server = self.limit(cluster.members[0]), cluster.members[1]
+        self.enterContext(cluster)
+        if cluster.leader() is small:
+            small.terminate()
+            small.start()
+        self.call("kv/put", key=b64("last"))
+        return small
+
+    def test_the_alarm_of_a_follower_stays_until_it_has_room(self):
+        small = self.start_three("--auto-disarm-nospace")
+        self.fill(90, lambda: False)
+        small.kill()
+        small.start(wait=False)
+        small.wait_ready("/health?exclude=NOSPACE")
+        self.assertNotIn("alarm disarmed", self.server.log())
+        self.make_room()
+        wait_until(lambda: not self.alarms())
+
+    def test_a_snapshot_replaces_a_store_that_it_does_not_fit_beside(self):
+        small = self.start_three("--snapshot-catchup-entries=100")
+        self.fill(90, lambda: self.store_bytes(small) > LIMIT * 0.33)
+        small.kill()
+        self.assertEqual(load(self.server, "put", "requests=3000", "in_flight=16", "keys=1", "value=5000"), 0)
+        small.start()
+        self.assertIn("the snapshot does not fit beside the store", small.log())
+        self.assertNotIn("memory is full", small.log())
+        hashes = [HttpClient(self, one.endpoint).call("maintenance/hashkv")["hash"] for one in (small, self.server)]
+        self.assertEqual(*hashes)
+
+    def test_a_full_learner_stops_no_writes(self):
+        self.server = self.enterContext(Server(METASTORE, ["--quota-backend-bytes=-1"]))
+        learner = self.limit(Server(METASTORE, ["--initial-cluster-state=existing"], name="m2"))
+        self.addCleanup(learner.__exit__)
+        learner.initial_cluster = f"m1={self.server.peer_url},m2={learner.peer_url}"
+        self.call("cluster/member/add", peerURLs=[learner.peer_url], isLearner=True)
+        learner.start(wait=False)
+        learner.wait_ready("/health?serializable=true")
+        self.fill(90, lambda: self.store_bytes(self.server) > LIMIT)
+        wait_until(lambda: "memory is full" in learner.log())
+        self.assertEqual(self.alarms(), [])
+
+
+if __name__ == "__main__":
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[5 if IS_SIZED else 3:])
