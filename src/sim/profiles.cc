@@ -131,6 +131,9 @@ void shape_small_memory(Plan& plan, Prng& prng) {
                             &Limits::snapshot_part_bytes, &Limits::snapshot_window_bytes})
     limits.*queue = std::min(limits.*queue, limits.memory_bytes_max / 32);
   limits.peer_bulk_bytes_max = limits.peer_urgent_bytes_max = limits.memory_bytes_max / 16;
+  // A full member has no cache. With one fetch for each value, no list would end in time.
+  limits.fetch_bytes += 2'000;
+  limits.range_keys_a_step += 32;
   plan.tuning.trace_bytes = 0;
 }
 

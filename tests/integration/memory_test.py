@@ -139,7 +139,9 @@ class Limited(unittest.TestCase):
         count = 200 if IS_SIZED else 60
         return [(connections, count, *call) for connections in (1, count)
                 for call in [(b"KV/Put", put), (b"KV/Range", field(1, b"key"))]] + [
-            (20, 20, b"KV/Range", hostile_test.RANGE_ALL), (2, 2, b"Maintenance/Snapshot", b"")]
+            (20, 20, b"KV/Range", hostile_test.RANGE_ALL), (2, 2, b"Maintenance/Snapshot", b""),
+            # The put is in the branch that is not taken, so only the log grows.
+            (1, count, b"KV/Txn", field(3, field(2, put)))]
 
     def start_with_keys(self):
         self.start()

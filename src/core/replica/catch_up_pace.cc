@@ -18,7 +18,7 @@ bool CatchUpPace::must_delay() const {
   constexpr std::uint64_t checkpoints_waiting_max = 4;
   const std::uint64_t unsaved = state_.store().unsaved_bytes();
   const Memory& memory = state_.memory;
-  if (unsaved > std::max(memory.share(Use::log) / 2, state_.config.limits.checkpoint_bytes)) return true;
+  if (state_.unsaved_bytes() > std::max(memory.share(Use::log) / 2, state_.config.limits.checkpoint_bytes)) return true;
   if (state_.is_memory_full() && state_.is_learner()) return true;
   const bool is_strained =
       unsaved / checkpoints_waiting_max > state_.config.limits.checkpoint_bytes || memory.kept() > memory.usable();

@@ -14,6 +14,7 @@ namespace metastore {
 namespace {
 
 constexpr mvcc::Holder entry_holder{mvcc::Holder::Kind::entry};
+constexpr std::uint64_t entry_overhead_bytes = 64;
 
 }  // namespace
 
@@ -187,8 +188,8 @@ void Replica::charge_memory() {
   const bool has_engine = config().has_engine;
   memory.charge(Use::store, kv::resident_bytes(applier(), has_engine));
   memory.charge(Use::cache, has_engine ? store().values().cached_bytes() : 0);
-  memory.charge(Use::log, state_.raft.applied_bytes() + state_.backlog_bytes() + parts_.checkpoints.bytes_under_way() +
-                              parts_.snapshots.received_bytes());
+  memory.charge(Use::log, state_.raft.applied_bytes() + state_.raft.unapplied_bytes() + store().unsaved_bytes() +
+                              parts_.checkpoints.bytes_under_way() + parts_.snapshots.received_bytes());
   memory.charge(Use::reads, store().values().lent_bytes() + calls_.large_answers.held_bytes());
   memory.charge(Use::calls, calls_.held_bytes());
   memory.charge(Use::watchers, calls_.watches.watchers().held_bytes());
@@ -198,7 +199,7 @@ bool Replica::is_engine_behind() const {
   // Entries pile up behind a large one. At the limit, even small requests would be refused.
   const std::uint64_t unapplied = state_.raft.last_index().value() - state_.applied_index.value();
   if (applier().is_half_applied() && unapplied > config().limits.unapplied_entries_max / 2) return true;
-  return store().unsaved_bytes() > state_.backlog_bytes_max() ||
+  return state_.unsaved_bytes() > state_.backlog_bytes_max() ||
          state_.raft.unapplied_bytes() > state_.memory.share(Use::log) / 4;
 }
 
@@ -274,6 +275,7 @@ void Replica::apply_committed(Instant now, Effects& effects) {
       const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
       if (entry.type == raft::EntryType::conf_change) parts_.changes.apply(entry, key, effects);
     }
+    state_.unsaved_entries_bytes += entry_bytes + entry_overhead_bytes;
     bytes_left -= std::min(bytes_left, entry_bytes + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);

@@ -34,8 +34,10 @@ struct ReplicaState {
   bool is_memory_full(std::uint64_t more_bytes = 0) const {
     return memory.kept() + more_bytes > memory.kept_max(store().deletion_bytes());
   }
+  /// An entry stays in memory until its checkpoint, even if it has changed nothing.
+  std::uint64_t unsaved_bytes() const { return std::max(store().unsaved_bytes(), unsaved_entries_bytes); }
   /// Writes that are not in a checkpoint yet. On their way, they take about four times as much memory.
-  std::uint64_t backlog_bytes() const { return raft.unapplied_bytes() + store().unsaved_bytes(); }
+  std::uint64_t backlog_bytes() const { return raft.unapplied_bytes() + unsaved_bytes(); }
   /// From so many unsaved bytes on, writers wait. Fewer than checkpoint_bytes wait for the interval, not for the
   /// engine.
   std::uint64_t backlog_bytes_max() const {
@@ -77,10 +79,11 @@ struct ReplicaState {
   Members members;
   std::string cluster_version;  ///< Empty until the leader has set it.
   LogIndex applied_index;
+  std::uint64_t unsaved_entries_bytes = 0;  ///< Applied since the last checkpoint was taken.
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
-  METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index, counts,
-                   last_proposal_id);
+  METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index,
+                   unsaved_entries_bytes, counts, last_proposal_id);
 };
 
 }  // namespace metastore

@@ -61,7 +61,9 @@ void KeyHashes::produce(Effects& effects) {
   }
   // A compaction has removed records since the scan began, so it starts again with the remaining ones.
   if (store.compact_revision() != first.scan.result().compacted) first.scan = mvcc::HashScan(store, revision);
-  const std::uint64_t bytes = state_.config.limits.range_bytes_a_step;
+  // A slice is also a fetch, which must be worth its wait.
+  const std::uint64_t bytes =
+      std::max(state_.config.limits.range_bytes_a_step, store.values().has_missing() ? 4 * small_answer_bytes : 0);
   calls_.scheduler.charge(cursor_.connection, bytes);
   if (!first.scan.go_on(store, bytes)) {
     return state_.holds.hold(hash_holder, first.scan.due());

@@ -8,7 +8,8 @@ CheckpointSchedule::CheckpointSchedule(ReplicaState& state)
 void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
   if (wake_at(now) == Instant::never()) return;
   const std::uint64_t records = state_.config.checkpoint_records;
-  const bool is_full = records > 0 && state_.store().unsaved_count() >= records;
+  const bool is_full = (records > 0 && state_.store().unsaved_count() >= records) ||
+                       state_.unsaved_entries_bytes > state_.backlog_bytes_max();
   const bool is_awaited = !may_free() && !state_.store().is_compacted();
   if (is_full || is_awaited || checkpoints_.is_due(now, state_.applied_index, state_.store())) take(now, effects);
 }
@@ -20,12 +21,14 @@ bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
 }
 
 void CheckpointSchedule::take(Instant now, Effects& effects) {
+  state_.unsaved_entries_bytes = 0;
   effects.checkpoint = checkpoints_.take(now, state_.raft.mark_at(state_.applied_index), *state_.applier,
                                          state_.members, state_.cluster_version);
 }
 
 void CheckpointSchedule::on_replaced() {
   is_paused_ = false;
+  state_.unsaved_entries_bytes = 0;
   checkpoints_.on_replaced(state_.applied_index);
 }
 
