@@ -349,12 +349,15 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
 
 void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
+  // A notification is small, so it needs only the credit of its own stream.
+  const auto is_draining = [this](const Stream& stream) {
+    return !stream.has_outbox && stream.cursor.undrained_bytes < scheduler_.window_bytes();
+  };
   for (const RequestId id : std::exchange(progress_asked_, {})) {
     Stream* const found = watchers_.stream(id);
     if (found == nullptr || found->watchers.empty()) continue;
     Stream& stream = *found;
-    // A stream that does not drain gets no progress notifications.
-    if (!watchers_.is_free(stream)) continue;
+    if (!is_draining(stream)) continue;
     const bool all_synced = std::all_of(stream.watchers.begin(), stream.watchers.end(),
                                         [&](const auto& entry) { return is_synced(*entry.second, current); });
     if (all_synced) send(stream, header, current, {.watch_id = no_watch}, {}, out);
@@ -364,8 +367,7 @@ void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Inst
     progress_.erase(progress_.begin());
     for (auto& [id, watcher] : stream.watchers) {
       if (!watcher->progress_notify || std::exchange(watcher->sent_in_interval, false)) continue;
-      if (watchers_.is_free(stream) && is_synced(*watcher, current))
-        send(stream, header, current, {.watch_id = id}, {}, out);
+      if (is_draining(stream) && is_synced(*watcher, current)) send(stream, header, current, {.watch_id = id}, {}, out);
     }
     stream.progress_at = now + progress_interval_ + jitter_.between(Duration(), progress_interval_ / 10);
     progress_.emplace(stream.progress_at, stream.id);
