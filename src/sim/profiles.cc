@@ -43,6 +43,8 @@ void shape_large_values(Plan& plan, Prng& prng) {
   mix_in(plan, Kind::txn, 10);
   mix_in(plan, Kind::list, 3);
   plan.limits.clients_bytes_max = draw_scaled(prng, 65'536, 1'000'000);
+  // A client must have the time to answer, or it counts as stalled.
+  plan.limits.client_stall_ms += static_cast<std::uint64_t>((plan.network.delay_max * 8).milliseconds());
   if (prng.chance(1, 2)) plan.limits.connection_window_bytes = 65'535;
   // A member can catch up only if its leader may keep some entries.
   if (plan.writes_on) plan.limits.pinned_bytes_max += 8 * plan.value_bytes_max;

@@ -13,6 +13,9 @@ void MemoryJudge::on_input(const Input& input) {
   } else if (const auto* told = get_if<ConnectionFull>(&event)) {
     told->is_full ? void(run_.full.insert(told->connection)) : void(run_.full.erase(told->connection));
     run_.waits.erase(told->connection);
+  } else if (holds_alternative<Fetched>(event)) {
+    // Its answer may begin at once, before later inputs of this turn take the credit away.
+    run_.was_fetched = true;
   }
 }
 
@@ -26,6 +29,7 @@ void MemoryJudge::on_turn(const Effects& effects) {
   }
   for (const Reply& reply : effects.replies) run_.connections.erase(reply.id);
   note_waits();
+  run_.was_fetched = false;
 }
 
 void MemoryJudge::judge_total() {
@@ -46,6 +50,7 @@ void MemoryJudge::judge_total() {
 
 void MemoryJudge::judge_part(std::uint64_t connection, const Chunk& chunk) {
   const Limits& limits = subject_.replica().config().limits;
+  if (run_.was_fetched && chunk.message_bytes > 0) return;
   if (run_.full.contains(connection) ||
       run_.answers_bytes >= std::min(limits.clients_bytes_max, limits.memory_bytes_max / 5))
     fail("credit", "call " + std::to_string(chunk.id.value()) + " gets a part without credit");

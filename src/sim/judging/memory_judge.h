@@ -32,6 +32,7 @@ class MemoryJudge {
     std::map<RequestId, std::uint64_t> connections;  ///< Of unary calls and backups.
     std::set<std::uint64_t> full;
     std::uint64_t answers_bytes = 0;
+    bool was_fetched = false;
     std::map<std::uint64_t, Wait> waits;
   };
 
