@@ -129,6 +129,10 @@ class LeaderKills(unittest.TestCase):
                 leader = cluster.leader()
                 member, successor = (one for one in cluster.members if one is not leader)
                 member.binary = METASTORE
+                # A member serves only once it has published its version, so the copy must have that.
+                member.kill()
+                member.start()
+                self.assertEqual(0, etcdctl(member.endpoint, "put", "published", "v")[0])
                 roll_back(member)
                 member.start(wait=False)
                 member.wait_ready("/health?serializable=true")
