@@ -21,6 +21,8 @@ from frames import PREFACE, field, frame, greeting, head, literal
 from servers import HOST, Server, etcdctl
 
 METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
+# Under a larger limit, the speed of the attacker would decide how much the server holds.
+MEMORY_LIMIT = 640 << 20
 GROWTH_MAX = 256 << 20
 
 
@@ -202,7 +204,7 @@ class Hostile(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.server = Server(METASTORE)
+        cls.server = Server(METASTORE, [f"--memory-limit={MEMORY_LIMIT}"])
         cls.addClassCleanup(cls.server.__exit__)
         cls.server.start()
         cls.healthy()
