@@ -64,7 +64,7 @@ void Machine::inquire(port::Task& done) {
   inquiry_.reset();
   const auto subject = server::inquiry(flags(settings_of(around_.plan, 0)), has_data());
   // If no peer answers a member on an empty disk, the peer link must keep it out.
-  const bool is_unanswered = !is_on_own_disk() && ++empty_starts_ % 3 != 0;
+  const bool is_unanswered = !is_on_own_disk() && (++empty_starts_ + around_.plan.seed) % 3 != 0;
   if (!subject || is_unanswered || !(around_.plan.inquires || is_newcomer_)) return done.run();
   around_.network.light(number_);
   inquiry_.emplace(around_.world, *network_, *subject, done);

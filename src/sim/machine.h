@@ -158,6 +158,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool holds_vote_for(MemberId candidate) const { return message_faults_.holds_vote_for(candidate); }
   /// Requires, for both: !is_down().
   const Replica& replica() const { return member_->replica(); }
+  bool was_memory_full() const {
+    return facts_.contains("memory is full; compact, delete keys, or raise --memory-limit");
+  }
   const net::PeerLink& peer_link() const { return member_->peer_link(); }
   /// Adds its rows.
   void count(Counts& counts) const;

@@ -77,7 +77,15 @@ bool Checkup::applies(std::string_view section) {
     return plan.quota_bytes < 0 || std::cmp_less(bytes + checkup_bytes, plan.quota_bytes * 9 / 10);
   };
   if (section == "[full]") return !status.alarms.empty();
-  if (section == "[healing]") return plan.tuning.heals_quota && fits(status.size_in_use_bytes);
+  if (section == "[healing]") {
+    // Only its own member knows when a full memory has room again.
+    const auto awaits_operator = [&](const auto& machine) {
+      return machine->is_down() && machine->was_memory_full() &&
+             std::ranges::count(status.alarms, machine->id(), &kv::Alarm::member) > 0;
+    };
+    return plan.tuning.heals_quota && fits(status.size_in_use_bytes) &&
+           std::ranges::none_of(machines_, awaits_operator);
+  }
   if (section == "[window]") return plan.uses_sockets && plan.limits.connection_window_bytes < 100'000;
   if (section == "[idle]") return plan.uses_sockets;
   const bool is_roomy = plan.quota_bytes < 0 && plan.limits.request_bytes_max > 50'000;
