@@ -132,7 +132,7 @@ struct Effects {
   std::optional<mvcc::RevisionPair> lost_record;
   /// Stop the member, and execute no other effect of this turn.
   std::optional<LogLoss> log_loss;
-  /// The same. The store was freed for a snapshot that does not fit either, or that will not come.
+  /// The member must stop. The store was freed for a snapshot that does not fit either, or that will not come.
   bool lacks_store = false;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
   std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.

@@ -8,13 +8,13 @@
 #include "core/base/overloaded.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
+#include "core/raft/log.h"
 #include "core/replica/reply_cost.h"
 
 namespace metastore {
 namespace {
 
 constexpr mvcc::Holder entry_holder{mvcc::Holder::Kind::entry};
-constexpr std::uint64_t entry_overhead_bytes = 64;
 
 }  // namespace
 
@@ -175,10 +175,20 @@ void Replica::end_turn(Instant now, Effects& effects) {
 void Replica::grant(Effects& effects) {
   std::vector<watch::Response> responses;
   while (const std::optional<Grant> granted = calls_.scheduler.next()) {
-    if (granted->of == Grant::Of::answer) calls_.large_answers.produce(state_.store(), granted->id, effects);
-    if (granted->of == Grant::Of::watch) calls_.watches.produce(granted->id, state_.store(), responses);
-    if (granted->of == Grant::Of::backup) parts_.backups.produce(granted->id, effects);
-    if (granted->of == Grant::Of::hash) parts_.key_hashes.produce(effects);
+    switch (granted->of) {
+      case Grant::Of::answer:
+        calls_.large_answers.produce(state_.store(), granted->id, effects);
+        break;
+      case Grant::Of::watch:
+        calls_.watches.produce(granted->id, state_.store(), responses);
+        break;
+      case Grant::Of::backup:
+        parts_.backups.produce(granted->id, effects);
+        break;
+      case Grant::Of::hash:
+        parts_.key_hashes.produce(effects);
+        break;
+    }
   }
   Calls::send(std::move(responses), effects);
 }
@@ -199,7 +209,7 @@ bool Replica::is_engine_behind() const {
   // Entries pile up behind a large one. At the limit, even small requests would be refused.
   const std::uint64_t unapplied = state_.raft.last_index().value() - state_.applied_index.value();
   if (applier().is_half_applied() && unapplied > config().limits.unapplied_entries_max / 2) return true;
-  return state_.unsaved_bytes() > state_.backlog_bytes_max() ||
+  return state_.unsaved_bytes() > state_.unsaved_bytes_max() ||
          state_.raft.unapplied_bytes() > state_.memory.share(Use::log) / 4;
 }
 
@@ -265,7 +275,6 @@ void Replica::apply_committed(Instant now, Effects& effects) {
   for (std::size_t warmed = 0; state_.applied_index < commit && bytes_left > 0 && !calls_.watches.is_busy(); --warmed) {
     if (warmed == 0) warmed = state_.store().warm(commit.value() - state_.applied_index.value(), key_at);
     const raft::Entry& entry = state_.raft.entry(state_.applied_index.next());
-    const std::uint64_t entry_bytes = entry.data.size();
     const ReplyCost cost(effects, *state_.applier);
     if (entry.term == state_.raft.term()) parts_.leases.begin_to_count_down(now);
     if (entry.type == raft::EntryType::normal && !entry.data.empty()) {
@@ -275,8 +284,8 @@ void Replica::apply_committed(Instant now, Effects& effects) {
       const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
       if (entry.type == raft::EntryType::conf_change) parts_.changes.apply(entry, key, effects);
     }
-    state_.unsaved_entries_bytes += entry_bytes + entry_overhead_bytes;
-    bytes_left -= std::min(bytes_left, entry_bytes + cost.bytes());
+    state_.unsaved_entries_bytes += raft::size_bytes(entry);
+    bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);
 }

@@ -15,8 +15,11 @@ namespace metastore {
 
 bool Replica::turns_away(RequestId id, Effects& effects) {
   if (has_store_ && calls_.held_bytes() <= state_.memory.share(Use::calls)) return false;
-  has_store_ ? calls_.refuse_at(&Limits::memory_bytes_max, id, effects)
-             : calls_.refuse(id, ErrorCode::stopped, effects);
+  if (has_store_) {
+    calls_.refuse_at(&Limits::memory_bytes_max, id, effects);
+  } else {
+    calls_.refuse(id, ErrorCode::stopped, effects);
+  }
   return true;
 }
 

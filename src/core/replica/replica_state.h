@@ -40,7 +40,7 @@ struct ReplicaState {
   std::uint64_t backlog_bytes() const { return raft.unapplied_bytes() + unsaved_bytes(); }
   /// From so many unsaved bytes on, writers wait. Fewer than checkpoint_bytes wait for the interval, not for the
   /// engine.
-  std::uint64_t backlog_bytes_max() const {
+  std::uint64_t unsaved_bytes_max() const {
     return std::max(std::min(memory.share(Use::log) / 4, config.limits.checkpoint_waiting_bytes_max / 2),
                     config.limits.checkpoint_bytes);
   }

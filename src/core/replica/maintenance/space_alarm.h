@@ -1,6 +1,6 @@
 // Enforces the quota of the state. A write without room raises the alarm NOSPACE. Its client is refused after that, so
 // that it finds the alarm when it looks. The alarm stays until an operator clears it (etcd: Quota and alarms).
-// A voter whose memory is full raises it too. That changes the verdict of no entry before the alarm's own.
+// A voter whose memory is full raises it too. Entries before the alarm's entry are applied as usual.
 //
 // With Config::heals_quota, a member clears its alarm once enough is free, because only it knows its memory. The leader
 // clears those of members that cannot.

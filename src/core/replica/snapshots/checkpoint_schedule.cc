@@ -9,7 +9,7 @@ void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
   if (wake_at(now) == Instant::never()) return;
   const std::uint64_t records = state_.config.checkpoint_records;
   const bool is_full = (records > 0 && state_.store().unsaved_count() >= records) ||
-                       state_.unsaved_entries_bytes > state_.backlog_bytes_max();
+                       state_.unsaved_entries_bytes > state_.unsaved_bytes_max();
   const bool is_awaited = !may_free() && !state_.store().is_compacted();
   if (is_full || is_awaited || checkpoints_.is_due(now, state_.applied_index, state_.store())) take(now, effects);
 }
