@@ -338,6 +338,21 @@ void fit_timeouts(Plan& plan) {
   plan.election_timeout = plan.heartbeat_interval * ticks;
 }
 
+/// Each sync of each member takes up to one and a half election timeouts.
+void slow_down_disks(Plan& plan, Prng& prng) {
+  // A request has 5 s besides its election timeouts, and needs several syncs.
+  plan.election_timeout = std::min(plan.election_timeout, Duration::seconds(1));
+  plan.heartbeat_interval = std::min(plan.heartbeat_interval, plan.election_timeout / 5);
+  WorkerLatency& disk = plan.disk;
+  disk.work_max = plan.election_timeout * prng.between(80, 150) / 100;
+  disk.work_min = disk.work_max * prng.between(50, 100) / 100;
+  disk.stall_chance = 0;
+  plan.patience_min = plan.patience_min + disk.work_max * 4;
+  plan.patience_max = plan.patience_max + disk.work_max * 4;
+  // With tiny limits, each small step would need a sync of its own.
+  plan.limits = {.log_entries_kept = plan.limits.log_entries_kept, .wal_segment_bytes = 262'144};
+}
+
 /// Faults end with the requests. So they must come sooner if the clients are fast.
 void fit_faults(Plan& plan) {
   const auto rounds = static_cast<std::int64_t>(std::min<std::uint64_t>(plan.operations, 2'000) / plan.clients);
@@ -389,6 +404,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   profile.shape(plan, prng);
   if (prng.chance(1, 3)) fit_requests(plan, prng);
   if (plan.machines() > 1) fit_timeouts(plan);
+  if (profile.has_slow_disks) slow_down_disks(plan, prng);
   fit_faults(plan);
   return plan;
 }

@@ -213,6 +213,8 @@ struct Plan {
   Duration entry_time() const {
     return disk.work_max + disk.stall * disk.stall_chance / 1000 + peers.network.delay_max * 2;
   }
+  /// Whether a vote can take longer than an election timeout, although no disk stalls.
+  bool has_slow_disks() const { return disk.work_max * 2 > election_timeout; }
   bool has_users() const { return users > 0 && keys > 0 && !uses_sockets; }
   std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }

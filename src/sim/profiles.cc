@@ -152,9 +152,9 @@ void shape_in_memory(Plan& plan, Prng&) {
 // clang-format off
 constexpr Profile all_profiles[] = {
     // name         percent  sizes          sockets users changes short log
-    {"single",         15, {1},                 10,  10,   0,   0, leave_as_drawn},
+    {"single",         13, {1},                 10,  10,   0,   0, leave_as_drawn},
     {"small_memory",    5, {1, 0, 2},            0,   0,   0, 100, shape_small_memory},
-    {"cluster",        16, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
+    {"cluster",        14, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
     {"membership",     14, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn},
     {"users",           6, {1, 0, 1},            0, 100,  10,  33, shape_users},
     {"large_values",   10, {3, 0, 1},           85,   0,   0,  33, shape_large_values},
@@ -163,6 +163,7 @@ constexpr Profile all_profiles[] = {
     {"distant",         4, {0, 0, 3, 0, 1},     25,   0,  33,  33, shape_distant},
     {"http",            6, {3, 0, 1},          100,   0,   0,  33, shape_http},
     {"operator",        8, {1, 0, 5},            0,   0,  70,  33, shape_operator},
+    {"slow_disks",      4, {0, 1, 6, 0, 2},     10,   0,  20,  20, leave_as_drawn, true},
     {"in_memory",       2, {1, 0, 1},           25,  10,   0,  50, shape_in_memory},
 };
 // clang-format on

@@ -23,6 +23,7 @@ struct Profile {
   std::uint32_t short_log_percent = 0;
   /// Changes the plan once everything else is drawn.
   void (*shape)(Plan&, Prng&) = nullptr;
+  bool has_slow_disks = false;  ///< Measured by the election timeout, so it comes after that is fitted.
 };
 
 const Profile& draw_profile(std::uint64_t seed);

@@ -10,6 +10,9 @@
 namespace metastore::raft {
 namespace {
 
+/// In election timeouts. A disk that finishes no write for so long has failed, whatever the other disks do.
+constexpr std::int64_t failed_disk_timeouts = 10;
+
 /// Whether a live leader exists, which an election would only disturb (thesis 4.2.3). A leader that asks for votes does
 /// not lead any more.
 bool has_live_leader(const State& state, MemberId asking) {
@@ -51,17 +54,24 @@ void clear_leader(State& state, Output& out) {
   state.forwarded_reads.fail(out);
 }
 
-void become_pre_candidate(State& state, Output& out) {
-  state.role = Role::pre_candidate;
+void forget_votes(State& state) {
+  state.votes.clear();
+  state.pre_votes.clear();
+}
+
+/// A candidate stays one, because the votes that it lacks may only be waiting for slow disks.
+void ask_for_pre_votes(State& state, Output& out) {
+  if (state.role != Role::candidate) state.role = Role::pre_candidate;
   clear_leader(state, out);
-  state.votes = {{state.config.id, true}};
+  state.pre_votes = {{state.config.id, true}};
   ask_for_votes(state, Campaign::pre_vote, state.term.next(), LogWriteId(), out);
 }
 
 void become_candidate(State& state, Campaign campaign, Output& out) {
   state.role = Role::candidate;
   clear_leader(state, out);
-  state.votes.clear();
+  forget_votes(state);
+  state.is_outranked = false;
   state.set_term_and_vote(state.term.next(), state.config.id);
   ask_for_votes(state, campaign, state.term, state.vote_write, out);
   send(state, state.config.id, VoteReply{state.term, state.term, false, true}, state.vote_write, out);
@@ -72,7 +82,8 @@ void become_leader(State& state, Output& out) {
   ASSERT(state.vote_write <= state.outbox.durable());
   state.role = Role::leader;
   state.leader = state.config.id;
-  state.votes.clear();
+  state.vote_took = Duration();
+  forget_votes(state);
   open_term(state, out);
 }
 
@@ -87,8 +98,11 @@ bool may_campaign(const State& state) {
   return is_voter(state.conf(), state.config.id) || is_voter(state.membership.at(state.commit), state.config.id);
 }
 
+bool is_in_election(const State& state) { return state.vote != MemberId() && state.leader == MemberId(); }
+
 bool can_campaign(const State& state, Output& out) {
-  const bool is_stalled = state.outbox.stalled_at(state.config.election_timeout) <= state.now;
+  const bool is_voting = is_in_election(state) && !state.is_installing && state.vote_write > state.outbox.durable();
+  const bool is_stalled = is_voting || state.outbox.stalled_at(state.config.election_timeout) <= state.now;
   if (is_stalled || state.is_installing) {
     log_line(out, LogLevel::info,
              is_stalled ? "timeout while the disk stalls -> wait, no vote could be cast"
@@ -96,6 +110,12 @@ bool can_campaign(const State& state, Output& out) {
              {{"term", state.term}});
   }
   return !is_stalled && !state.is_installing;
+}
+
+/// When a leader gives up its office for its disk.
+Instant disk_fails_at(const State& state) {
+  const Duration timeout = state.config.election_timeout;
+  return std::min(state.leadership->overtaken_at + timeout, state.outbox.stalled_at(timeout * failed_disk_timeouts));
 }
 
 }  // namespace
@@ -119,7 +139,7 @@ void become_follower(State& state, Term term, MemberId leader, Output& out) {
   if (state.role != Role::follower) reset_election_deadline(state);
   state.role = Role::follower;
   state.leader = leader;
-  state.votes.clear();
+  forget_votes(state);
 }
 
 void on_election_deadline(State& state, Output& out) {
@@ -128,7 +148,7 @@ void on_election_deadline(State& state, Output& out) {
   if (state.config.pre_vote && !state.is_only_voter()) {
     log_line(out, LogLevel::info, "timeout -> ask for pre-votes",
              {{"was", describe(state.role)}, {"term", state.term}});
-    become_pre_candidate(state, out);
+    ask_for_pre_votes(state, out);
   } else {
     log_line(out, LogLevel::info, "timeout -> campaign", {{"was", describe(state.role)}, {"term", state.term.next()}});
     become_candidate(state, Campaign::vote, out);
@@ -141,7 +161,19 @@ void forget_leader(State& state, Output& out) {
   campaign_soon(state);
 }
 
-Instant election_due_at(const State& state) { return may_campaign(state) ? state.election_deadline : Instant::never(); }
+void on_vote_written(State& state, Duration took) {
+  if (!is_in_election(state)) return;
+  state.voted_at = state.now;
+  state.vote_took = std::min(took, state.config.election_timeout * 2);
+}
+
+Instant election_due_at(const State& state) {
+  if (!may_campaign(state)) return Instant::never();
+  // The other voters' disks may be as slow, and may have to finish another write first. Then the best candidate tries
+  // again. The others wait until its next vote is written too, or they would split the votes again.
+  const bool is_first = state.vote == state.config.id && !state.is_outranked;
+  return std::max(state.election_deadline, state.voted_at + state.vote_took * (is_first ? 2 : 4));
+}
 
 void hear_leader(State& state, MemberId from, Term term, Output& out) {
   ASSERT(term > state.term || state.role != Role::leader);
@@ -150,6 +182,7 @@ void hear_leader(State& state, MemberId from, Term term, Output& out) {
     become_follower(state, term, from, out);
   }
   state.leader_heard = state.now;
+  state.vote_took = Duration();
   reset_election_deadline(state);
 }
 
@@ -161,6 +194,17 @@ void on_timeout_now(State& state, MemberId from, const TimeoutNow& order, Output
   become_candidate(state, Campaign::handed_over, out);
 }
 
+void compare_disks(State& state) {
+  Leadership& leading = state.leading();
+  if (leading.raced_index <= state.log.persisted()) {
+    leading.raced_index = state.log.last_index();
+    leading.overtaken_at = Instant::never();
+  }
+  if (state.log.persisted() < leading.raced_index && leading.raced_index <= state.commit) {
+    leading.overtaken_at = std::min(leading.overtaken_at, state.now);
+  }
+}
+
 Instant leadership_ends_at(const State& state) {
   const Duration timeout = state.config.election_timeout;
   const Instant quorum_heard = reached_by_quorum(state.conf(), [&state](MemberId id) {
@@ -168,12 +212,12 @@ Instant leadership_ends_at(const State& state) {
   });
   // The only voter never steps down: there is no other leader, and its disk may still finish the writes.
   if (state.is_only_voter()) return Instant::never();
-  return std::min(quorum_heard + timeout, state.outbox.stalled_at(timeout));
+  return std::min(quorum_heard + timeout, disk_fails_at(state));
 }
 
 void check_leadership(State& state, Output& out) {
   if (state.now < leadership_ends_at(state)) return;
-  const bool is_stalled = state.outbox.stalled_at(state.config.election_timeout) <= state.now;
+  const bool is_stalled = disk_fails_at(state) <= state.now;
   std::string_view cause = is_stalled ? "disk stalled for an election timeout -> step down"
                                       : "no quorum heard for an election timeout -> step down";
   // A member that runs is woken for each heartbeat, however slow its disk is.
@@ -199,6 +243,7 @@ void on_vote_request(State& state, MemberId from, const VoteRequest& request, Ou
   }
   if (!request.pre_vote && state.vote != MemberId() && state.vote != from) {
     if (state.role == Role::candidate && precedes(state, from, request)) campaign_soon(state);
+    if (!precedes(state, from, request)) state.is_outranked = true;
     return refuse(state, from, request, "vote asked but already given in this term -> refuse", out);
   }
   if (!is_up_to_date(state, request)) {
@@ -219,11 +264,12 @@ void on_vote_reply(State& state, MemberId from, const VoteReply& reply, Output& 
     log_line(out, LogLevel::info, "higher term in a vote reply -> follow it", {{"from", from}, {"term", reply.term}});
     return become_follower(state, reply.term, MemberId(), out);
   }
-  const Role asking = reply.pre_vote ? Role::pre_candidate : Role::candidate;
+  const bool is_asked = reply.pre_vote ? !state.pre_votes.empty() : state.role == Role::candidate;
   const Term campaign_term = reply.pre_vote ? state.term.next() : state.term;
-  if (state.role != asking || reply.campaign_term != campaign_term) return;
-  state.votes.emplace(from, reply.granted);
-  switch (vote_result(state.conf(), state.votes)) {
+  if (!is_asked || reply.campaign_term != campaign_term) return;
+  std::map<MemberId, bool>& votes = reply.pre_vote ? state.pre_votes : state.votes;
+  votes.emplace(from, reply.granted);
+  switch (vote_result(state.conf(), votes)) {
     case VoteResult::pending:
       return;
     case VoteResult::lost:

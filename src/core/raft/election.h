@@ -14,13 +14,20 @@ void become_follower(State& state, Term term, MemberId leader, Output& out);
 /// The leader has stepped down or is unreachable. This member asks for pre-votes soon, unless it hears from the leader
 /// again.
 void forget_leader(State& state, Output& out);
-/// Instant::never() for a member that may not campaign. Requires: role != Role::leader.
+/// The term and vote are durable, and their write has taken so long.
+void on_vote_written(State& state, Duration took);
+/// Instant::never() for a member that may not campaign. Requires: role !=
+/// Role::leader.
 Instant election_due_at(const State& state);
 /// A message shows that `from` leads `term`. Requires: term >= state.term.
 void hear_leader(State& state, MemberId from, Term term, Output& out);
 /// The election deadline has passed. Requires: role != Role::leader.
 void on_election_deadline(State& state, Output& out);
-/// A leader steps down if it has not heard from a quorum, or from its own disk, for an election timeout.
+/// Notes whether the other voters make the newest entry durable before this member does. The next entry is chosen when
+/// this member has that one. Requires: role == Role::leader.
+void compare_disks(State& state);
+/// A leader steps down if it has not heard from a quorum for an election timeout, or if its disk is that far behind the
+/// other voters (decisions: Slow disks).
 void check_leadership(State& state, Output& out);
 /// The time at which check_leadership() will step down. Requires: role == Role::leader.
 Instant leadership_ends_at(const State& state);

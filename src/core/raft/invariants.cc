@@ -29,6 +29,7 @@ void check_role(const State& state) {
   ASSERT(leads == state.leadership.has_value());
   ASSERT(leads == (state.leader == state.config.id));
   ASSERT(asks || state.votes.empty());
+  ASSERT(asks || state.pre_votes.empty());
   ASSERT(!asks || state.leader == MemberId());
   ASSERT(state.role != Role::candidate || state.vote == state.config.id);
 }

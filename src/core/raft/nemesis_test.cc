@@ -235,7 +235,7 @@ class Nemesis {
         }
       }
       end_images(true);
-      Instant next = Instant::never();
+      Instant next = limit;  // A leader without peers asks for no wake-up.
       for (const auto& [id, node] : cluster_.nodes) next = std::min(next, node.raft->wake_at());
       cluster_.now = std::max(cluster_.now, next);
       for (const auto& [id, node] : cluster_.nodes) {

@@ -31,6 +31,9 @@ class Outbox {
   /// The time at which the disk counts as stalled if no write finishes before: `timeout` after its last progress.
   Instant stalled_at(Duration timeout) const { return is_idle() ? Instant::never() : progress_at_ + timeout; }
 
+  /// When the disk last finished a write, or began one while it was idle.
+  Instant progress_at() const { return progress_at_; }
+
   void check_invariants() const;
 
  private:
@@ -43,7 +46,7 @@ class Outbox {
 
   LogWriteId last_write_;
   LogWriteId durable_;
-  Instant progress_at_;  ///< When the disk last finished a write, or began one while it was idle.
+  Instant progress_at_;
   std::vector<Held> held_;
   METASTORE_FIELDS(last_write_, durable_, progress_at_, held_);
 };

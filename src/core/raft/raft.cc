@@ -168,9 +168,14 @@ template void Raft::on_message(Instant, MemberId, const SnapshotReply&, Output&)
 void Raft::on_log_written(Instant now, LogWriteId id, Output& out) {
   state_->now = now;
   state_->log.on_written(id);
+  if (state_->outbox.durable() < state_->vote_write && state_->vote_write <= id) {
+    on_vote_written(*state_, now - state_->outbox.progress_at());
+  }
   for (Envelope& envelope : state_->outbox.on_written(now, id)) {
     // Messages of an earlier term are of no use: that leader was deposed, or that campaign has ended.
     if (term_of(envelope.message) < state_->term) continue;
+    // This term has a leader, which may have replaced the log that the request claims.
+    if (holds_alternative<VoteRequest>(envelope.message) && state_->leader != MemberId()) continue;
     if (envelope.to == state_->config.id) {
       visit(Dispatch{*state_, envelope.from, out}, envelope.message);
     } else {
@@ -182,6 +187,7 @@ void Raft::on_log_written(Instant now, LogWriteId id, Output& out) {
   } else {
     state_->commit_added_voter();
   }
+  if (state_->role == Role::leader) compare_disks(*state_);
 }
 
 Result<LogIndex> Raft::propose(Instant now, EntryType type, Bytes data, Output& out) {
@@ -214,6 +220,7 @@ void Raft::flush(Instant now, Output& out) {
   if (state_->role == Role::leader) advance_reads(*state_, out);
   write(*state_, out);
   if (state_->role == Role::leader) {
+    compare_disks(*state_);
     send_appends(*state_, out);
     advance_handover(*state_, out);
   } else if (state_->forwarded_reads.can_ask()) {

@@ -55,7 +55,9 @@ struct Leadership {
   std::map<MemberId, Peer> peers;
   ReadRounds reads;
   std::optional<Handover> handover;
-  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover);
+  LogIndex raced_index;                     ///< Compares this member's disk with the others (see compare_disks).
+  Instant overtaken_at = Instant::never();  ///< When the others committed that entry without this member.
+  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover, raced_index, overtaken_at);
 };
 
 struct State {
@@ -82,11 +84,15 @@ struct State {
   std::uint64_t marked_bytes = 0;  ///< Log::compacted_bytes() at that mark.
 
   Instant election_deadline;
-  Instant leader_heard;  ///< In a follower: when `leader` last sent a message.
+  Instant voted_at;           ///< When its vote became durable.
+  Duration vote_took;         ///< The write of that vote; 0 once a leader is known.
+  bool is_outranked = false;  ///< In a candidate: a rival of this term will try again first.
+  Instant leader_heard;       ///< In a follower: when `leader` last sent a message.
   /// In a follower: until then, it need not answer a message that only raises the commit index.
   Instant quiet_until;
-  std::uint64_t round_answered = 0;  ///< The ReadIndex round in its last answer to a heartbeat.
-  std::map<MemberId, bool> votes;    ///< In a candidate or pre-candidate: the votes so far.
+  std::uint64_t round_answered = 0;    ///< The ReadIndex round in its last answer to a heartbeat.
+  std::map<MemberId, bool> votes;      ///< In a candidate: the votes so far.
+  std::map<MemberId, bool> pre_votes;  ///< For the next term. Empty unless this member asks for them.
   std::optional<Leadership> leadership;
   ForwardedReads forwarded_reads;
   bool is_installing = false;  ///< The log begins at the mark of a snapshot that is not yet in the store.
@@ -103,7 +109,8 @@ struct State {
   void set_term_and_vote(Term new_term, MemberId new_vote);
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
                    vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
-                   round_answered, votes, leadership, forwarded_reads, is_installing);
+                   round_answered, votes, leadership, forwarded_reads, is_installing, voted_at, vote_took, is_outranked,
+                   pre_votes);
 };
 
 /// Sends `message` once `write` is durable here.

@@ -83,6 +83,7 @@ std::optional<Violation> ServiceChecker::judge(Instant now, const std::vector<Ru
       on_fault(now);
       return std::nullopt;
     case Service::missing:
+      if (last_fault_ < votes_awaited_until_) deadline_ = std::max(deadline_, votes_awaited_until_ + terms_.silent());
       if (now < deadline_) return std::nullopt;
       break;
   }

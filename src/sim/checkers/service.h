@@ -37,7 +37,10 @@ struct ServiceTerms {
   /// Voters refuse until the last message of the old leader is an election timeout old. A candidate tries again after
   /// at most 1.2 election timeouts. The one with the longest log is refused at most once more: if others are in a later
   /// term, which it learns from the refusal.
-  Duration silent() const { return way_max + election_timeout * 17 / 5 + election(); }
+  /// With slow disks, it waits for its own vote, and then up to four times as long.
+  Duration silent() const {
+    return way_max + election_timeout + std::max(election_timeout * 6 / 5, disk_max * 3) * 2 + election();
+  }
   /// An entry is sent to a follower, or sent again with the next heartbeat, written there and acknowledged. A transfer
   /// target that then has all entries is elected.
   Duration catch_up() const { return heartbeat + way_max * 2 + disk_max + election(); }
@@ -67,6 +70,10 @@ class ServiceChecker {
   void on_stopped(MemberId member) { running_.erase(member); }
   /// An event that delays an election and does not disturb a leader: a refused vote, a slow disk, a change of members.
   void on_delay(Instant now);
+  /// A stalled disk has finished a vote after so long. Its member gives the others up to four times as long.
+  void on_slow_vote(Instant now, Duration took) {
+    votes_awaited_until_ = std::max(votes_awaited_until_, now + std::min(took, terms_.election_timeout * 2) * 4);
+  }
   /// A delay, too: a power cut swallows the end of connections that an ended process has just closed.
   void on_power_cut(Instant now);
   /// A connection to `peer` was made or lost. That is a delay, unless it was lost because the peer stopped.
@@ -114,6 +121,7 @@ class ServiceChecker {
   Instant look_at_ = Instant::never();  ///< An earlier check, which reports no violation.
   Instant last_fault_;
   Instant disturbed_at_;
+  Instant votes_awaited_until_;
   std::optional<Instant> last_message_fault_;
   std::optional<MemberId> leaving_;  ///< A leader that has just left.
   bool is_announced_ = false;

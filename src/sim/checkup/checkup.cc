@@ -97,6 +97,8 @@ bool Checkup::applies(std::string_view section) {
   if (section == "[nested]") return plan.limits.txn_ops_max >= 8;
   if (section == "[pages]") return plan.uses_sockets;
   if (section == "[no users]") return !plan.has_users() && plan.tuning.older_boots == 0;
+  // A leader gives a handover only one election timeout.
+  if (machines_.size() > 1 && plan.has_slow_disks()) return false;
   if (section == "[move]") return successor_ != leader_;
   ASSERT(section == "[stop]");
   const auto is_voter = [](const auto& machine) { return !machine->is_down() && !machine->status().is_learner; };

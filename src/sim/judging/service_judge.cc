@@ -32,6 +32,7 @@ void ServiceJudge::on_turn(const ReplicaStatus& status, const Effects& effects) 
   if (std::exchange(connections_, counts.connections) < counts.connections) service.on_delay(now);
   for (const raft::LogWrite& write : effects.log_writes) {
     unwritten_.emplace_back(write.id, now);
+    if (write.hard_state && write.hard_state->vote != MemberId() && status.leader == MemberId()) vote_write_ = write.id;
     is_installing_ = is_installing_ || marks_snapshot(write);
     const auto is_change = [](const raft::Entry& entry) { return entry.type == raft::EntryType::conf_change; };
     if (std::any_of(write.append.begin(), write.append.end(), is_change)) service.on_delay(now);
@@ -111,7 +112,10 @@ bool ServiceJudge::is_serving(const ReplicaStatus& status) const {
 void ServiceJudge::hear_of_disk(LogWriteId written) {
   const Instant now = subject_.world.now();
   for (; !unwritten_.empty() && unwritten_.front().first <= written; unwritten_.pop_front()) {
-    if (now - unwritten_.front().second > slow_write(subject_.plan)) judge_.service().on_delay(now);
+    const Duration took = now - unwritten_.front().second;
+    if (took <= slow_write(subject_.plan)) continue;
+    judge_.service().on_delay(now);
+    if (unwritten_.front().first == vote_write_) judge_.service().on_slow_vote(now, took);
   }
 }
 

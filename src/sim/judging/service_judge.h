@@ -38,6 +38,7 @@ class ServiceJudge {
   Judge& judge_;
   /// Log writes that are not durable yet, with their start times.
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
+  LogWriteId vote_write_;                      ///< The last one with a vote, while no leader was known.
   std::map<std::uint64_t, Instant> fetching_;  ///< When each fetch under way began.
   std::uint64_t overflowed_ = 0;               ///< Messages to peers that were dropped because a queue was full.
   std::uint64_t connections_ = 0;              ///< To peers, as often as one was made.
