@@ -38,6 +38,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.is_redacted = plan.origin != nullptr && plan.origin->is_redacted;
   options.config.token_ttl = plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = plan.token_ttl};
+  options.config.has_eager_progress = tuning.has_eager_progress;
   options.config.heals_quota = tuning.heals_quota;
   options.config.pre_vote = !tuning.skips_pre_vote;
   options.config.strict_reconfig_check = !tuning.skips_reconfig_check;

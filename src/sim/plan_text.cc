@@ -37,6 +37,7 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("prefers_revocations", tuning.prefers_revocations);
   field("has_fast_keep_alives", tuning.has_fast_keep_alives);
   field("heals_quota", tuning.heals_quota);
+  field("has_eager_progress", tuning.has_eager_progress);
   field("skips_pre_vote", tuning.skips_pre_vote);
   field("skips_reconfig_check", tuning.skips_reconfig_check);
   field("defragments_at_start", tuning.defragments_at_start);

@@ -26,6 +26,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.skips_reconfig_check = prng.chance(1, 8);
   tuning.defragments_at_start = prng.chance(1, 8);
   if (prng.chance(1, 4)) tuning.max_learners = 2;
+  tuning.has_eager_progress = prng.chance(3, 4);
   return tuning;
 }
 

@@ -23,6 +23,7 @@ struct Tuning {
   bool prefers_revocations = false;
   bool has_fast_keep_alives = false;
   bool heals_quota = false;
+  bool has_eager_progress = false;
   bool skips_pre_vote = false;
   bool skips_reconfig_check = false;
   bool defragments_at_start = false;

@@ -64,6 +64,7 @@ struct Config {
   bool has_fast_keep_alives = false;        ///< A known lease is renewed before committed entries are applied.
   Duration checkpoint_interval = Duration::seconds(1);
   Duration watch_progress_interval = Duration::seconds(600);
+  bool has_eager_progress = false;                 ///< See watch::EagerProgress.
   Duration token_ttl = Duration::seconds(300);     ///< A simple token expires this long after its last use.
   std::int64_t quota_bytes = default_quota_bytes;  ///< Limits the size of the encoded state. Negative: no limit.
   bool heals_quota = false;                        ///< NOSPACE is cleared once enough is free (see SpaceAlarm).
@@ -101,7 +102,7 @@ struct Config {
                    compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
                    prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
                    quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits,
-                   unused_file_bytes);
+                   unused_file_bytes, has_eager_progress);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -64,6 +64,7 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     } else if (awaits_values(read, effects)) {
       // It is served again when they have come.
     } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
+      if (kv::has_keys(method)) calls_.watches.on_read(read.caller.connection);
       if (is_large_get(read)) {
         list(read.request, *asker, effects);
         bytes_left -= std::min<std::uint64_t>(bytes_left, 256);

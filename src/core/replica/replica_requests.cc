@@ -249,7 +249,12 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
   };
   const Overloaded visitor{
       [&](const raft::AppendRequest& request) {
+        calls_.watches.on_read_elsewhere(request.read_round);
         if (screen(state_, request, effects)) to_raft(request);
+      },
+      [&](const raft::ReadIndexRequest& request) {
+        calls_.watches.on_read_elsewhere(request.context);
+        to_raft(request);
       },
       [&](const raft::AppendReply& reply) {
         if (screen(state_, envelope.from, reply)) to_raft(reply);

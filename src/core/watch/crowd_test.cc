@@ -19,7 +19,7 @@ struct Crowd {
   Crowd(const Limits& crowd_limits, std::uint64_t streams, int watchers)
       : limits(crowd_limits),
         own_limits(crowd_limits),
-        hub(own_limits, Duration::seconds(10), 1, holds, memory, scheduler) {
+        hub(own_limits, {Duration::seconds(10)}, 1, holds, memory, scheduler) {
     for (std::uint64_t stream = 1; stream <= streams; ++stream) {
       hub.open(RequestId(stream));
       for (int i = 0; i < watchers; ++i) {

@@ -18,8 +18,8 @@ namespace metastore::watch {
 constexpr RequestId first_stream(1);
 
 struct Driver {
-  explicit Driver(const Limits& given = {})
-      : limits(given), hub(limits, Duration::seconds(10), 1, holds, memory, scheduler) {}
+  explicit Driver(const Limits& given = {}, bool is_eager = false)
+      : limits(given), hub(limits, {Duration::seconds(10), is_eager}, 1, holds, memory, scheduler) {}
 
   void put(const std::string& key, const std::string& value = "v") {
     mvcc::Transaction transaction(store);

@@ -15,10 +15,11 @@ constexpr std::string_view duplicate_id = "mvcc: duplicate watch ID provided on 
 
 }  // namespace
 
-Hub::Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
+Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
          Scheduler& scheduler)
     : limits_(limits),
-      progress_interval_(progress_interval),
+      progress_interval_(progress.interval),
+      is_eager_(progress.is_eager),
       holds_(holds),
       memory_(memory),
       scheduler_(scheduler),
@@ -32,6 +33,7 @@ void Hub::close(RequestId id) {
   if (stream == nullptr) return;
   std::erase_if(touched_, [id](const Watcher* watcher) { return watcher->stream == id; });
   progress_.erase({stream->progress_at, id});
+  eager_.close(*stream);
   outboxes_.close(id);
   watchers_.close(*stream);
 }
@@ -72,7 +74,10 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
         watchers_.erase(stream, *watcher->second);
         send(stream, header, store.current_revision(), {.watch_id = asked.watch_id, .canceled = true}, {}, out);
       },
-      [&](const ProgressRequest&) { progress_asked_.push_back(id); },
+      [&](const ProgressRequest&) {
+        progress_asked_.push_back(id);
+        if (is_eager_) eager_.on_request(stream, now);
+      },
   };
   visit(execute, request);
 }
@@ -347,21 +352,34 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
   }
 }
 
+Instant Hub::wake_at() const {
+  if (awaits_values_) return Instant::never();
+  return std::min(eager_.wake_at(), progress_.empty() ? Instant::never() : progress_.begin()->first);
+}
+
+void Hub::answer_progress_requests(Revision current, const kv::Header& header, Instant now,
+                                   std::vector<Response>& out) {
+  eager_.take_due(now, current, progress_asked_);
+  for (const RequestId id : std::exchange(progress_asked_, {})) {
+    Stream* const stream = watchers_.stream(id);
+    if (stream == nullptr) continue;
+    const auto is_up_to_date = [&](const auto& entry) { return is_synced(*entry.second, current); };
+    const bool has_watchers = !stream->watchers.empty();
+    const bool must_wait =
+        has_watchers && (!is_draining(*stream) || !std::ranges::all_of(stream->watchers, is_up_to_date));
+    if (has_watchers && !must_wait) send(*stream, header, current, {.watch_id = no_watch}, {}, out);
+    if (!is_eager_) continue;
+    if (must_wait) {
+      eager_.keep(*stream, now);
+    } else {
+      eager_.on_told(*stream, current);
+    }
+  }
+}
+
 void Hub::send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
-  // A notification is small, so it needs only the credit of its own stream.
-  const auto is_draining = [this](const Stream& stream) {
-    return !stream.has_outbox && stream.cursor.undrained_bytes < scheduler_.window_bytes();
-  };
-  for (const RequestId id : std::exchange(progress_asked_, {})) {
-    Stream* const found = watchers_.stream(id);
-    if (found == nullptr || found->watchers.empty()) continue;
-    Stream& stream = *found;
-    if (!is_draining(stream)) continue;
-    const bool all_synced = std::all_of(stream.watchers.begin(), stream.watchers.end(),
-                                        [&](const auto& entry) { return is_synced(*entry.second, current); });
-    if (all_synced) send(stream, header, current, {.watch_id = no_watch}, {}, out);
-  }
+  answer_progress_requests(current, header, now, out);
   while (!progress_.empty() && progress_.begin()->first <= now) {
     Stream& stream = *watchers_.stream(progress_.begin()->second);
     progress_.erase(progress_.begin());

@@ -32,6 +32,7 @@
 #include "core/base/time.h"
 #include "core/kv/response.h"
 #include "core/mvcc/store.h"
+#include "core/watch/eager_progress.h"
 #include "core/watch/outboxes.h"
 #include "core/watch/request.h"
 #include "core/watch/surveys.h"
@@ -39,9 +40,14 @@
 
 namespace metastore::watch {
 
+struct ProgressOptions {
+  Duration interval;
+  bool is_eager = false;  ///< See EagerProgress.
+};
+
 class Hub {
  public:
-  Hub(const Limits& limits, Duration progress_interval, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
+  Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
       Scheduler& scheduler);
 
   void open(RequestId stream, std::uint64_t connection = 0) { watchers_.open(stream, connection); }
@@ -53,6 +59,9 @@ class Hub {
   /// Requires, for a cancellation: the watcher has no batch.
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
+  /// See EagerProgress, for both.
+  void on_read(std::uint64_t connection) { eager_.on_read(connection); }
+  void on_read_elsewhere(std::uint64_t round) { eager_.on_read_elsewhere(round); }
   /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
   void deny(RequestId stream, ErrorCode error, const mvcc::Store& store, const kv::Header& header,
             std::vector<Response>& out);
@@ -89,7 +98,7 @@ class Hub {
   }
 
   /// When the next progress notification is due.
-  Instant wake_at() const { return progress_.empty() || awaits_values_ ? Instant::never() : progress_.begin()->first; }
+  Instant wake_at() const;
   const Watchers& watchers() const { return watchers_; }
   std::uint64_t outboxes_bytes() const { return outboxes_.held_bytes(); }
   std::size_t slow_watcher_count() const { return watchers_.slow_count() + surveys_.lagging_count(); }
@@ -138,6 +147,11 @@ class Hub {
   bool can_catch_up(mvcc::Holder pass) const;
   void catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header& header, std::vector<Response>& out);
   void send_progress(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out);
+  void answer_progress_requests(Revision current, const kv::Header& header, Instant now, std::vector<Response>& out);
+  /// A notification is small, so it needs only the credit of its own stream.
+  bool is_draining(const Stream& stream) const {
+    return !stream.has_outbox && stream.cursor.undrained_bytes < scheduler_.window_bytes();
+  }
   void send(Stream& stream, const kv::Header& header, Revision revision, const Head& head, Events events,
             std::vector<Response>& out);
 
@@ -156,6 +170,7 @@ class Hub {
 
   const Limits limits_;
   const Duration progress_interval_;
+  const bool is_eager_;
   mvcc::Holds& holds_;
   const Memory& memory_;
   Scheduler& scheduler_;
@@ -168,13 +183,14 @@ class Hub {
   std::vector<mvcc::Record> slice_;
   std::vector<RequestId> progress_asked_;
   Deadlines<RequestId> progress_;
+  EagerProgress eager_;
   Revision live_revision_{1};
   std::uint64_t events_sent_ = 0;
   std::uint64_t refusals_ = 0;
   bool awaits_values_ = false;  ///< For live watchers.
   // Of no use between turns: batches_, touched_, slice_.
   METASTORE_FIELDS(jitter_, watchers_, outboxes_, surveys_, progress_asked_, progress_, live_revision_, events_sent_,
-                   refusals_, awaits_values_);
+                   refusals_, awaits_values_, eager_);
 };
 
 }  // namespace metastore::watch
