@@ -37,15 +37,17 @@ void Checkpointer::Staging::begin() {
     return candidate.kind == ImageStep::Kind::rows || candidate.kind == ImageStep::Kind::last_rows;
   };
   begins = has_rows(waiting.front()) && waiting.front().parts == 1;
-  std::string joined;
+  std::vector<Bytes> parts;
+  std::size_t size = 0;
   do {
     step = std::move(waiting.front());
     waiting.pop_front();
-    joined += step.rows.view();
+    size += parts.emplace_back(std::move(step.rows)).size();
   } while (step.kind == ImageStep::Kind::rows && !waiting.empty() && has_rows(waiting.front()) &&
            waiting.front().image == step.image);
-  rows.rows = Bytes::copy_of(joined);
-  step.rows = Bytes();
+  rows.rows = Bytes::build(size, [&parts](char* out) {
+    for (const Bytes& part : parts) out = copy_bytes(out, part.view());
+  });
   owner.jobs_.worker.submit(*this);
 }
 

@@ -53,9 +53,10 @@ Limits limits_for_memory(std::uint64_t memory_bytes) {
   Limits limits{.memory_bytes_max = memory_bytes, .value_cache_bytes = memory_bytes / 4};
   limits.small_value_bytes = std::clamp<std::uint64_t>(memory_bytes / (2 * mebibyte), 96, limits.small_value_bytes);
   // Queues and windows are sized for 512 MiB. Below that, they shrink in proportion.
-  for (const Limit queue : {&Limits::log_bytes_max, &Limits::checkpoint_bytes, &Limits::fetch_bytes,
-                            &Limits::upkeep_slice_bytes, &Limits::wal_batch_bytes_max, &Limits::append_window_bytes_max,
-                            &Limits::peer_bulk_bytes_max, &Limits::peer_urgent_bytes_max}) {
+  for (const Limit queue :
+       {&Limits::log_bytes_max, &Limits::checkpoint_bytes, &Limits::fetch_bytes, &Limits::upkeep_slice_bytes,
+        &Limits::wal_batch_bytes_max, &Limits::append_window_bytes_max, &Limits::snapshot_window_bytes,
+        &Limits::peer_bulk_bytes_max, &Limits::peer_urgent_bytes_max}) {
     limits.*queue = limits.*queue * std::min<std::uint64_t>(memory_bytes / mebibyte, 512) / 512;
   }
   limits.tokens_max = std::min(limits.tokens_max, memory_bytes / 4'096);

@@ -199,7 +199,8 @@ void Replica::charge_memory() {
   memory.charge(Use::store, kv::resident_bytes(applier(), has_engine));
   memory.charge(Use::cache, has_engine ? store().values().cached_bytes() : 0);
   memory.charge(Use::log, state_.raft.applied_bytes() + state_.raft.unapplied_bytes() + store().unsaved_bytes() +
-                              parts_.checkpoints.bytes_under_way() + parts_.snapshots.received_bytes());
+                              parts_.checkpoints.bytes_under_way() + parts_.snapshots.received_bytes() +
+                              parts_.snapshots.window_bytes());
   memory.charge(Use::reads, store().values().lent_bytes() + calls_.large_answers.held_bytes());
   memory.charge(Use::calls, calls_.held_bytes());
   memory.charge(Use::watchers, calls_.watches.watchers().held_bytes());

@@ -30,6 +30,8 @@ class SnapshotExchange {
   bool is_idle() const { return sender_.empty() && !is_receiving(); }
   /// The memory of the state that is being received.
   std::uint64_t received_bytes() const;
+  /// The parts in the windows of both directions.
+  std::uint64_t window_bytes() const { return sender_.unacknowledged_bytes() + receiver_.unstaged_bytes(); }
   bool is_receiving() const { return receiver_.image() != 0; }
   /// From the mark in the log until take_installed(): nothing is applied, and no checkpoint is taken.
   bool is_installing() const { return installs_at_.has_value(); }

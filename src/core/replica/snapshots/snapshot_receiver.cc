@@ -28,19 +28,25 @@ void SnapshotReceiver::on_part(MemberId from, const SnapshotPart& part) {
   if (!transfer_.has_value() || from != transfer_->from) return;
   Transfer& transfer = *transfer_;
   if (part.image != transfer.offer.image || part.term != transfer.offer.term || !transfer.refusal.empty()) return;
+  // A reply to a repeated part would make the leader repeat its window once more.
+  if (part.number < transfer.received) return;
   // A part that is out of order or beyond the window is dropped. The reply tells the leader which parts are staged.
-  if (part.number != transfer.received || transfer.waiting_bytes > limits_.snapshot_window_bytes) {
+  if (part.number > transfer.received || transfer.waiting_bytes > limits_.snapshot_window_bytes) {
     owes_reply_ = true;
     return;
   }
   ++transfer.received;
   transfer.waiting_bytes += part.rows.size();
   transfer.waiting.push_back(part);
+  transfer.unstaged_bytes += transfer.unstaged.emplace_back(part.rows.size());
 }
 
 void SnapshotReceiver::on_staged(const ImageStaged& staged) {
   if (staged.image != image()) return;
-  transfer_->staged = std::max(transfer_->staged, staged.parts);
+  for (Transfer& transfer = *transfer_; transfer.staged < staged.parts; ++transfer.staged) {
+    transfer.unstaged_bytes -= transfer.unstaged.front();
+    transfer.unstaged.pop_front();
+  }
   owes_reply_ = true;
 }
 

@@ -54,6 +54,8 @@ class SnapshotReceiver {
   LogIndex index() const { return transfer_ ? transfer_->offer.mark.index : LogIndex(); }
   /// The size of the received parts that were not processed yet.
   std::uint64_t waiting_bytes() const { return transfer_ ? transfer_->waiting_bytes : 0; }
+  /// The same with the parts that wait for the engine.
+  std::uint64_t unstaged_bytes() const { return transfer_ ? transfer_->unstaged_bytes : 0; }
   const kv::Applier* state() const { return transfer_.has_value() ? transfer_->image.applier.get() : nullptr; }
 
  private:
@@ -67,6 +69,8 @@ class SnapshotReceiver {
     Image image;
     std::deque<SnapshotPart> waiting;
     std::uint64_t waiting_bytes = 0;
+    std::deque<std::uint64_t> unstaged;  ///< The size of each part that is received and not staged yet.
+    std::uint64_t unstaged_bytes = 0;
     std::uint64_t received = 0;  ///< Number of parts received.
     std::uint64_t staged = 0;    ///< Number of parts durably staged.
     std::uint64_t checksum = 0;

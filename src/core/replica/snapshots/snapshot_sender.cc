@@ -66,12 +66,14 @@ bool SnapshotSender::on_reply(Instant now, MemberId peer, const raft::SnapshotRe
     transfer.offer_at = now + offer_interval_;
     for (; transfer.acknowledged < reply.parts; ++transfer.acknowledged) {
       transfer.bytes -= transfer.parts.front().rows.size();
+      transfer.growth_bytes += transfer.parts.front().rows.size();
       transfer.parts.pop_front();
     }
     transfer.sent = std::max(transfer.sent, transfer.acknowledged);
   } else if (std::exchange(transfer.may_go_back, false)) {
     // The peer has made no progress, so later parts may have been lost. Send them again.
     transfer.sent = transfer.acknowledged;
+    transfer.growth_bytes = 0;
   }
   return false;
 }
@@ -99,7 +101,7 @@ void SnapshotSender::send(MemberId peer, Transfer& transfer, const mvcc::Store& 
     }
     if (transfer.reader.is_finished() || holds_.is_waiting(snapshot_holder(peer))) return;
     // One part may always be under way, even if it is larger than the window.
-    if (!transfer.parts.empty() && transfer.bytes >= window_bytes()) return;
+    if (!transfer.parts.empty() && transfer.bytes >= window_bytes(transfer)) return;
     if (bytes_left_ == 0 || keys_left_ == 0 || !read(peer, transfer, store)) {
       has_more_ = has_more_ || !holds_.is_waiting(snapshot_holder(peer));
       return;

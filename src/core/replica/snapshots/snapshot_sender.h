@@ -1,7 +1,8 @@
 // The leader's side of snapshots. Each peer that needs entries which have left memory gets its own image of the state.
 // The image is read in slices and sent in parts, which the peer acknowledges once they are durable there. A window
-// limits the unacknowledged parts, so a broken connection repeats no more than that. All peers share one budget per
-// step. This class knows neither Raft nor the network; it only fills envelopes.
+// limits the unacknowledged parts. It starts at an eighth of its limit, grows by what the peer acknowledges, and starts
+// again when parts must be repeated. So it fills a long link, and a peer that takes less gets less. All peers share one
+// budget per step. This class knows neither Raft nor the network; it only fills envelopes.
 #ifndef METASTORE_CORE_REPLICA_SNAPSHOTS_SNAPSHOT_SENDER_H_
 #define METASTORE_CORE_REPLICA_SNAPSHOTS_SNAPSHOT_SENDER_H_
 
@@ -72,8 +73,9 @@ class SnapshotSender {
     std::uint64_t checksum = 0;      ///< Of all parts that were read.
     std::deque<SnapshotPart> parts;  ///< Parts that were read and not acknowledged.
     std::uint64_t bytes = 0;         ///< Their size.
+    std::uint64_t growth_bytes = 0;  ///< Of the window.
     METASTORE_FIELDS(term, image, reader, size_bytes, heard_at, offer_at, is_wanted, is_lost, may_go_back, incarnation,
-                     acknowledged, sent, checksum, parts, bytes);
+                     acknowledged, sent, checksum, parts, bytes, growth_bytes);
   };
 
  private:
@@ -82,8 +84,9 @@ class SnapshotSender {
   Duration silence_max() const;
   /// At most half of the queue for one peer. The queue drops messages when it is full, and a dropped part is only sent
   /// again after the next offer.
-  std::uint64_t window_bytes() const {
-    return std::min(limits_.snapshot_window_bytes, limits_.peer_bulk_bytes_max / 2);
+  std::uint64_t window_bytes(const Transfer& transfer) const {
+    const std::uint64_t most = std::min(limits_.snapshot_window_bytes, limits_.peer_bulk_bytes_max / 2);
+    return std::min(most / 8 + transfer.growth_bytes, most);
   }
 
   const MemberId self_;
