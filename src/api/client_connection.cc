@@ -285,6 +285,11 @@ bool ClientConnection::is_idle() const {
   return !is_writing_ && !waits_for_flush && visit([](const auto& protocol) { return protocol.is_idle(); }, protocol_);
 }
 
+bool ClientConnection::has_finite_calls() const {
+  return !is_gone_ && !is_closing_ &&
+         visit([](const auto& protocol) { return protocol.has_finite_calls(); }, protocol_);
+}
+
 Instant ClientConnection::too_slow_at() const {
   const auto unfinished = visit([](const auto& protocol) { return protocol.unfinished_since(); }, protocol_);
   return std::max(unfinished.value_or(Instant::never()), parked_until_) + options_.client_deadline();

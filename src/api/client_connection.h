@@ -96,6 +96,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool is_announcing_shutdown() const;
   /// Nothing is owed to the client.
   bool is_idle() const;
+  /// See Gateway.
+  bool has_finite_calls() const;
   /// The connection has ended and all its calls are canceled: it is to be destroyed.
   bool is_gone() const { return is_gone_; }
 
@@ -127,6 +129,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     bool is_announcing_shutdown() const { return false; }
     bool is_finished() const { return false; }
     bool is_idle() const { return true; }
+    bool has_finite_calls() const { return false; }
     void close() {}
   };
 

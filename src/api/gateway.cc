@@ -195,6 +195,10 @@ void Gateway::end_shutdown() {
   for (const auto& [number, connection] : connections_) connection->end_shutdown();
 }
 
+bool Gateway::has_finite_calls() const {
+  return std::ranges::any_of(connections_, [](const auto& entry) { return entry.second->has_finite_calls(); });
+}
+
 bool Gateway::is_idle() const {
   return std::all_of(connections_.begin(), connections_.end(),
                      [](const auto& entry) { return entry.second->is_idle(); });

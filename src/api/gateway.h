@@ -66,6 +66,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   void end_shutdown();
   /// No client waits for anything.
   bool is_idle() const;
+  /// Whether a unary call, a backup or a request of HTTP is under way. A stop waits for these.
+  bool has_finite_calls() const;
   std::size_t connections() const { return connections_.size(); }
 
   const port::MemberFacts& facts() const { return facts_; }

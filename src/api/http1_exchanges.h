@@ -52,6 +52,7 @@ class Http1Exchanges final : private port::Task {
   bool is_announcing_shutdown() const { return false; }
   bool is_finished() const { return http1_.is_finished(); }
   bool is_idle() const { return !http1_.request_open(); }
+  bool has_finite_calls() const { return http1_.request_open() || http1_.request_unfinished(); }
   void close();
 
  private:

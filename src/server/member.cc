@@ -19,8 +19,8 @@
 namespace metastore::server {
 namespace {
 
-/// How long clients may take to disconnect, and how often that is checked.
-constexpr Duration drain_time = Duration::seconds(1);
+/// How long clients may take to disconnect after the last call.
+constexpr Duration closing_time = Duration::seconds(1);
 /// How long clients have to read that this member stops.
 constexpr Duration announcement_time = Duration::milliseconds(300);
 constexpr Duration drain_glance = Duration::milliseconds(5);
@@ -314,7 +314,9 @@ void LocalMember::drain(port::Task& drained) {
   ASSERT(drained_ == nullptr);
   drained_ = &drained;
   announced_by_ = ports_.loop.now() + announcement_time;
-  drained_by_ = ports_.loop.now() + drain_time;
+  closed_by_ = ports_.loop.now() + closing_time;
+  // A removed member learns the outcome of no more calls. Source: etcd's embed/etcd.go, Close.
+  drained_by_ = replica().status().is_removed ? closed_by_ : ports_.loop.now() + replica().config().request_timeout();
   listeners_.clear();
   gateway_.begin_shutdown();
   ports_.loop.run_soon(*this);
@@ -332,9 +334,10 @@ void LocalMember::run() {
     // The replica must have had its turn, in which a leader begins to hand over.
     return ports_.loop.run_at(*this, now + drain_glance);
   }
-  const bool owes_nothing = ports_.clients == nullptr || replica().status().is_idle;
-  const bool is_free = owes_nothing && !replica().status().is_handing_over;
-  if ((gateway_.connections() == 0 && is_free) || now >= drained_by_) return ports_.loop.run_soon(*drained_);
+  const bool has_calls = ports_.clients == nullptr ? gateway_.has_finite_calls() : !replica().status().is_idle;
+  if (has_calls) closed_by_ = now + closing_time;
+  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().status().is_handing_over;
+  if (is_done || now >= std::min(closed_by_, drained_by_)) return ports_.loop.run_soon(*drained_);
   ports_.loop.run_at(*this, now + drain_glance);
 }
 

@@ -78,8 +78,8 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   LocalMember(const LocalMember&) = delete;
   LocalMember& operator=(const LocalMember&) = delete;
 
-  /// Refuses new requests, answers the open ones and sends GOAWAY to the clients. Then, after a second at most, it runs
-  /// `drained` once. Call it once.
+  /// Sends GOAWAY to the clients and ends their endless streams. Unary calls and backups get the request timeout to
+  /// finish. Then it runs `drained` once. Call it once.
   void drain(port::Task& drained);
 
   const Replica& replica() const { return host_.replica(); }
@@ -153,6 +153,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::unique_ptr<port::BackupExecutor> exporter_;
   port::Task* drained_ = nullptr;
   Instant announced_by_;
+  Instant closed_by_;
   Instant drained_by_;
   Instant trims_at_;
   bool is_stopping_ = false;  ///< The replica knows.

@@ -99,7 +99,7 @@ std::optional<HttpRequest> Http1Session::next() {
   }
   request_open_ = true;
   knows_chunks_ = message.version() == 11;
-  keep_alive_ = message.keep_alive() && knows_chunks_;
+  keep_alive_ = message.keep_alive() && knows_chunks_ && !is_shutting_down_;
   HttpRequest complete{std::string(view_of(message.method_string())), origin_form(view_of(message.target())),
                        std::move(message.body())};
   for (const auto& field : message) {
@@ -201,8 +201,9 @@ void Http1Session::write_to(std::string& out, std::size_t bytes_max) {
 }
 
 void Http1Session::begin_shutdown() {
+  is_shutting_down_ = true;
   keep_alive_ = false;
-  if (!request_open_) ending_ = true;
+  if (!request_open_ && !request_unfinished()) ending_ = true;
 }
 
 }  // namespace metastore::api

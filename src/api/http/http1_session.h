@@ -57,7 +57,7 @@ class Http1Session {
   /// A request has arrived in part.
   bool request_unfinished() const { return !request_open_ && !ending_ && (parser_ != nullptr || !in_.empty()); }
 
-  /// The connection ends after the open request, or at once if there is none.
+  /// The connection ends after the request that is open or arriving, or at once if there is none.
   void begin_shutdown();
   /// Nothing more will be read, and all is written.
   bool is_finished() const { return ending_ && !request_open_ && out_.empty(); }
@@ -82,6 +82,7 @@ class Http1Session {
   bool keep_alive_ = true;
   bool request_open_ = false;
   bool ending_ = false;
+  bool is_shutting_down_ = false;
 };
 
 }  // namespace metastore::api

@@ -65,6 +65,7 @@ class Http2Calls final : public port::CallSink {
   bool is_announcing_shutdown() const { return http2_.is_announcing_shutdown(); }
   bool is_finished() const { return http2_.is_finished(); }
   bool is_idle() const { return http2_.calls_open() == 0 && http2_.waiting_bytes() == 0; }
+  bool has_finite_calls() const { return http2_.has_finite_calls(); }
   /// Cancels all calls: the connection has ended.
   void close();
 

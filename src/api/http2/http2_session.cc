@@ -208,6 +208,11 @@ std::uint64_t Http2Session::held_bytes() const {
   return received_bytes_ + (streams_.size() - streaming_calls_) * open_call_bytes;
 }
 
+bool Http2Session::has_finite_calls() const {
+  const auto is_backup = [](const auto& stream) { return stream->head.method == kv::Method::snapshot; };
+  return streams_.size() - unused_.size() > streaming_calls_ || std::ranges::any_of(streams_, is_backup);
+}
+
 std::optional<Instant> Http2Session::unfinished_since() const {
   return transport_.has_preface() ? unfinished_.silent_since() : begun_at_;
 }

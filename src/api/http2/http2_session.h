@@ -122,6 +122,8 @@ class Http2Session final : private http2::TransportUser {
   std::optional<Instant> unfinished_since() const;
   /// Calls that have not ended.
   std::size_t calls_open() const { return calls_open_; }
+  /// Whether a unary call or a backup is under way, from its first header to the last byte of its answer.
+  bool has_finite_calls() const;
 
   /// As in Transport.
   void begin_shutdown() { transport_.begin_shutdown(); }

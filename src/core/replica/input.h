@@ -24,7 +24,7 @@ struct Woken {
   bool operator==(const Woken&) const = default;
 };
 
-/// SIGTERM: answer the requests under way, and refuse new ones.
+/// SIGTERM: hand over leadership, and end the streams that would not end by themselves.
 struct Stopping {
   bool operator==(const Stopping&) const = default;
 };

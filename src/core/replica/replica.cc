@@ -58,7 +58,9 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Stopping&) {
         is_stopping_ = true;
         parts_.transfers.begin_before_stopping(now);
-        for (const RequestId id : calls_.streams.all()) calls_.end_stream(id, ErrorCode::stopped, effects);
+        for (const RequestId id : calls_.streams.all()) {
+          if (calls_.streams.find(id) != kv::Method::snapshot) calls_.end_stream(id, ErrorCode::stopped, effects);
+        }
       },
       [&](const Envelope& envelope) { on_peer_message(now, envelope, effects); },
       [&](const LogWritten& event) {
@@ -434,8 +436,9 @@ ReplicaStatus Replica::status() const {
           .alarms = state_.applier->alarms().list(kv::AlarmType::none),
           .cluster_version = state_.cluster_version,
           .is_published = state_.is_published(),
-          .is_idle = calls_.waiting.empty() && calls_.large_answers.size() == 0,
-          .is_handing_over = state_.raft.transferee() != MemberId()};
+          .is_idle = calls_.waiting.empty() && calls_.large_answers.size() == 0 && parts_.backups.is_idle(),
+          .is_handing_over = state_.raft.transferee() != MemberId(),
+          .is_removed = parts_.peers.has_left()};
 }
 
 ReplicaMetrics Replica::metrics() const {

@@ -53,8 +53,9 @@ struct ReplicaStatus {
   std::vector<kv::Alarm> alarms;  ///< Of all members.
   std::string cluster_version;    ///< Empty until the leader has set it.
   bool is_published = false;      ///< This member's name and client URLs are in the member table.
-  bool is_idle = true;            ///< No request waits for its reply.
+  bool is_idle = true;            ///< No request waits for its reply, and no backup is under way.
   bool is_handing_over = false;   ///< This member leads and is transferring leadership.
+  bool is_removed = false;
 };
 
 class Replica {

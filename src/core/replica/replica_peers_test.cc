@@ -490,7 +490,7 @@ TEST_CASE("a stopping leader transfers leadership first") {
   CHECK_FALSE(cluster.at(leader).replica.status().is_handing_over);
   CHECK(cluster.answer<etcdserverpb::PutResponse>(leader, 1).has_value());
   CHECK(cluster.answer<etcdserverpb::PutResponse>(follower, 1).has_value());
-  CHECK(cluster.at(leader).error(2) == ErrorCode::stopped);
+  CHECK(cluster.answer<etcdserverpb::PutResponse>(leader, 2).has_value());
 }
 
 }  // namespace

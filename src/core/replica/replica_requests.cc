@@ -26,7 +26,7 @@ bool Replica::turns_away(RequestId id, Effects& effects) {
 void Replica::on_request(Instant now, const ClientRequest& client, Effects& effects) {
   // The last member may have published its level a moment ago.
   const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
-  if (is_stopping_ || (!state_.is_behind(client.caller) && !may_be_capable)) return dispatch(now, client, effects);
+  if (!state_.is_behind(client.caller) && !may_be_capable) return dispatch(now, client, effects);
   if (hold(now, client.id, client.deadline, effects)) calls_.admissions.add(client.id, client);
 }
 
@@ -53,7 +53,6 @@ void Replica::admit(Instant now, RequestId id, Effects& effects) {
 }
 
 void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effects) {
-  if (is_stopping_) return effects.replies.push_back({client.id, ErrorCode::stopped});
   // A health check must not fail for the load of clients.
   const bool is_probe = client.caller.kind == auth::Caller::Kind::member;
   if (!is_probe && turns_away(client.id, effects)) return;
@@ -161,7 +160,9 @@ void Replica::change_members(Instant now, const ClientRequest& client, const kv:
 }
 
 void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effects) {
-  if (is_stopping_) return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
+  if (is_stopping_ && stream.method != kv::Method::snapshot) {
+    return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
+  }
   if (state_.is_learner() && stream.method != kv::Method::snapshot) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
   }

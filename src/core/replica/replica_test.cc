@@ -143,13 +143,13 @@ TEST_CASE("clients that give up and retry do not fill a slow log") {
   CHECK(driver.answer<etcdserverpb::PutResponse>(101).has_value());
 }
 
-TEST_CASE("a stopping member refuses new requests and answers those under way") {
+TEST_CASE("a stopping member answers the requests under way, and those whose last bytes come late") {
   Driver driver;
   driver.lead();
   driver.turn({driver.request(1, kv::Method::put, put("a", "1")), Stopping{},
                driver.request(2, kv::Method::put, put("b", "1"))});
-  CHECK(driver.error(2) == ErrorCode::stopped);
   driver.settle();
+  CHECK(driver.answer<etcdserverpb::PutResponse>(2).has_value());
   CHECK(driver.answer<etcdserverpb::PutResponse>(1).has_value());
   CHECK(driver.replica.status().is_idle);
 }

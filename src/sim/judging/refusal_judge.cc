@@ -20,6 +20,9 @@ bool refuses_for_load(const PeerMessage& message) {
          (reply != nullptr && !reply->ok && reply->error == ErrorCode::too_many_requests);
 }
 
+/// A member that stops ends these calls, and finishes all others.
+bool is_endless(kv::Method method) { return kv::kind(method) == kv::Kind::stream && method != kv::Method::snapshot; }
+
 }  // namespace
 
 RefusalJudge::RefusalJudge(const Replica& replica, bool has_run) : replica_(replica), has_run_(has_run) {
@@ -30,7 +33,7 @@ RefusalJudge::RefusalJudge(const Replica& replica, bool has_run) : replica_(repl
 }
 
 void RefusalJudge::begin(RequestId id, Call call) {
-  call.is_too_late = is_stopping_;
+  call.is_too_late = is_stopping_ && is_endless(call.method);
   backups_ += call.method == kv::Method::snapshot;
   calls_.emplace_hint(calls_.end(), id, std::move(call));
   ++waiting_;
@@ -90,7 +93,7 @@ bool RefusalJudge::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::corrupt:
       return alarmed_at_ >= call.since;
     case ErrorCode::stopped:
-      return is_stopping_ || has_run_ || !had_store_ || !replica_.has_store();
+      return (is_stopping_ && is_endless(call.method)) || has_run_ || !had_store_ || !replica_.has_store();
     case ErrorCode::deadline_exceeded:
       return now_ >= call.deadline;
     case ErrorCode::timeout:

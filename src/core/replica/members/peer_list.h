@@ -23,6 +23,7 @@ class PeerList {
   void on_expelled() { is_expelled_ = true; }
   /// A snapshot has replaced the member table.
   void on_replaced() { announced_.reset(); }
+  bool has_left() const { return has_left_; }
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:
