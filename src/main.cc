@@ -210,7 +210,7 @@ class Server {
   }
 
   Step boot_member() {
-    MemberOptions options = bootstrap_.added_to(configuration_.member);
+    MemberOptions options = bootstrap_.added_to(configuration_);
     options.sessions.limits = net::with_room_for_files(options.sessions.limits);
     set_addresses(configuration_, encryption_, options);
     auto member = LocalMember::boot(options, ports());

@@ -117,7 +117,9 @@ Result<Bootstrap, std::string> found(const Configuration& configuration, const s
 
 }  // namespace
 
-MemberOptions Bootstrap::added_to(MemberOptions options) const {
+MemberOptions Bootstrap::added_to(const Configuration& configuration) const {
+  MemberOptions options = configuration.member;
+  options.peer_urls = configuration.advertise_peer_urls;
   options.new_cluster = new_cluster;
   options.config.initial_peers = initial_peers;
   options.initial_peers_cluster = initial_peers_cluster;

@@ -21,7 +21,7 @@ struct Bootstrap {
   std::vector<Peer> initial_peers;
   ClusterId initial_peers_cluster;
 
-  MemberOptions added_to(MemberOptions options) const;
+  MemberOptions added_to(const Configuration& configuration) const;
 };
 
 /// Which members to ask, and for how long. Nothing if no member is to be asked.

@@ -243,7 +243,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   }
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
-      config.limits, config.seed, net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger});
+      config.limits, config.seed, net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger},
+      net::PeerFlags{config.name, options.peer_urls});
   peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());

@@ -46,6 +46,7 @@ struct MemberOptions {
   std::vector<ListenAddress> http_addresses;  ///< If there are any, client_addresses serve only gRPC.
   std::vector<ListenAddress> metrics_addresses;
   std::vector<ListenAddress> peer_addresses;
+  std::vector<std::string> peer_urls;  ///< As advertised.
   MetricsDetail metrics_detail = MetricsDetail::basic;
   Tuning tuning;
 };

@@ -44,7 +44,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.strict_reconfig_check = !tuning.skips_reconfig_check;
   options.config.max_learners = tuning.max_learners;
   options.tuning.defragment_bytes_min = tuning.defragments_at_start ? 1 : 0;
-  options.peer_addresses = {{"127.0.0.1", peer_port(start.machine)}};
+  if (start.machine != plan.undialable) options.peer_addresses = {{"127.0.0.1", peer_port(start.machine)}};
   options.client_addresses = {{"127.0.0.1", client_port(start.machine)}};
   return options;
 }

@@ -76,7 +76,7 @@ std::optional<server::MemberOptions> Machine::bootstrap(const MemberSettings& se
       server::plan_bootstrap(configuration, has_data(), inquiry_ ? inquiry_->asking.roster() : std::nullopt);
   // A peer that lags may still list a former member at this URL.
   const bool is_other = planned && planned.value().new_cluster && planned.value().new_cluster->self != id_;
-  if (planned && !is_other) return planned.value().added_to(configuration.member);
+  if (planned && !is_other) return planned.value().added_to(configuration);
   const std::string why = is_other ? "a peer lists another member at its URL" : planned.error();
   ++refused_bootstraps_;
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "does not start: " + why);
@@ -415,6 +415,10 @@ void Machine::count(Counts& counts) const {
 
   if (around_.plan.machines() == 1) return;
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  if (around_.plan.undialable > 0) {
+    counts.add("mark: connections that were reversed",
+               logged("cannot dial a peer; using a connection that it has opened"));
+  }
   counts.add("mark: starts that the bootstrap refused", refused_bootstraps_);
   if (around_.plan.rollbacks > 0) counts.add("judged: copies, members that stopped as outdated", is_outdated_);
   const std::uint64_t older_boots = around_.plan.tuning.older_boots;

@@ -268,6 +268,12 @@ void draw_copies(Plan& plan) {
   plan.relapses = plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
 }
 
+/// Two such members could not reach each other.
+void draw_undialable(Plan& plan) {
+  Prng prng(plan.seed, "plan undialable");
+  if (plan.members > 1 && plan.newcomers == 0 && prng.chance(1, 6)) plan.undialable = 1 + prng.below(plan.members);
+}
+
 void draw_backups(Plan& plan) {
   Prng prng(plan.seed, "plan backups");
   if (prng.chance(1, 2)) plan.backups = draw_scaled(prng, 1, 6);
@@ -400,6 +406,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_elections_during_install(plan);
   draw_losses_of_leaders(plan);
   draw_copies(plan);
+  draw_undialable(plan);
   if (prng.chance(profile.short_log_percent, 100)) draw_short_log(plan);
   profile.shape(plan, prng);
   if (prng.chance(1, 3)) fit_requests(plan, prng);
@@ -428,7 +435,7 @@ Plan without_faults(Plan plan) {
   plan.newcomers = plan.member_changes = plan.split_brains = plan.leader_transfers = plan.elections_during_install =
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
-  plan.forced_clusters = plan.conversions = 0;
+  plan.forced_clusters = plan.conversions = plan.undialable = 0;
   plan.writes_on = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();

@@ -51,6 +51,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("seed", plan.seed);
   field("members", plan.members);
   field("newcomers", plan.newcomers);
+  field("undialable", plan.undialable);
   field("member_changes", plan.member_changes);
   field("member_change_interval_max", plan.member_change_interval_max);
   field("operations", plan.operations);

@@ -78,6 +78,7 @@ class Connection:
         self.window = self.stream_window = 65535
         self.calls, self.sending = {}, collections.OrderedDict()
         self.messages = self.ended = 0
+        self.expects_stop = False
 
     def call(self, path, body, ends=True):
         stream = 2 * len(self.calls) + 1
@@ -120,7 +121,7 @@ class Connection:
         self.unread = data[at:]
 
     def on_frame(self, kind, flags, stream, payload):
-        assert kind != GOAWAY, payload
+        assert kind != GOAWAY or self.expects_stop, payload
         call = self.calls.get(stream)
         if kind == DATA:
             before = call.messages

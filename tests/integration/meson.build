@@ -83,6 +83,7 @@ test('gateway clients', python_test, args: [files('gateway_clients_test.py'), me
   suite: 'ecosystem', timeout: 900)
 test('recovery', python_test, args: [files('recovery_test.py'), metastore], suite: 'integration', timeout: 180)
 test('failover', python_test, args: [files('failover_test.py'), metastore], suite: 'integration', timeout: 60)
+test('field', python_test, args: [files('field_test.py'), metastore], suite: 'integration', timeout: 120)
 test('peer names', python_test, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)
 test('leader kills', python_test, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)

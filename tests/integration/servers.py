@@ -13,6 +13,7 @@ import tempfile
 import time
 import unittest
 import urllib.request
+from collections.abc import Iterator
 
 READY_SECONDS = 30
 # Both engines behave the same, so tests that need no storage run on both.
@@ -118,6 +119,21 @@ class Server:
         """Resident memory in bytes; with VmHWM its maximum."""
         with open(f"/proc/{self.process.pid}/status", encoding="ascii", errors="replace") as status:
             return next(int(line.split()[1]) << 10 for line in status if line.startswith(key + ":"))
+
+    @contextlib.contextmanager
+    def slow_syncs(self, seconds: float) -> Iterator[None]:
+        """Meanwhile, each sync of the running server takes so much longer."""
+        calls = "fsync,fdatasync"
+        command = ["strace", "-f", "-o", os.devnull, "-e", f"trace={calls}", "-e",
+                   f"inject={calls}:delay_exit={int(seconds * 1e6)}", "-p", str(self.process.pid)]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as strace:
+            try:
+                if "attached" not in (line := strace.stderr.readline() if strace.stderr else ""):
+                    raise unittest.SkipTest(f"strace cannot attach: {line.strip()}")
+                yield
+            finally:
+                strace.terminate()
+                strace.communicate()
 
     def signal(self, number):
         os.killpg(self.process.pid, number)

@@ -60,8 +60,9 @@ struct Peer {
   /// As it published. A peer that comes with another data id has lost its data (decisions: Data id). 0: not published.
   std::uint64_t data_id = 0;
   bool is_removed = false;  ///< Do not connect to it. If it connects, tell it that it was removed.
+  std::string name = {};    ///< Empty if it is not known.
   bool operator==(const Peer&) const = default;
-  METASTORE_FIELDS(id, urls, data_id, is_removed);
+  METASTORE_FIELDS(id, urls, data_id, is_removed, name);
 };
 
 /// A step of installing a snapshot in the engine. The snapshot's rows are staged in a second file, which then replaces

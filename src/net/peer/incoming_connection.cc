@@ -79,6 +79,8 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
   if (state_ == State::unknown) return on_introduction(frame);
   if (state_ == State::silent && frame.kind == FrameKind::hello) return on_hello(frame);
   if (state_ == State::silent && frame.kind == FrameKind::inquiry) return on_inquiry(frame);
+  if (state_ == State::silent && frame.kind == FrameKind::reversal) return on_reversal(frame);
+  if (reversed_for_ != MemberId() && frame.kind == FrameKind::refusal) return on_reversal_refused(frame);
   if (state_ == State::admitted && frame.kind == FrameKind::message) return on_message(frame);
   if ((is_admitted() || is_pending()) && frame.kind == FrameKind::ping) {
     const Ping ping = decode_ping(frame.payload);
@@ -103,8 +105,8 @@ void PeerAcceptor::IncomingConnection::on_hello(const Frame& frame) {
 void PeerAcceptor::IncomingConnection::review() {
   if (!is_pending() && !is_admitted()) return;
   const PeerIdentity& caller = hello_.from;
-  PeerChannel& channel = *acceptor_.context_.channels.at(caller.member);
-  const PeerIdentity* const holder = channel.answering();
+  PeerChannel& urgent = channel(Lane::urgent);
+  const PeerIdentity* const holder = urgent.answering();
   bool is_other = holder != nullptr && holder->incarnation != caller.incarnation;
   if (holder != nullptr && !is_other && holder->run_id != 0) {
     if (!has_pinged_) return;
@@ -112,12 +114,14 @@ void PeerAcceptor::IncomingConnection::review() {
   }
   if (is_admitted()) {
     // If the caller still runs, its next hello settles it.
-    if (is_other) end();
-    return;
+    if (is_other) return end();
+    // The caller need not wait for its next ping to learn this.
+    if (wants_reversal() && !has_asked_reversal_ && hello_.from.run_id != 0) owed_pong_ = owed_pong_.value_or(0);
+    return flush();
   }
   if (!is_other) return welcome();
-  if (!probe_) probe_ = channel.probe();
-  if (!channel.has_answered(*probe_)) return;
+  if (!probe_) probe_ = urgent.probe();
+  if (!urgent.has_answered(*probe_)) return;
   refuse({RefusalReason::other_run, "member " + raft::describe(caller.member) +
                                         " already runs at its peer URL, so the caller runs on a copy of its data "
                                         "directory; stop the caller, and give each member a directory of its own"});
@@ -126,10 +130,37 @@ void PeerAcceptor::IncomingConnection::review() {
 void PeerAcceptor::IncomingConnection::welcome() {
   acceptor_.admit(*this, hello_);
   state_ = State::admitted;
+  admitted_at_ = loop().now();
   reader_.set_payload_bytes_max(frame_bytes_max(acceptor_.context_.limits));
   loop().run_at(*this, heard_ + silence_max());
   append_frame(outgoing_, FrameKind::welcome, encode(Welcome{acceptor_.context_.self}));
   flush();
+}
+
+void PeerAcceptor::IncomingConnection::reverse(const Reversal& reversal) {
+  reversed_for_ = reversal.hello.to;
+  append_frame(outgoing_, FrameKind::reversal, encode(reversal));
+  flush();
+}
+
+void PeerAcceptor::IncomingConnection::on_reversal(const Frame& frame) {
+  const auto reversal = decode_reversal(frame.payload);
+  if (!reversal) return refuse({RefusalReason::not_a_peer, "a reversal of another protocol"});
+  hello_ = reversal->hello;
+  std::optional<Refusal> refusal = acceptor_.judge(hello_);
+  if (!refusal)
+    refusal = judge_reversal(*reversal, acceptor_.peers_.at(hello_.from.member), connection_->is_encrypted());
+  if (refusal) return refuse(*refusal);
+  const PeerIdentity* const holder = channel(Lane::urgent).answering();
+  const bool is_other = holder != nullptr && holder->run_id != hello_.from.run_id;
+  if (!is_other && channel(hello_.lane).cannot_dial(Instant()))
+    channel(hello_.lane).take_reversed(std::move(connection_));
+  end();
+}
+
+void PeerAcceptor::IncomingConnection::on_reversal_refused(const Frame& frame) {
+  if (const auto refusal = decode_refusal(frame.payload)) acceptor_.on_refused(reversed_for_, address_, *refusal);
+  end();
 }
 
 void PeerAcceptor::IncomingConnection::on_inquiry(const Frame& frame) {
@@ -177,7 +208,9 @@ void PeerAcceptor::IncomingConnection::leave(State state) {
 void PeerAcceptor::IncomingConnection::flush() {
   if (is_writing_ || connection_ == nullptr) return;
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
-    append_frame(outgoing_, FrameKind::pong, encode(Ping{*number, acceptor_.context_.self.run_id}));
+    has_asked_reversal_ = wants_reversal();
+    append_frame(outgoing_, FrameKind::pong,
+                 encode(Ping{*number, acceptor_.context_.self.run_id, has_asked_reversal_}));
   }
   if (outgoing_.empty()) return;
   acceptor_.context_.counts.sent_bytes += outgoing_.size();

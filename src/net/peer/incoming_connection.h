@@ -28,6 +28,8 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   /// Compares the caller with the run that answers at its member's URL. If that is another one, it is pinged. Its pong
   /// refuses the caller, and the end of its connection admits it.
   void review();
+  /// This member has opened the connection, so it speaks first.
+  void reverse(const Reversal& reversal);
   void refuse(const Refusal& refusal);
   void end();
 
@@ -50,12 +52,17 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   void on_frame(const Frame& frame);
   void on_hello(const Frame& frame);
   void welcome();
+  void on_reversal(const Frame& frame);
+  void on_reversal_refused(const Frame& frame);
   void on_inquiry(const Frame& frame);
   void on_message(const Frame& frame);
   void on_introduction(const Frame& frame);
   void leave(State state = State::leaving);
   void flush();
   port::Loop& loop() const { return acceptor_.context_.ports.loop; }
+  PeerChannel& channel(Lane lane) const { return *acceptor_.context_.channels.at({hello_.from.member, lane}); }
+  /// Only a call that began after the caller's own shows that it cannot be dialed.
+  bool wants_reversal() const { return channel(hello_.lane).cannot_dial(admitted_at_); }
   /// Null unless the caller is an admitted peer.
   PeerTraffic* traffic() const;
   Duration silence_max() const;
@@ -71,8 +78,11 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   bool has_pinged_ = false;             ///< So its run id is known.
   std::optional<std::uint64_t> probe_;  ///< Of the other run.
   bool has_spoken_ = false;
+  bool has_asked_reversal_ = false;  ///< In the last pong.
   bool is_writing_ = false;
   Instant heard_;
+  Instant admitted_at_;
+  MemberId reversed_for_;  ///< 0 unless this member has opened the connection.
 };
 
 }  // namespace metastore::net

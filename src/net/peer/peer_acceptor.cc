@@ -32,7 +32,10 @@ void RefusalLog::forget(MemberId from) {
   std::erase_if(logged_, [from](const auto& logged) { return logged.first == from; });
 }
 
-PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) { context_.run_checked = this; }
+PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {
+  context_.run_checked = this;
+  context_.acceptor = this;
+}
 
 PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
 
@@ -45,6 +48,10 @@ void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
                       {RefusalReason::not_a_peer, "too many connections that do not say who they are"});
   }
   connections_.push_back(std::make_unique<IncomingConnection>(*this, std::move(connection)));
+}
+
+void PeerAcceptor::reverse(std::unique_ptr<port::Connection> connection, const Reversal& reversal) {
+  connections_.emplace_back(std::make_unique<IncomingConnection>(*this, std::move(connection)))->reverse(reversal);
 }
 
 void PeerAcceptor::set_peers(const std::vector<Peer>& peers) {

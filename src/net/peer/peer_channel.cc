@@ -10,6 +10,11 @@ namespace metastore::net {
 namespace {
 
 constexpr Duration ping_interval = Duration::milliseconds(500);
+/// Linux shrinks the congestion window of a connection that is idle for a retransmission timeout, which is 200 ms or
+/// more (RFC 2861). So pings are more frequent for a while after large messages, and the next ones need fewer round
+/// trips.
+constexpr Duration warm_ping_interval = Duration::milliseconds(150);
+constexpr Duration warm_time = Duration::seconds(10);
 /// Between connection attempts. It doubles at each failure.
 constexpr Duration backoff_min = Duration::milliseconds(20);
 constexpr Duration backoff_max = Duration::seconds(1);
@@ -118,6 +123,9 @@ void PeerChannel::flush() {
     queue_.pop_front();
     ++context_.counts.messages_sent;
   }
+  if (lane_ == Lane::bulk && has_messages) {
+    if (std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
+  }
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
     settling_ping_ = next_ping_++;
@@ -144,6 +152,11 @@ void PeerChannel::count_dropped(std::uint64_t messages) {
 
 void PeerChannel::arm() { context_.ports.loop.run_at(*this, due_); }
 
+void PeerChannel::ping_later() {
+  due_ = now() + (now() < warm_until_ ? warm_ping_interval : ping_interval);
+  arm();
+}
+
 void PeerChannel::run() {
   switch (state_) {
     case State::waiting:
@@ -157,10 +170,10 @@ void PeerChannel::run() {
     case State::connected: {
       const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
       if (now() - heard_ >= silence) return end(Ending::silent, "no word for too long");
+      if (url_check_ && url_check_->has_answer()) return end(Ending::silent, "the peer answers at its URL again");
       owes_ping_ = true;
       flush();
-      due_ = now() + ping_interval;
-      return arm();
+      return ping_later();
     }
   }
 }
@@ -170,8 +183,16 @@ void PeerChannel::call() {
   called_at_ = now();
   due_ = now() + milliseconds(context_.limits.peer_hello_ms);
   arm();
-  const PeerAddress& address = addresses_[next_address_++ % addresses_.size()];
-  attempt_ = context_.ports.networks.to(address)->connect(address.host, address.port, *this);
+  ++next_address_;
+  attempt_ = context_.ports.networks.to(address())->connect(address().host, address().port, *this);
+}
+
+void PeerChannel::take_reversed(std::unique_ptr<port::Connection> connection) {
+  std::vector<std::string> urls;
+  urls.reserve(addresses_.size());
+  for (const PeerAddress& one : addresses_) urls.push_back(to_url(one));
+  url_check_.emplace(context_, peer_, std::move(urls));
+  on_connected(std::move(connection));
 }
 
 void PeerChannel::on_connected(std::unique_ptr<port::Connection> connection) {
@@ -218,6 +239,7 @@ bool PeerChannel::on_frame(const Frame& frame) {
   } else if (state_ == State::connected && frame.kind == FrameKind::pong) {
     const Ping pong = decode_ping(frame.payload);
     answering_.run_id = pong.run_id;
+    if (!url_check_) reversal_dialer_.on_pong(pong.wants_reversal, address());
     if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
     const bool is_timing = answered_ping_ < timed_ping_;
     answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));
@@ -245,15 +267,16 @@ bool PeerChannel::on_welcome(const Frame& frame) {
   answering_ = welcome->from;
   ++context_.counts.connections;
   failures_ = 0;
+  failed_call_at_.reset();
   is_loss_logged_ = false;
   logged_refusals_.clear();
   settling_ping_ = answered_ping_ = next_ping_ - 1;
-  due_ = now() + ping_interval;
-  arm();
+  ping_later();
   if (lane_ == Lane::urgent) {
     reported_connected_ = true;
     log_line(LogLevel::info, "peer became active", {});
     log_line(LogLevel::info, "established TCP streaming connection with remote peer", {});
+    if (url_check_) log_line(LogLevel::warn, "cannot dial a peer; using a connection that it has opened", {});
     context_.ports.inbox.post(PeerConnected{peer_});
   }
   flush();
@@ -274,6 +297,8 @@ void PeerChannel::on_closed() {
 
 void PeerChannel::end(Ending ending, std::string_view why) {
   const bool was_connected = state_ == State::connected;
+  if (!was_connected && ending != Ending::refused) failed_call_at_ = called_at_;
+  url_check_.reset();
   attempt_.reset();
   connection_.reset();
   reader_.reset();
@@ -290,8 +315,8 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   due_ = now() + prng_.between(pause / 2, pause);
   arm();
 
+  context_.ports.loop.run_soon(*context_.run_checked);
   if (lane_ != Lane::urgent) return;
-  if (was_connected) context_.ports.loop.run_soon(*context_.run_checked);
   if (was_connected) log_line(LogLevel::warn, "lost TCP streaming connection with remote peer", why);
   if (ending != Ending::refused && !std::exchange(is_loss_logged_, true)) {
     log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why);
@@ -306,15 +331,19 @@ void PeerChannel::end(Ending ending, std::string_view why) {
 }
 
 void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
+  using enum RefusalReason;
+  // Another program has the peer's address.
+  if (reason == not_a_peer || reason == wrong_cluster || reason == wrong_member) failed_call_at_ = called_at_;
+  if (reason == other_run) context_.is_second_run = true;
   if (lane_ == Lane::urgent && logged_refusals_.insert(reason).second) {
     log_line(LogLevel::error, "no connection to a peer: refused", sentence);
-    if (reason == RefusalReason::wrong_cluster) {
+    if (reason == wrong_cluster) {
       log_line(LogLevel::warn, "request sent was ignored by remote peer due to cluster ID mismatch",
                "cluster ID mismatch");
     }
-    if (reason == RefusalReason::removed_member) context_.ports.inbox.post(Expelled{peer_});
+    if (reason == removed_member) context_.ports.inbox.post(Expelled{peer_});
   }
-  if (lane_ == Lane::urgent && reason == RefusalReason::unknown_member) return introduce();
+  if (lane_ == Lane::urgent && reason == unknown_member) return introduce();
   end(Ending::refused, sentence);
 }
 
@@ -330,9 +359,7 @@ void PeerChannel::log_line(LogLevel level, std::string_view fact, std::string_vi
   LogLine line{level, fact, {{"remote-peer-id", raft::describe(peer_)}}};
   if (!why.empty()) line.fields.push_back({"error", std::string(why)});
   // The address that was called last. After a move, only this field shows which address is still in use.
-  if (next_address_ > 0) {
-    line.fields.push_back({"remote-peer-url", to_url(addresses_[(next_address_ - 1) % addresses_.size()])});
-  }
+  if (next_address_ > 0) line.fields.push_back({"remote-peer-url", to_url(address())});
   context_.ports.logger.log({std::move(line)});
 }
 

@@ -1,95 +1,24 @@
 // One outgoing connection to one peer. It sends a hello, waits for the welcome, then sends messages in order and pings.
 // The peer's own messages arrive on connections that the peer opens (peer_acceptor). The queue is bounded by its lane's
 // limit: when it is full, the newest messages are dropped, as Raft allows. When the connection ends, it connects again
-// with a random, growing backoff.
+// with a random, growing backoff. If the peer cannot be dialed, it opens this connection itself (peer_reversal).
 #ifndef METASTORE_NET_PEER_PEER_CHANNEL_H_
 #define METASTORE_NET_PEER_PEER_CHANNEL_H_
 
-#include <array>
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "core/base/histogram.h"
-#include "core/base/limits.h"
 #include "core/base/prng.h"
-#include "core/host/port/executors.h"
-#include "core/host/port/loop.h"
 #include "core/host/port/network.h"
 #include "core/replica/peer_messages.h"
-#include "net/peer/peer_address.h"
-#include "net/peer/peer_codec.h"
-#include "net/peer/peer_frame.h"
+#include "net/peer/peer_context.h"
+#include "net/peer/peer_reversal.h"
 
 namespace metastore::net {
-
-/// All of them outlive the link.
-struct PeerPorts {
-  port::Loop& loop;
-  PeerNetworks networks;
-  port::Inbox& inbox;
-  port::Logger& logger;
-};
-
-/// In nanoseconds: from 0.1 ms to 3 s.
-inline constexpr std::array<std::uint64_t, 16> round_trip_bounds = doubling_from<16>(100'000);
-
-/// The figures of one peer, for metrics.
-struct PeerTraffic {
-  std::uint64_t sent_bytes = 0;      ///< On connections to it.
-  std::uint64_t received_bytes = 0;  ///< On connections from it.
-  std::uint64_t messages_dropped = 0;
-  std::uint64_t messages_damaged = 0;
-  std::uint64_t disconnections = 0;
-  Histogram<round_trip_bounds> round_trip_nanoseconds;
-};
-
-/// For metrics; no decision depends on them.
-struct PeerCounts {
-  std::uint64_t sent_bytes = 0;
-  std::uint64_t received_bytes = 0;
-  std::uint64_t messages_sent = 0;
-  std::uint64_t messages_received = 0;
-  std::uint64_t messages_dropped = 0;
-  std::uint64_t messages_overflowed = 0;  ///< The dropped ones that found a full queue.
-  std::uint64_t connections = 0;          ///< To peers, each time that one could be used.
-  std::map<MemberId, PeerTraffic> peers;  ///< Those that have channels.
-};
-
-/// Messages that wait to be sent.
-struct PeerQueue {
-  Lane lane = Lane::urgent;
-  std::uint64_t messages = 0;
-  std::uint64_t bytes = 0;
-};
-
-class PeerChannel;
-
-/// Shared by all parts of one link.
-struct PeerContext {
-  PeerPorts ports;
-  Limits limits;
-  PeerIdentity self;
-  FrameBudget budget;
-  PeerCounts counts;
-  /// All members that this one knows, itself included.
-  std::vector<Peer> members;
-  /// From a member of this cluster that is unknown here.
-  std::optional<Roster> introduction;
-  /// Runs soon after such a member has connected, and again after it has introduced itself.
-  port::Task* unknown_called = nullptr;
-  /// Peers whose hellos were accepted since `peer_called` has run.
-  std::set<MemberId> callers;
-  port::Task* peer_called = nullptr;
-  /// The urgent channel to each peer.
-  std::map<MemberId, PeerChannel*> channels;
-  /// Runs soon after a channel has learned which run answers, or has lost it.
-  port::Task* run_checked = nullptr;
-};
 
 class PeerChannel final : private port::Connector, private port::ConnectionUser, private port::Task {
  public:
@@ -107,6 +36,10 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   bool is_connected() const { return state_ == State::connected; }
   /// The run that answers at the peer's URL; null without a connection.
   const PeerIdentity* answering() const { return is_connected() ? &answering_ : nullptr; }
+  /// Whether it has no connection, and a call has failed that began at `since` or later.
+  bool cannot_dial(Instant since) const { return !is_connected() && failed_call_at_ && *failed_call_at_ >= since; }
+  /// Uses a connection that the peer has opened for this channel. Requires: !is_connected().
+  void take_reversed(std::unique_ptr<port::Connection> connection);
   /// Pings that run now. Returns a number for has_answered().
   std::uint64_t probe();
   bool has_answered(std::uint64_t probe) const { return answered_ping_ >= probe; }
@@ -149,7 +82,10 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// an older version discards it.
   void introduce();
   void arm();
+  void ping_later();
   void count_dropped(std::uint64_t messages);
+  /// The address that was called last. Requires: there was a call.
+  const PeerAddress& address() const { return addresses_[(next_address_ - 1) % addresses_.size()]; }
   void log_line(LogLevel level, std::string_view fact, std::string_view why);
   Instant now() const { return context_.ports.loop.now(); }
 
@@ -171,12 +107,15 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::uint64_t failures_ = 0;  ///< Since the last welcome.
   Instant due_;  ///< Waiting: the next call. Calling and greeting: the timeout. Connected: the next ping.
   Instant called_at_;
+  std::optional<Instant> failed_call_at_;  ///< Of the last call since the last welcome that did not reach the peer.
   std::unique_ptr<port::ConnectAttempt> attempt_;
   std::unique_ptr<port::Connection> connection_;
   std::optional<FrameReader> reader_;
   bool is_writing_ = false;
   Instant heard_;
   PeerIdentity answering_;
+  std::optional<UrlCheck> url_check_;  ///< Exists while the connection is a reversed one.
+  ReversalDialer reversal_dialer_{context_, peer_, lane_};
 
   std::deque<Queued> queue_;
   std::uint64_t queued_bytes_ = 0;
@@ -187,6 +126,7 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
   Instant pinged_at_;
   bool owes_ping_ = false;
+  Instant warm_until_;        ///< Until then, pings are more frequent.
   std::string introduction_;  ///< The frame that is to be sent.
 
   std::optional<bool> reported_connected_;   ///< The last report to the replica.

@@ -57,6 +57,16 @@ std::string encode(const Hello& hello) {
   return bytes;
 }
 
+std::string encode(const Reversal& reversal) {
+  std::string bytes;
+  Encoder out(bytes);
+  out.bytes(encode(reversal.hello));
+  out.u64(reversal.hello.from.run_id);
+  out.u64(reversal.name_hash);
+  out.u64(reversal.urls_hash);
+  return bytes;
+}
+
 std::string encode(const Welcome& welcome) {
   std::string bytes;
   Encoder out(bytes);
@@ -70,6 +80,7 @@ std::string encode(const Ping& ping) {
   Encoder out(bytes);
   out.u64(ping.number);
   out.u64(ping.run_id);
+  if (ping.wants_reversal) out.u64(1);
   return bytes;
 }
 
@@ -112,6 +123,14 @@ std::optional<Hello> decode_hello(BytesView bytes) {
   return whole(in, hello);
 }
 
+std::optional<Reversal> decode_reversal(BytesView bytes) {
+  Decoder in(bytes);
+  std::optional<Hello> hello = decode_hello(in.bytes());
+  if (!hello) return std::nullopt;
+  hello->from.run_id = in.u64();
+  return whole(in, Reversal{*hello, in.u64(), in.u64()});
+}
+
 std::optional<Welcome> decode_welcome(BytesView bytes) {
   Decoder in(bytes);
   if (in.bytes() != protocol) return std::nullopt;
@@ -120,7 +139,7 @@ std::optional<Welcome> decode_welcome(BytesView bytes) {
 
 Ping decode_ping(BytesView bytes) {
   Decoder in(bytes);
-  return {in.u64(), in.at_end() ? 0 : in.u64()};
+  return {in.u64(), in.at_end() ? 0 : in.u64(), !in.at_end() && in.u64() == 1};
 }
 
 bool is_inquiry(BytesView bytes) {

@@ -51,10 +51,20 @@ struct Welcome {
   bool operator==(const Welcome&) const = default;
 };
 
+/// Opens a connection for the called member's own messages, which goes on as if that member had dialed it. It is sent
+/// only to a member that has asked for it in a pong.
+struct Reversal {
+  Hello hello;  ///< With the run id.
+  // Of the caller's flags. They are hashes, because a greeting is short.
+  std::uint64_t name_hash = 0;
+  std::uint64_t urls_hash = 0;
+};
+
 /// A ping, or its pong. Versions before 0.4 send and read only the number.
 struct Ping {
   std::uint64_t number = 0;
-  std::uint64_t run_id = 0;  ///< The sender's.
+  std::uint64_t run_id = 0;     ///< The sender's.
+  bool wants_reversal = false;  ///< In a pong: the sender cannot dial the caller for this lane.
 };
 
 enum class RefusalReason : std::uint8_t {
@@ -66,8 +76,9 @@ enum class RefusalReason : std::uint8_t {
   other_data,      ///< Its data directory is not the one it joined with.
   other_run,       ///< Another run of the same member still answers.
   damaged,         ///< It was accepted, and then sent an invalid frame or message.
+  other_flags,     ///< Answers only a Reversal: the caller's name or peer URLs are not the registered ones.
 };
-inline constexpr std::uint64_t refusal_reasons = 8;
+inline constexpr std::uint64_t refusal_reasons = 9;
 
 /// Ends a connection. The sentence is for operators, and says what to do.
 struct Refusal {
@@ -84,12 +95,13 @@ struct Roster {
   bool operator==(const Roster&) const = default;
 };
 
-/// No valid hello, welcome, inquiry or refusal is longer.
+/// No valid hello, reversal, welcome, inquiry or refusal is longer.
 inline constexpr std::size_t greeting_bytes_max = 1'024;
 /// Longer rosters are refused.
 inline constexpr std::size_t roster_bytes_max = 1'048'576;
 
 std::string encode(const Hello& hello);
+std::string encode(const Reversal& reversal);
 std::string encode(const Welcome& welcome);
 std::string encode(const Ping& ping);
 std::string encode(const Refusal& refusal);
@@ -97,6 +109,7 @@ std::string encode(const Refusal& refusal);
 std::string encode_inquiry();
 std::string encode(const Roster& roster);
 std::optional<Hello> decode_hello(BytesView bytes);
+std::optional<Reversal> decode_reversal(BytesView bytes);
 /// A missing field is 0.
 Ping decode_ping(BytesView bytes);
 bool is_inquiry(BytesView bytes);

@@ -37,7 +37,8 @@ struct Header {
 };
 
 bool is_known(std::uint64_t kind) {
-  return kind >= static_cast<std::uint64_t>(FrameKind::hello) && kind <= static_cast<std::uint64_t>(FrameKind::roster);
+  return kind >= static_cast<std::uint64_t>(FrameKind::hello) &&
+         kind <= static_cast<std::uint64_t>(FrameKind::reversal);
 }
 
 }  // namespace

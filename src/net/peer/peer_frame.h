@@ -23,6 +23,7 @@ enum class FrameKind : std::uint32_t {
   pong = 6,
   inquiry = 7,
   roster = 8,
+  reversal = 9,
 };
 
 struct Frame {

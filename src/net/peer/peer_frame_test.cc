@@ -120,7 +120,7 @@ TEST_CASE("greetings survive encoding and decoding; truncated or longer bytes ar
 
 TEST_CASE("a received refusal is logged as one printable line") {
   CHECK(decode_refusal(encode(Refusal{RefusalReason::damaged, "two\nlines\x1b[2J\xff"}))->sentence == "two?lines?[2J?");
-  CHECK(!decode_refusal(std::string("\x08\x00", 2)).has_value());
+  CHECK(!decode_refusal(std::string("\x09\x00", 2)).has_value());
 }
 
 TEST_CASE("a peer URL has the scheme http or https, and a port") {

@@ -16,7 +16,8 @@ bool is_ordered(const Envelope& message) {
 
 }  // namespace
 
-PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports)
+PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports,
+                   PeerFlags flags)
     : context_{ports,
                limits,
                self,
@@ -28,6 +29,7 @@ PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t
       acceptor_(context_),
       prng_(seed, "peers") {
   context_.peer_called = &call_back_;
+  context_.flags = std::move(flags);
 }
 
 PeerLink::~PeerLink() {
@@ -133,7 +135,10 @@ void PeerLink::connect() {
   }
   peers_ = std::move(next);
   context_.channels.clear();
-  for (const auto& [id, channels] : peers_) context_.channels[id] = &channels->urgent;
+  for (const auto& [id, channels] : peers_) {
+    context_.channels[{id, Lane::urgent}] = &channels->urgent;
+    context_.channels[{id, Lane::bulk}] = &channels->bulk;
+  }
   context_.ports.loop.run_soon(*context_.run_checked);
   std::erase_if(context_.counts.peers, [this](const auto& counted) { return !peers_.contains(counted.first); });
 }

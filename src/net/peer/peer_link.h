@@ -22,7 +22,8 @@ namespace metastore::net {
 class PeerLink final : public port::PeerExecutor, private port::Task {
  public:
   /// `seed` is for the random backoff.
-  PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports);
+  PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t seed, const PeerPorts& ports,
+           PeerFlags flags = {});
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;

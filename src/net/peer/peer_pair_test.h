@@ -32,10 +32,10 @@ constexpr int port_of(std::uint64_t member) { return static_cast<int>(2'380 + me
 
 /// One member: records the messages, events and log lines of its link.
 struct Member final : port::Inbox, port::Logger {
-  Member(World& world, NetworkSim& network, PeerIdentity self, const Limits& limits = {})
+  Member(World& world, NetworkSim& network, PeerIdentity self, const Limits& limits = {}, PeerFlags flags = {})
       : network_(network),
         loop(world, Prng(self.incarnation, raft::describe(self.member))),
-        link(self, limits, self.incarnation, {loop, network, *this, *this}) {}
+        link(self, limits, self.incarnation, {loop, network, *this, *this}, std::move(flags)) {}
 
   void listen(int port) {
     listener = std::move(network_.listen("127.0.0.1", port, link.acceptor())).value();

@@ -41,10 +41,10 @@ struct Configuration {
   TlsPlan peer_tls;
   AuthPlan auth;
   std::uint64_t self_signed_years = 1;
-  // From the bootstrap flags. Only the first start uses them; once there is data they are ignored, mistakes included.
   std::vector<std::string> advertise_peer_urls;  ///< Sorted.
-  std::vector<InitialMember> initial_cluster;    ///< Sorted by name.
-  DiscoveryPlan discovery;                       ///< If it is wanted, its result replaces initial_cluster.
+  // From the bootstrap flags. Only the first start uses them; once there is data they are ignored, mistakes included.
+  std::vector<InitialMember> initial_cluster;  ///< Sorted by name.
+  DiscoveryPlan discovery;                     ///< If it is wanted, its result replaces initial_cluster.
   std::string cluster_token;
   bool starts_new_cluster = true;
   bool has_bootstrap_flags = false;

@@ -98,6 +98,9 @@ bool DirectoryCopies::hears_original(const Machine& machine) const {
 void DirectoryCopies::see(const Machine& machine) {
   if (clone_ == nullptr) return;
   if (!hears_original(machine)) witnesses_.erase(machine.id());
+  if (hears_original(machine) && machine.peer_link().answering(original_)->run_id == clone_->run_id()) {
+    stage_.judge.fail({"copies", stage_.world.now(), "a process with other peer URLs gets the messages of a member"});
+  }
   if (!witnesses_.contains(machine.id()) || !clone_->is_admitted_by(machine.id())) return;
   stage_.judge.fail({"copies", stage_.world.now(), "a second process is admitted while the first one answers"});
 }

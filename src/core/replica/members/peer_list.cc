@@ -13,7 +13,7 @@ void PeerList::announce(Effects& effects) {
   const bool is_joining = members.find(state_.config.member) == nullptr;
   std::map<MemberId, Peer> peers;
   for (const auto& [id, member] : members.all()) {
-    peers[id] = {.id = id, .urls = member.peer_urls, .data_id = member.data_id};
+    peers[id] = {.id = id, .urls = member.peer_urls, .data_id = member.data_id, .name = member.name};
   }
   for (const Peer& peer : state_.config.initial_peers) {
     if (is_joining || (!peers.contains(peer.id) && !members.removed().contains(peer.id))) peers[peer.id] = peer;

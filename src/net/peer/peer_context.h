@@ -1,0 +1,99 @@
+// What the parts of one peer link share: its ports, its identity, its members and its figures.
+#ifndef METASTORE_NET_PEER_PEER_CONTEXT_H_
+#define METASTORE_NET_PEER_PEER_CONTEXT_H_
+
+#include <array>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/histogram.h"
+#include "core/base/limits.h"
+#include "core/host/port/executors.h"
+#include "core/host/port/loop.h"
+#include "net/peer/peer_address.h"
+#include "net/peer/peer_codec.h"
+#include "net/peer/peer_frame.h"
+
+namespace metastore::net {
+
+/// All of them outlive the link.
+struct PeerPorts {
+  port::Loop& loop;
+  PeerNetworks networks;
+  port::Inbox& inbox;
+  port::Logger& logger;
+};
+
+/// In nanoseconds: from 0.1 ms to 3 s.
+inline constexpr std::array<std::uint64_t, 16> round_trip_bounds = doubling_from<16>(100'000);
+
+/// The figures of one peer, for metrics.
+struct PeerTraffic {
+  std::uint64_t sent_bytes = 0;      ///< On connections to it.
+  std::uint64_t received_bytes = 0;  ///< On connections from it.
+  std::uint64_t messages_dropped = 0;
+  std::uint64_t messages_damaged = 0;
+  std::uint64_t disconnections = 0;
+  Histogram<round_trip_bounds> round_trip_nanoseconds;
+};
+
+/// For metrics; no decision depends on them.
+struct PeerCounts {
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t messages_sent = 0;
+  std::uint64_t messages_received = 0;
+  std::uint64_t messages_dropped = 0;
+  std::uint64_t messages_overflowed = 0;  ///< The dropped ones that found a full queue.
+  std::uint64_t connections = 0;          ///< To peers, each time that one could be used.
+  std::map<MemberId, PeerTraffic> peers;  ///< Those that have channels.
+};
+
+/// Messages that wait to be sent.
+struct PeerQueue {
+  Lane lane = Lane::urgent;
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;
+};
+
+/// What a member's flags say about itself. A copy of its directory usually runs with other ones.
+struct PeerFlags {
+  std::string name;
+  std::vector<std::string> urls;
+};
+
+class PeerAcceptor;
+class PeerChannel;
+
+/// Shared by all parts of one link.
+struct PeerContext {
+  PeerPorts ports;
+  Limits limits;
+  PeerIdentity self;
+  FrameBudget budget;
+  PeerCounts counts;
+  /// All members that this one knows, itself included.
+  std::vector<Peer> members;
+  /// From a member of this cluster that is unknown here.
+  std::optional<Roster> introduction;
+  /// Runs soon after such a member has connected, and again after it has introduced itself.
+  port::Task* unknown_called = nullptr;
+  /// Peers whose hellos were accepted since `peer_called` has run.
+  std::set<MemberId> callers;
+  port::Task* peer_called = nullptr;
+  std::map<std::pair<MemberId, Lane>, PeerChannel*> channels;
+  /// Runs soon after a channel has learned which run answers, or has lost its connection or a call.
+  port::Task* run_checked = nullptr;
+  PeerAcceptor* acceptor = nullptr;
+  PeerFlags flags;
+  /// A peer has refused this run, because another run of this member answers.
+  bool is_second_run = false;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_CONTEXT_H_

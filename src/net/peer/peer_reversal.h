@@ -1,0 +1,64 @@
+// Reverses a connection between two members of which only one can dial the other (decisions: Reversed connections).
+// The member that cannot dial asks for it in a pong. The other one opens a connection and sends a Reversal. Then the
+// first one sends its hello there, and everything goes on as on a connection that it has dialed.
+#ifndef METASTORE_NET_PEER_PEER_REVERSAL_H_
+#define METASTORE_NET_PEER_PEER_REVERSAL_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/peer/peer_context.h"
+#include "net/peer/peer_inquiry.h"
+
+namespace metastore::net {
+
+/// Why the caller must not get the messages for `registered`; nothing if it may.
+std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, bool is_encrypted);
+
+/// In the member that cannot be dialed: opens the connections for one lane of one peer, and gives them to the acceptor.
+class ReversalDialer final : private port::Connector {
+ public:
+  ReversalDialer(PeerContext& context, MemberId peer, Lane lane) : context_(context), peer_(peer), lane_(lane) {}
+
+  /// Called with each pong of the peer, which runs at `address`.
+  void on_pong(bool wants_reversal, const PeerAddress& address);
+
+ private:
+  void on_connected(std::unique_ptr<port::Connection> connection) override;
+  /// The peer asks again.
+  void on_connect_failed(const port::ConnectError&) override { attempt_.reset(); }
+
+  PeerContext& context_;
+  const MemberId peer_;
+  const Lane lane_;
+  std::unique_ptr<port::ConnectAttempt> attempt_;
+  std::optional<Instant> dialed_at_;  ///< None while the peer wants nothing.
+};
+
+/// In the member that uses a reversed connection: asks from time to time whether the peer answers at its URLs again.
+/// The run that answers there is the member, so it must replace the one on the reversed connection.
+class UrlCheck final : private port::Task {
+ public:
+  UrlCheck(PeerContext& context, MemberId peer, std::vector<std::string> urls);
+  ~UrlCheck() { context_.ports.loop.cancel(*this); }
+  UrlCheck(const UrlCheck&) = delete;
+  UrlCheck& operator=(const UrlCheck&) = delete;
+
+  bool has_answer() const { return has_answer_; }
+
+ private:
+  /// The pause or the inquiry has ended.
+  void run() override;
+
+  PeerContext& context_;
+  const MemberId peer_;
+  const std::vector<std::string> urls_;
+  std::unique_ptr<PeerInquiry> inquiry_;
+  bool has_answer_ = false;
+};
+
+}  // namespace metastore::net
+
+#endif  // METASTORE_NET_PEER_PEER_REVERSAL_H_
