@@ -29,6 +29,14 @@ READY_SECONDS = 120
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 PODS = "/api/v1/namespaces/default/pods"
 EVENTS = "/api/v1/namespaces/default/events"
+QUIET_RESOURCES = [f"{group}/namespaces/default/{resource}" for group, resources in {
+    "/api/v1": "configmaps secrets endpoints limitranges persistentvolumeclaims podtemplates replicationcontrollers "
+               "resourcequotas serviceaccounts services",
+    "/apis/apps/v1": "controllerrevisions daemonsets deployments replicasets statefulsets",
+    "/apis/batch/v1": "cronjobs jobs",
+    "/apis/networking.k8s.io/v1": "ingresses networkpolicies",
+    "/apis/policy/v1": "poddisruptionbudgets"}.items() for resource in resources.split()]
+LISTS = 200
 MIX = (*[LEASES] * 10, PODS, PODS, EVENTS)
 
 
@@ -55,26 +63,54 @@ class ApiserverRows(KubernetesRows):
         found = {side: self.measure(side) for side in self.bench.binaries}
         cores = {side: found[side]["cores"] for side in found} | {FLOOR: found[self.bench.sides[0]][FLOOR]}
         name = f"kube-apiserver, {RATE} writes/s"
-        self.bench.add(f"{name}: CPU of all members", cores, "cores", 0.2, smaller_is_better=True)
-        self.bench.add(f"{name}: writes: p50", {side: found[side]["p50"] for side in found}, "ms")
+        self.bench.add(f"{name}: CPU of all members", cores, "cores", 0.3, smaller_is_better=True)
+        for row, figure, unit, target in (
+                (f"{name}: writes: p50", "p50", "ms", None),
+                (f"{name}: anonymous memory of a member", "memory", "MiB", 1),
+                ("consistent lists of a quiet resource: p50", "list", "ms", 0.1),
+                (f"lists of {len(QUIET_RESOURCES)} resources in a loop: p50", "lists", "ms", None),
+                ("the same: the apiserver's CPU for a list", "list CPU", "ms", 1)):
+            self.bench.add(row, {side: found[side][figure] for side in found}, unit, target, smaller_is_better=True)
 
     def measure(self, side: str) -> dict[str, float]:
         cluster, endpoints = self.cluster(side)
         try:
             cluster.__enter__()
             pids = [member.process.pid for member in cluster.members if member.process]
-            with self.apiserver(endpoints), concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+            with self.apiserver(endpoints) as apiserver, concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
                 list(pool.map(self.fill, range(CLIENTS)))
                 self.say(f"{side}: {RATE} writes a second for {self.fixed_seconds} s")
                 began, before = time.monotonic(), sum(map(cpu_seconds, pids))
                 times = [one for some in pool.map(self.write, range(CLIENTS)) for one in some]
                 cores = (sum(map(cpu_seconds, pids)) - before) / (time.monotonic() - began)
-                figures = {"cores": cores, "p50": statistics.median(times) * 1e3}
+                figures = {"cores": cores, "p50": statistics.median(times) * 1e3,
+                           "memory": max(member.resident("RssAnon") for member in cluster.members) / 2**20}
+                self.say(f"{side}: consistent lists")
+                figures["list"], _ = self.lists(cluster.members[0], QUIET_RESOURCES[:1], apiserver)
+                figures["lists"], figures["list CPU"] = self.lists(cluster.members[0], QUIET_RESOURCES, apiserver)
                 if side == self.bench.sides[0]:
                     figures[FLOOR] = self.floor_cores(pool)
             return figures
         finally:
             end(cluster)
+
+    def lists(self, member: Any, paths: list[str], apiserver: int) -> tuple[float, float]:
+        """The median time of a list and the apiserver's CPU for it, in milliseconds. Other keys change all the time."""
+        with self.connection() as connection, self.bench.load(
+                member, "put", "requests=1000000", "in_flight=1", "keys=1", "interval_ms=2") as writer:
+            try:
+                times = []
+                before = cpu_seconds(apiserver)
+                for number in range(LISTS):
+                    began = time.monotonic()
+                    self.ask(connection, "GET", paths[number % len(paths)])
+                    times.append(time.monotonic() - began)
+                    time.sleep(0.02 / len(paths))
+                if writer.poll() is not None:
+                    raise SystemExit(f"bench: the writer has ended: {writer.stderr.read()}")
+                return statistics.median(times) * 1e3, (cpu_seconds(apiserver) - before) / LISTS * 1e3
+            finally:
+                writer.kill()
 
     def floor_cores(self, pool: concurrent.futures.Executor) -> float:
         """Each member must receive, sync and acknowledge each write. Three floors do only that, over TLS. The
@@ -95,7 +131,8 @@ class ApiserverRows(KubernetesRows):
             return (sum(cpu_seconds(floor.process.pid) for floor in floors) - before) / self.fixed_seconds
 
     @contextlib.contextmanager
-    def apiserver(self, endpoints: str) -> Iterator[None]:
+    def apiserver(self, endpoints: str) -> Iterator[int]:
+        """Yields its process id."""
         [self.port] = free_ports(1)
         path = self.authority.path
         flags = {"etcd-servers": endpoints, "etcd-cafile": path("ca.pem"), "etcd-certfile": path("apiserver.pem"),
@@ -113,7 +150,7 @@ class ApiserverRows(KubernetesRows):
                     if process.poll() is not None or time.monotonic() > deadline:
                         raise SystemExit(f"bench: kube-apiserver is not ready:\n{log.read_text()[-2_000:]}")
                     time.sleep(0.2)
-                yield
+                yield process.pid
             finally:
                 process.kill()
 

@@ -3,7 +3,7 @@
 the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor
 (floor_server.cc) takes its turns too.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | apiserver | store | recovery | growth | recorder]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | apiserver | field | store | recovery | growth | recorder]
                 [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
@@ -31,6 +31,7 @@ from servers import Server
 from apiserver_rows import ApiserverRows
 from calibration import requests_for
 from cluster_rows import ClusterRows
+from field_rows import FieldRows
 from floor import FLOOR, FloorServer
 from growth_rows import GrowthRows
 from kubernetes_rows import KubernetesRows
@@ -50,7 +51,7 @@ NEAR_FLOOR = 1.3  # A row whose CPU is at most so many times the floor's has met
 BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time limits the rate.
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
-         "apiserver": lambda bench: ApiserverRows(bench).run(),
+         "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
          "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
          "recovery": lambda bench: ClusterRows(bench).recovery()}
 
@@ -86,7 +87,7 @@ def first_in_line():
 
 
 def version_of(binary):
-    """"3.7.1", from the first line of --version."""
+    """"3.7.5", from the first line of --version."""
     lines = subprocess.run([binary, "--version"], capture_output=True, text=True, check=True).stdout
     return lines.splitlines()[0].rsplit(" ", 1)[1]
 

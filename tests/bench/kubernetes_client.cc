@@ -1,6 +1,7 @@
 // The load of ./dev bench kubernetes: one apiserver for each member, with a connection and a watch for each type of
 // resource. Writes are due at a fixed rate, whatever the answers do, and their latency counts from when they were due.
 // Each apiserver must get each event once, in order and with the previous value. It prints one line of JSON.
+// With minor=38 it acts as Kubernetes 1.38: watches have no previous values, and consistent gets wait for the watch.
 // A fill writes each node lease and pod once more. SIGTERM ends a run early.
 //
 // Usage: kubernetes_client ENDPOINT,ENDPOINT,... fill|run|list [name=number]...
@@ -74,7 +75,7 @@ struct Connection : Link {
   Connection(const std::string& endpoint, std::size_t type_) : Link(endpoint), type(type_) {}
 
   struct Call {
-    enum class Kind : std::uint8_t { write, list, other } kind = Kind::other;
+    enum class Kind : std::uint8_t { write, list, get, other } kind = Kind::other;
     Clock::time_point due = {};
     std::uint64_t object = 0;
     std::uint64_t sequence = 0;
@@ -82,6 +83,7 @@ struct Connection : Link {
   void ask(std::string_view path, const std::string& message, const Call& call) {
     calls.emplace(client.call(path, Bytes::copy_of(message), std::nullopt), call);
   }
+  void ask_for_progress() { client.send(watch, Bytes::copy_of(bytes_field(3, ""))); }
   /// Requires: no other call is open.
   Bytes answer(std::string_view path, const std::string& message) {
     client.call(path, Bytes::copy_of(message), std::nullopt);
@@ -97,6 +99,10 @@ struct Connection : Link {
   api::StreamId watch;
   bool is_watching = false;
   std::uint64_t watched_revision = 0;
+  std::uint64_t cached_revision = 0;  ///< Progress notifications count too.
+  /// Consistent gets that wait until the cache has a revision, and when they were due.
+  std::multimap<std::uint64_t, Clock::time_point> waiting;
+  Clock::time_point may_ask_at = {};
 };
 
 class Load {
@@ -147,19 +153,20 @@ class Load {
         const Type type = mix[due_.size() % std::size(mix)];
         if (due + lag_max < now || (!due_.empty() && oldest_open() + lag_max < now)) fail("far behind");
         if (due > now || due_.size() == writes || errors_ > 0 || (type != events && idle_[type].empty())) break;
+        if (is_since_1_38() && due_.size() % std::size(mix) == 0) get(due);
         write(type, due);
       }
     }
-    while (open_ > 0 || events_seen_ < written_ * apiservers_) step(-1);
+    while (open_ > 0 || events_seen_ < written_ * apiservers_) step(1);
     if (events_seen_ > written_ * apiservers_) die("more events than writes");
   }
 
   void print() {
     std::ranges::replace(first_error_, '"', '\'');
-    std::printf("{%s%s%s\"value_bytes\": %s, \"done\": %zu, \"errors\": %s, \"first_error\": \"%s\"}\n",
+    std::printf("{%s%s%s%s\"value_bytes\": %s, \"done\": %zu, \"errors\": %s, \"first_error\": \"%s\"}\n",
                 writes_.json("writes").c_str(), lists_.json("lists").c_str(), events_.json("events").c_str(),
-                std::to_string(value_bytes_).c_str(), due_.size(), std::to_string(errors_).c_str(),
-                first_error_.c_str());
+                gets_.json("gets").c_str(), std::to_string(value_bytes_).c_str(), due_.size(),
+                std::to_string(errors_).c_str(), first_error_.c_str());
   }
 
  private:
@@ -168,6 +175,7 @@ class Load {
   Connection& link(std::uint64_t apiserver, std::size_t type) {
     return *links_[apiserver % apiservers_ * numbers_["types"] + type];
   }
+  bool is_since_1_38() { return numbers_["minor"] >= 38; }
   void fail(const std::string& why) {
     if (errors_++ == 0) first_error_ = why;
   }
@@ -207,7 +215,8 @@ class Load {
     }
     for (const auto& one : links_) {
       one->watch = one->client.open("/etcdserverpb.Watch/Watch", std::nullopt, {{"hasleader", "true"}});
-      const std::string create = from(prefix(one->type), one->type) + number_field(3, newest_ + 1) + number_field(6, 1);
+      const std::string create =
+          from(prefix(one->type), one->type) + number_field(3, newest_ + 1) + number_field(6, is_since_1_38() ? 0 : 1);
       one->client.send(one->watch, Bytes::copy_of(bytes_field(1, create)));
     }
     while (!std::ranges::all_of(links_, [](const auto& one) { return one->is_watching; })) step(-1);
@@ -238,9 +247,25 @@ class Load {
              {Connection::Call::Kind::write, due, object, sequence});
   }
 
+  /// A consistent get of a pod: it reads the store's revision, and then waits for the cache.
+  void get(Clock::time_point due) {
+    ++open_;
+    link(gets_asked_++, pods).ask(range_path, bytes_field(1, prefix(pods)), {Connection::Call::Kind::get, due});
+  }
+
+  void serve_waiting(Connection& one, Clock::time_point now) {
+    for (auto get = one.waiting.begin(); get != one.waiting.end() && get->first <= one.cached_revision; --open_) {
+      gets_.add(now - get->second);
+      get = one.waiting.erase(get);
+    }
+    if (one.waiting.empty() || now < one.may_ask_at) return;
+    one.may_ask_at = now + tick_time;
+    one.ask_for_progress();
+  }
+
   /// What apiservers do besides writing.
   void on_tick(std::uint64_t tick, Clock::time_point now) {
-    link(tick, pods).client.send(link(tick, pods).watch, Bytes::copy_of(bytes_field(3, "")));
+    if (!is_since_1_38()) link(tick, pods).ask_for_progress();
     const auto is_due = [&](const char* interval) {
       return (tick + 1) % std::max<std::uint64_t>(1, numbers_[interval] / tick_time.count()) == 0;
     };
@@ -278,6 +303,7 @@ class Load {
     for (const auto& one : links_) {
       for (const api::CallResult& result : std::exchange(one->results, {})) take(*one, result, now);
       for (const api::StreamMessage& message : one->client.take_received()) watch(*one, message.message.view(), now);
+      serve_waiting(*one, now);
     }
   }
 
@@ -298,6 +324,10 @@ class Load {
       if (response.size() < std::min(numbers_["pods"], page_objects) * pod_bytes_min) die("a page lacks pods");
       lists_.add(now - call.due);
     }
+    if (call.kind == Connection::Call::Kind::get) {
+      ++open_;
+      one.waiting.emplace(revision_of(response), call.due);
+    }
     if (call.kind != Connection::Call::Kind::write) return;
     if (number_in(response, 2) == 0) die("a transaction found another revision than the last one that it wrote");
     ++written_;
@@ -309,6 +339,7 @@ class Load {
   }
 
   void watch(Connection& one, std::string_view response, Clock::time_point now) {
+    if (number_in(response, 2) == UINT64_MAX) one.cached_revision = revision_of(response);
     each_field(response, [&](int number, std::uint64_t, std::string_view event) {
       if (number == 3) one.is_watching = true;
       if (number == 4) die("a watch was canceled");
@@ -316,7 +347,9 @@ class Load {
       const std::string_view record = bytes_in(event, 2);
       const std::uint64_t revision = number_in(record, 3);
       if (revision <= std::exchange(one.watched_revision, revision)) die("an event again, or out of order");
-      if (one.type != events && bytes_in(event, 3).empty()) die("an event without the previous value");
+      one.cached_revision = revision;
+      if (!is_since_1_38() && one.type != events && bytes_in(event, 3).empty())
+        die("an event without the previous value");
       events_.add(now - due_.at(ObjectMaker::sequence_of(bytes_in(record, 5))));
       ++events_seen_;
     });
@@ -342,6 +375,7 @@ class Load {
   std::size_t oldest_ = 0;
   std::uint64_t open_ = 0;  ///< Calls of all kinds.
   std::uint64_t lists_asked_ = 0;
+  std::uint64_t gets_asked_ = 0;
   std::uint64_t written_ = 0;
   std::uint64_t value_bytes_ = 0;
   std::uint64_t events_seen_ = 0;
@@ -350,6 +384,7 @@ class Load {
   Latencies writes_;
   Latencies lists_;
   Latencies events_;
+  Latencies gets_;
 };
 
 int run(const std::vector<std::string>& words) {
@@ -357,9 +392,9 @@ int run(const std::vector<std::string>& words) {
       {"fill", &Load::fill}, {"run", &Load::run}, {"list", &Load::list}};
   if (words.size() < 3 || !phases.contains(words[2]))
     die("usage: kubernetes_client ENDPOINT,... fill|run|list [name=number]...");
-  Numbers numbers = {{"nodes", 5'000},   {"pods", 10'000},         {"types", 50},
-                     {"rate", 650},      {"milliseconds", 10'000}, {"list_ms", 1'000},
-                     {"status_ms", 500}, {"compact_ms", 5'000},    {"lag_ms", 2'000}};
+  Numbers numbers = {{"nodes", 5'000},         {"pods", 10'000},   {"types", 50},      {"rate", 650},
+                     {"milliseconds", 10'000}, {"list_ms", 1'000}, {"status_ms", 500}, {"compact_ms", 5'000},
+                     {"lag_ms", 2'000},        {"minor", 34}};
   for (std::size_t i = 3; i < words.size(); ++i) {
     const std::size_t equals = words[i].find('=');
     const auto found = numbers.find(words[i].substr(0, equals));

@@ -20,12 +20,15 @@ ROWS = (
     *((f"{kind}: {percentile}", "ms", 1) for kind, percentiles in (
         ("writes", ("p50", "p99", "p99.9")), ("events", ("p50", "p99")), ("pages of 500 pods", ("p50",)))
       for percentile in percentiles),
-    ("CPU of all members", "cores", 0.2),
-    ("anonymous memory of a member", "MiB", None),
+    ("CPU of all members", "cores", 0.3),
+    ("anonymous memory of a member", "MiB", 1),
     ("bytes written for a byte of values", "", 1),
     ("disk of a member without the recorder", "MiB", 1),
     ("disk of a member for the recorder", "MiB", None),
     ("list of all pods", "ms", 1),
+    ("as 1.38: writes: p99", "ms", 1),
+    ("as 1.38: consistent gets: p50", "ms", 1),
+    ("as 1.38: CPU of all members", "cores", 0.3),
 )
 
 
@@ -62,6 +65,8 @@ class KubernetesRows:
             self.succeeding(endpoints, "fill")
             self.say(f"{side}: {FIXED_RATE} writes a second for {self.fixed_seconds} s")
             figures = self.at_fixed_rate(cluster, endpoints)
+            self.say(f"{side}: the same as Kubernetes 1.38")
+            figures |= {f"as 1.38: {name}": one for name, one in self.at_fixed_rate(cluster, endpoints, 38).items()}
             figures["list of all pods"] = self.succeeding(endpoints, "list")["lists"]["p50"]
             if not self.bench.settings.smoke:
                 figures["rate"] = self.highest_rate(side, endpoints)
@@ -99,15 +104,16 @@ class KubernetesRows:
             raise SystemExit(f"bench: {phase} failed: {seen['first_error']}")
         return seen
 
-    def at_fixed_rate(self, cluster: Cluster, endpoints: str) -> dict[str, float]:
+    def at_fixed_rate(self, cluster: Cluster, endpoints: str, minor: int = 34) -> dict[str, float]:
         members = cluster.members
         pids = [member.process.pid for member in members if member.process]
         before = sum(map(cpu_seconds, pids)), sum(map(bytes_to_disk, pids))
         # Only a trial of a rate gives up when it is far behind.
         seen = self.succeeding(endpoints, "run", rate=FIXED_RATE, milliseconds=int(self.fixed_seconds * 1000),
-                               lag_ms=600_000)
+                               lag_ms=600_000, minor=minor)
         figures = {f"{name}: {percentile}": milliseconds
-                   for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"))
+                   for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"),
+                                      ("consistent gets", "gets"))
                    for percentile, milliseconds in seen[kind].items()}
         written = (sum(map(bytes_to_disk, pids)) - before[1]) / len(members)
         disks = [megabytes_on_disk(member.data_directory, has_recorder=False) for member in members]

@@ -20,6 +20,9 @@ if bench_etcd.found()
   test('bench smoke, Kubernetes', python, suite: 'slow', timeout: 120, depends: kubernetes_client,
     args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'kubernetes', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_kubernetes.json'])
+  test('bench smoke, field', python, suite: 'ecosystem', timeout: 300,
+    args: [files('bench.py'), metastore, metastore, load_client, 'field', '--smoke',
+      '--json=' + meson.current_build_dir() / 'smoke_field.json'])
   test('bench smoke, a large store', python, suite: 'ecosystem', timeout: 300, depends: kubernetes_client,
     args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'store', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_store.json'])

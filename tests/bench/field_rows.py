@@ -1,0 +1,177 @@
+"""The benchmark's rows for conditions in the field: distant members and clients, slow disks, a member that cannot be
+dialed, and a stop under load. The products take turns, and a row has the median of its rounds."""
+
+import base64
+import concurrent.futures
+import contextlib
+import functools
+import http.client
+import json
+import shutil
+import signal
+import statistics
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from authority import Authority
+from cluster_rows import ClusterRows, end
+from distance import Distance
+from servers import HOST, Cluster, Server, etcdctl, free_ports
+
+ROUND_TRIP = 0.08
+# More than 5,000 entries would make etcd's joining member spin on "too many requests" until it has the snapshot.
+PODS, POD_BYTES = 4_800, 30_000
+# Both products then send a snapshot to a joining member.
+SHORT_LOG = ["--snapshot-count=100", "--snapshot-catchup-entries=10"]
+KEY = base64.b64encode(b"field").decode()
+
+
+def succeeds(member: Server, path: str, **request: object) -> bool:
+    with contextlib.closing(http.client.HTTPConnection(member.endpoint, timeout=10)) as connection:
+        try:
+            connection.request("POST", "/v3/" + path, json.dumps(request))
+            return connection.getresponse().status == 200
+        except (OSError, http.client.HTTPException):
+            return False
+
+
+def put(member: Server) -> bool:
+    return succeeds(member, "kv/put", key=KEY, value=KEY)
+
+
+def seconds_until(is_done: Callable[[], object]) -> float:
+    began = time.monotonic()
+    while not is_done():
+        if time.monotonic() - began > 30:
+            raise SystemExit("bench: a member does not serve after 30 s")
+        time.sleep(0.02)
+    return time.monotonic() - began
+
+
+class FieldRows:
+    def __init__(self, bench: Any) -> None:
+        self.bench = bench
+        self.smoke = bench.settings.smoke
+        self.pods = 200 if self.smoke else PODS
+        self.authority = Authority(bench.scratch)
+        self.authority.issue("member")
+
+    def run(self) -> None:
+        megabytes = self.pods * POD_BYTES // 10**6
+        rounds = self.bench.settings.rounds
+        rows: list[tuple[str, str, int, Callable[[str], float]]] = [
+            ("every sync takes 1.5 s: puts that succeed", "%", 1, self.on_slow_disks),
+            ("SIGTERM while puts need 3 s more: puts that succeed", "%", 1, self.during_a_stop),
+            ("a member that cannot be dialed: start to first put", "s", rounds, self.without_being_dialed),
+            (f"{megabytes} MB to a joining member, 80 ms away", "s", rounds,
+             functools.partial(self.join, ROUND_TRIP, 0)),
+            (f"{megabytes} MB to a joining member, syncs of 20 ms", "s", rounds, functools.partial(self.join, 0, 0.02)),
+            ("put of 1 MB at a follower, members 80 ms apart", "ms", rounds, self.large_put),
+            ("connect and get, 80 ms away", "ms", rounds, functools.partial(self.connect_and_get, False)),
+            ("connect and get over TLS, 80 ms away", "ms", rounds, functools.partial(self.connect_and_get, True))]
+        for name, unit, count, measure in rows:
+            if not self.bench.wanted(name):
+                continue
+            found: dict[str, list[float]] = {side: [] for side in self.bench.sides}
+            for number in range(count):
+                for side in sorted(found, reverse=number % 2 == 1):
+                    found[side].append(measure(side))
+            self.bench.add(name, {side: statistics.median(found[side]) for side in found}, unit, 1,
+                           smaller_is_better=unit != "%")
+
+    @contextlib.contextmanager
+    def cluster(self, side: str, round_trip: float = 0) -> Iterator[Cluster]:
+        cluster = ClusterRows(self.bench).cluster(side)
+        with Distance(round_trip) as distance:
+            if round_trip > 0:
+                distance.between(cluster.members)
+            try:
+                yield cluster.__enter__()
+            finally:
+                end(cluster)
+
+    @contextlib.contextmanager
+    def server(self, side: str, **more: Any) -> Iterator[Server]:
+        """Not started yet."""
+        server = self.bench.server(side, **more)
+        try:
+            yield server
+        except SystemExit:
+            print(f"the log of {side}, {server.name}:\n{server.log()[-2_000:]}")
+            raise
+        finally:
+            server.kill()
+            shutil.rmtree(server.directory)
+
+    def on_slow_disks(self, side: str) -> float:
+        count = 3 if self.smoke else 100
+        with self.cluster(side) as cluster, contextlib.ExitStack() as stack:
+            for member in cluster.members:
+                stack.enter_context(member.slow_syncs(1.5))
+            pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(count))
+            puts = []
+            for number in range(count):
+                puts.append(pool.submit(put, cluster.members[number % 3]))
+                time.sleep(0.2)
+            return 100 * statistics.mean(one.result() for one in puts)
+
+    def during_a_stop(self, side: str) -> float:
+        with self.server(side) as server, server.start().slow_syncs(3):
+            command = ["--command-timeout=20s", "put", "key", "value"]
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                puts = [pool.submit(etcdctl, server.endpoint, *command) for _ in range(4)]
+                time.sleep(0.5)
+                server.signal(signal.SIGTERM)
+                return 100 * statistics.mean(one.result()[0] == 0 for one in puts)
+
+    def without_being_dialed(self, side: str) -> float:
+        with self.cluster(side) as cluster:
+            leader = cluster.leader()
+            hidden = next(member for member in cluster.members if member is not leader)
+            hidden.terminate()
+            seconds_until(lambda: put(leader))
+            [hidden.peer_listen_port] = free_ports(1)
+            hidden.start(wait=False)
+            return seconds_until(lambda: put(hidden))
+
+    def join(self, round_trip: float, sync_seconds: float, side: str) -> float:
+        """From the start of a learner until it has applied the snapshot. etcd may serve only seconds later."""
+        calls = "fsync,fdatasync"
+        delay = ["strace", "-D", "-f", "-qq", "-o", "/dev/null", "--seccomp-bpf", "-e", f"trace={calls}", "-e",
+                 f"inject={calls}:delay_exit={int(sync_seconds * 1e6)}"]
+        ports = free_ports(4)
+        with (self.server(side, arguments=SHORT_LOG, ports=ports[:2]) as leader,
+              self.server(side, arguments=["--initial-cluster-state=existing"], name="m2", ports=ports[2:],
+                          wrapper=delay if sync_seconds > 0 else []) as joining,
+              Distance(round_trip) as distance):
+            if round_trip > 0:
+                distance.between([leader, joining])
+            self.bench.client(leader.start(), "put", requests=self.pods, keys=10**9, value=POD_BYTES, in_flight=16)
+            seconds_until(lambda: succeeds(leader, "cluster/member/add", peerURLs=[joining.peer_url], isLearner=True))
+            self.bench.await_quiet()
+            joining.initial_cluster += "," + leader.initial_cluster
+            joining.start(wait=False)
+            return seconds_until(lambda: '"applied snapshot"' in joining.log())
+
+    def large_put(self, side: str) -> float:
+        with self.cluster(side, ROUND_TRIP) as cluster:
+            leader = cluster.leader()
+            follower = next(member for member in cluster.members if member is not leader)
+            seen = self.bench.client(follower, "put", requests=2 if self.smoke else 9, in_flight=1, value=10**6)
+            return float(seen["p50_us"]) / 1e3
+
+    def connect_and_get(self, has_tls: bool, side: str) -> float:
+        """The whole run of etcdctl."""
+        *ports, port = free_ports(3)
+        with self.server(side, ports=ports) as server, Distance(ROUND_TRIP) as distance:
+            if has_tls:
+                server.arguments += self.authority.flags("member")
+                self.bench.listen_with_tls(server, f"https://{HOST}:{port}", self.bench.has_http_port(side))
+            server.start()
+            endpoint = f"https://{HOST}:{distance.before(port)}" if has_tls else f"{HOST}:{distance.before(ports[0])}"
+            flags = self.authority.client_flags() if has_tls else []
+
+            def get() -> bool:
+                return bool(etcdctl(endpoint, *flags, "get", "key")[0] == 0)
+            return 1e3 * statistics.median(seconds_until(get) for _ in range(1 if self.smoke else 5))
