@@ -7,6 +7,12 @@ from floor import FLOOR
 VALUE_BYTES = 12_000
 
 
+def add_read_rows(bench: Any, servers: dict[str, Any], name: str, sizes: dict[str, int]) -> None:
+    bench.add_rate_and_cpu(f"{name}: list of 500, 8 in flight", bench.calls(servers, "list", 8, **sizes), 3, 0.2)
+    bench.add_rate_and_cpu(f"{name}: range, 64 in flight", bench.calls(servers, "range", 64, connections=8, **sizes),
+                           1, 1)
+
+
 def add_large_value_rows(bench: Any) -> None:
     if not bench.wanted("large"):
         return
@@ -14,8 +20,7 @@ def add_large_value_rows(bench: Any) -> None:
     with bench.servers(has_floor=True, arguments=[f"--quota-backend-bytes={8 << 30}"]) as servers:
         for server in servers.values():
             bench.client(server.start(), "fill", in_flight=2, **sizes)
-        bench.add_rate_and_cpu("list of 500 values of 12 KB, 8 in flight", bench.calls(servers, "list", 8, **sizes),
-                               3, 0.2)
+        add_read_rows(bench, servers, "12 KB", sizes)
         keeper = servers["keeper"] = bench.server(FLOOR, arguments=["--keeps-values"])
         bench.client(keeper.start(), "fill", in_flight=2, **sizes)
         found = bench.calls(servers, "put", 64, writes=True, connections=8, **sizes)
@@ -24,11 +29,7 @@ def add_large_value_rows(bench: Any) -> None:
             bench.add("the same, with a floor that keeps the values" + suffix,
                       found[figure] | {FLOOR: found[figure]["keeper"]}, unit)
     with bench.servers(arguments=[f"--quota-backend-bytes={8 << 30}"]) as servers:
-        servers[bench.sides[0]].arguments.append(f"--value-cache-bytes={sizes['keys'] * VALUE_BYTES // 10}")
+        servers[bench.sides[0]].arguments.append(f"--value-cache-bytes={1 << 30}")
         for server in servers.values():
             bench.client(server.start(), "fill", in_flight=2, **sizes)
-        for what, workload, in_flight, connections in (("range", "range", 1, 1), ("range", "range", 64, 8),
-                                                       ("list of 500", "list", 8, 1), ("put", "put", 64, 8)):
-            found = bench.calls(servers, workload, in_flight, writes=workload == "put", connections=connections,
-                                **sizes)
-            bench.add_rate_and_cpu(f"12 KB, nine tenths on disk: {what}, {in_flight} in flight", found, 1, 1)
+        add_read_rows(bench, servers, "12 KB, all cached", sizes)

@@ -85,7 +85,7 @@ class Backpressure(unittest.TestCase):
 
     def test_memory_goes_back_after_a_compaction(self):
         """Small and large values lie in different kinds of memory."""
-        self.start(limits=",log_entries_kept=10")
+        self.start(f"--value-cache-bytes={4 << 30}", limits=",log_entries_kept=10")
         for value in 2_000, 12_000:
             stored = scaled(100, 800) << 20
             subprocess.run([LOAD_CLIENT, self.server.endpoint, "fill", f"keys={stored // value}", f"value={value}",

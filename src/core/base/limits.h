@@ -32,7 +32,7 @@ namespace metastore {
   X(checkpoint_bytes, 2'097'152, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
-  X(value_cache_bytes, 274'877'906'944, "bytes",                                                                       \
+  X(value_cache_bytes, 33'554'432, "bytes",                                                                            \
     "of large values in memory; older ones are read from disk; --value-cache-bytes")                                   \
   X(small_value_bytes, 384, "bytes", "a value up to this size stays in memory with its key; at most 1,024")            \
   X(fetch_bytes, 1'048'576, "bytes", "of values that are read from disk in one go, unless one request needs more")     \

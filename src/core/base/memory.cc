@@ -50,7 +50,8 @@ std::uint64_t memory_needed_for(std::uint64_t kept_bytes, std::uint64_t deletion
 }
 
 Limits limits_for_memory(std::uint64_t memory_bytes) {
-  Limits limits{.memory_bytes_max = memory_bytes, .value_cache_bytes = memory_bytes / 4};
+  Limits limits{.memory_bytes_max = memory_bytes};
+  limits.value_cache_bytes = std::min(limits.value_cache_bytes, memory_bytes / 4);
   limits.small_value_bytes = std::clamp<std::uint64_t>(memory_bytes / (2 * mebibyte), 96, limits.small_value_bytes);
   // Queues and windows are sized for 512 MiB. Below that, they shrink in proportion.
   for (const Limit queue :

@@ -219,7 +219,7 @@ using FlagDuration = Duration;
   X(FlagText, memory_limit, "memory-limit", "",                                                                      \
     "All memory of the member, such as 512MiB or 8GiB. The default is that of its control group or machine.")        \
   X(FlagNumber, value_cache_bytes, "value-cache-bytes", "0",                                                         \
-    "Bytes of large values that stay in memory; older ones are read from disk. 0: a quarter of --memory-limit.")     \
+    "Bytes of large values that stay in memory; older ones are read from disk. 0: 32 MiB, if there is room.")        \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
     "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
   X(FlagNumber, trace_size, "trace-size", "536870912", "Bytes that the flight recorder keeps; 0 turns it off.")      \
