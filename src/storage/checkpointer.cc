@@ -10,7 +10,9 @@ namespace metastore::storage {
 
 Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox,
                            const Limits& limits, port::Loop& loop, port::Logger& log)
-    : jobs_{std::move(engine), worker, inbox}, upkeep_(jobs_, limits, loop, log) {}
+    : jobs_{std::move(engine), worker, inbox},
+      upkeep_(jobs_, limits, loop, log),
+      staging_(*this, 2 * limits.snapshot_window_bytes) {}
 
 void Checkpointer::write(Checkpoint checkpoint) {
   // After a failure nothing becomes durable any more, and the member is about to stop.
@@ -69,6 +71,9 @@ port::StorageStatus Checkpointer::Staging::take_step() {
     if (!empty) return empty.error();
     staged = std::move(empty).value();
   }
+  unsynced_bytes += rows.rows.size();
+  if (step.kind == ImageStep::Kind::rows && unsynced_bytes < sync_bytes) return staged->write_unsynced(rows);
+  unsynced_bytes = 0;
   const port::StorageStatus written = staged->write(rows);
   return written && step.kind == ImageStep::Kind::last_rows ? staged->check() : written;
 }

@@ -1,6 +1,6 @@
 // Executes the replica's effects for the engine, mainly checkpoints. They run on a worker thread of their own, one at a
 // time, so that neither the loop nor the log waits for the engine. CheckpointWritten is posted when a checkpoint is
-// durable, and ImageStaged when parts of a snapshot are durable; waiting parts share one write. Erases and a
+// durable, and ImageStaged when parts of a snapshot are written. Its last part makes all of them durable. Erases and a
 // defragmentation are left to Upkeep. A storage failure is reported once and never retried. The class runs on the loop
 // thread and does not touch data that the worker reads.
 #ifndef METASTORE_STORAGE_CHECKPOINTER_H_
@@ -39,13 +39,15 @@ class Checkpointer final : public port::CheckpointExecutor, private port::Job {
  private:
   /// Waits in the worker's queue like a checkpoint. One job is one step of a snapshot, or several parts at once.
   struct Staging final : port::Job {
-    explicit Staging(Checkpointer& owner_) : owner(owner_) {}
+    Staging(Checkpointer& owner_, std::uint64_t sync_bytes_) : owner(owner_), sync_bytes(sync_bytes_) {}
     void begin();
     void run() override;
     void done() override;
     port::StorageStatus take_step();
 
     Checkpointer& owner;
+    const std::uint64_t sync_bytes;  ///< Between two syncs. A restart drops an unfinished snapshot anyway.
+    std::uint64_t unsynced_bytes = 0;
     std::deque<ImageStep> waiting;
     bool is_busy = false;
     ImageStep step;       ///< The step under way, without its rows.
@@ -63,7 +65,7 @@ class Checkpointer final : public port::CheckpointExecutor, private port::Job {
   port::StorageStatus status_ = Done{};   ///< The result of that checkpoint.
   DiskDurations write_nanoseconds_;
   Upkeep upkeep_;
-  Staging staging_{*this};
+  Staging staging_;
 };
 
 }  // namespace metastore::storage

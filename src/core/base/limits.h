@@ -40,7 +40,7 @@ namespace metastore {
     "read from disk to sort or compare by value; beyond it: too many requests")                                        \
   X(log_bytes_max, 67'108'864, "bytes", "applied entries kept in memory for slow followers")                           \
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
-  X(snapshot_window_bytes, 8'388'608, "bytes", "of a snapshot, sent to a peer and not yet durable there")              \
+  X(snapshot_window_bytes, 8'388'608, "bytes", "of a snapshot, sent to a peer and not yet written there")              \
   X(snapshot_keys_a_step, 5'000, "keys", "looked at for snapshots in one step, which keeps a step near 1 ms")          \
   X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \

@@ -148,8 +148,8 @@ struct CheckpointWritten {
   METASTORE_FIELDS(applied_index);
 };
 
-/// The first `parts` parts of the image are durable. If they include the last part, all rows were read back and
-/// checked.
+/// The first `parts` parts of the image are written. If they include the last part, all rows are durable, and were read
+/// back and checked.
 struct ImageStaged {
   std::uint64_t image = 0;
   std::uint64_t parts = 0;

@@ -133,6 +133,13 @@ class EngineLmdb final : public port::Engine {
     return Done{};
   }
 
+  StorageStatus write_unsynced(const Checkpoint& checkpoint) override {
+    const bool syncs = std::exchange(options_.syncs, false);
+    StorageStatus status = write(checkpoint);
+    options_.syncs = syncs;
+    return status;
+  }
+
   StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
     StorageResult<std::size_t> written = write(erases, {}, bytes);
     if (written) repeat_in_copy(erases.substr(0, written.value()));
@@ -388,7 +395,7 @@ class EngineLmdb final : public port::Engine {
   port::Files& files_;
   const std::string data_directory_;
   const std::string path_;
-  const EngineOptions options_;
+  EngineOptions options_;
   std::uint64_t map_bytes_;
   Summary summary_;                             ///< The summary of the durable rows.
   std::optional<std::uint64_t> records_bytes_;  ///< Their packed size, if it was measured since the last change.

@@ -72,7 +72,7 @@ class SnapshotReceiver {
     std::deque<std::uint64_t> unstaged;  ///< The size of each part that is received and not staged yet.
     std::uint64_t unstaged_bytes = 0;
     std::uint64_t received = 0;  ///< Number of parts received.
-    std::uint64_t staged = 0;    ///< Number of parts durably staged.
+    std::uint64_t staged = 0;    ///< Number of parts staged.
     std::uint64_t checksum = 0;
     std::uint64_t state_hash = 0;
     bool has_last = false;     ///< The last part was processed.

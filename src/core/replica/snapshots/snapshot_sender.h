@@ -1,5 +1,5 @@
 // The leader's side of snapshots. Each peer that needs entries which have left memory gets its own image of the state.
-// The image is read in slices and sent in parts, which the peer acknowledges once they are durable there. A window
+// The image is read in slices and sent in parts, which the peer acknowledges once it has written them. A window
 // limits the unacknowledged parts. It starts at an eighth of its limit, grows by what the peer acknowledges, and starts
 // again when parts must be repeated. So it fills a long link, and a peer that takes less gets less. All peers share one
 // budget per step. This class knows neither Raft nor the network; it only fills envelopes.
