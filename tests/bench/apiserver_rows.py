@@ -10,12 +10,14 @@ import shutil
 import ssl
 import statistics
 import subprocess
+import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from cluster_rows import end
+from field_rows import put
 from floor import FLOOR
 from kubernetes_rows import FIXED_RATE, KubernetesRows
 from process_figures import cpu_seconds
@@ -36,7 +38,8 @@ QUIET_RESOURCES = [f"{group}/namespaces/default/{resource}" for group, resources
     "/apis/batch/v1": "cronjobs jobs",
     "/apis/networking.k8s.io/v1": "ingresses networkpolicies",
     "/apis/policy/v1": "poddisruptionbudgets"}.items() for resource in resources.split()]
-LISTS = 200
+# The apiserver collects garbage every few seconds, so its CPU needs many lists.
+LISTS_A_RESOURCE = 150
 MIX = (*[LEASES] * 10, PODS, PODS, EVENTS)
 
 
@@ -96,21 +99,27 @@ class ApiserverRows(KubernetesRows):
 
     def lists(self, member: Any, paths: list[str], apiserver: int) -> tuple[float, float]:
         """The median time of a list and the apiserver's CPU for it, in milliseconds. Other keys change all the time."""
-        with self.connection() as connection, self.bench.load(
-                member, "put", "requests=1000000", "in_flight=1", "keys=1", "interval_ms=2") as writer:
+        is_over = threading.Event()
+
+        def write() -> None:
+            while not is_over.wait(0.002):
+                if not put(member):
+                    raise SystemExit("bench: a put beside the lists has failed")
+
+        with self.connection() as connection, concurrent.futures.ThreadPoolExecutor(1) as pool:
+            writer = pool.submit(write)
+            times = []
+            before = cpu_seconds(apiserver)
             try:
-                times = []
-                before = cpu_seconds(apiserver)
-                for number in range(LISTS):
+                for number in range(LISTS_A_RESOURCE * len(paths)):
                     began = time.monotonic()
                     self.ask(connection, "GET", paths[number % len(paths)])
                     times.append(time.monotonic() - began)
                     time.sleep(0.02 / len(paths))
-                if writer.poll() is not None:
-                    raise SystemExit(f"bench: the writer has ended: {writer.stderr.read()}")
-                return statistics.median(times) * 1e3, (cpu_seconds(apiserver) - before) / LISTS * 1e3
             finally:
-                writer.kill()
+                is_over.set()
+            writer.result()
+            return statistics.median(times) * 1e3, (cpu_seconds(apiserver) - before) / len(times) * 1e3
 
     def floor_cores(self, pool: concurrent.futures.Executor) -> float:
         """Each member must receive, sync and acknowledge each write. Three floors do only that, over TLS. The

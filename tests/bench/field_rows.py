@@ -117,7 +117,8 @@ class FieldRows:
             return 100 * statistics.mean(one.result() for one in puts)
 
     def during_a_stop(self, side: str) -> float:
-        with self.server(side) as server, server.start().slow_syncs(3):
+        with self.server(side) as server, server.start().slow_syncs(1.75):
+            # The first put has one sync to itself, and the others share the next one.
             command = ["--command-timeout=20s", "put", "key", "value"]
             with concurrent.futures.ThreadPoolExecutor(4) as pool:
                 puts = [pool.submit(etcdctl, server.endpoint, *command) for _ in range(4)]

@@ -79,6 +79,7 @@ struct Connection : Link {
     Clock::time_point due = {};
     std::uint64_t object = 0;
     std::uint64_t sequence = 0;
+    std::uint64_t revision_min = UINT64_MAX;  ///< A read shows this revision or a later one.
   };
   void ask(std::string_view path, const std::string& message, const Call& call) {
     calls.emplace(client.call(path, Bytes::copy_of(message), std::nullopt), call);
@@ -250,7 +251,9 @@ class Load {
   /// A consistent get of a pod: it reads the store's revision, and then waits for the cache.
   void get(Clock::time_point due) {
     ++open_;
-    link(gets_asked_++, pods).ask(range_path, bytes_field(1, prefix(pods)), {Connection::Call::Kind::get, due});
+    link(gets_asked_++, pods)
+        .ask(range_path, bytes_field(1, prefix(pods)),
+             {.kind = Connection::Call::Kind::get, .due = due, .revision_min = newest_});
   }
 
   void serve_waiting(Connection& one, Clock::time_point now) {
@@ -275,7 +278,7 @@ class Load {
       ++open_;
       link(lists_asked_++, pods)
           .ask(range_path, from(key(pods, first), pods) + number_field(3, page_objects),
-               {Connection::Call::Kind::list, now});
+               {.kind = Connection::Call::Kind::list, .due = now, .revision_min = newest_});
     }
     if (is_due("status_ms")) {
       ++open_;
@@ -284,11 +287,12 @@ class Load {
     if (is_due("compact_ms")) compact();
   }
 
-  /// As the apiserver does: up to the revision that was the newest one interval ago. It spares watchers that lag.
+  /// As the apiserver does: up to the revision that was the newest one interval ago. It spares slow watchers and reads.
   void compact() {
     std::uint64_t revision = std::exchange(compactable_, newest_);
     for (const auto& one : links_) {
       if (one->type < written_types) revision = std::min(revision, one->watched_revision);
+      for (const auto& [stream, call] : one->calls) revision = std::min(revision, call.revision_min);
     }
     if (revision <= compacted_) return;
     compacted_ = revision;

@@ -35,7 +35,13 @@ class Undialable(unittest.TestCase):
         return leader, hidden.start(wait=False)
 
     def test_a_member_that_can_only_dial_serves_and_warns(self):
-        with Cluster(METASTORE) as cluster:
+        self.check_service(Cluster(METASTORE))
+
+    def test_the_same_with_tls(self):
+        self.check_service(Cluster(METASTORE, arguments=["--peer-auto-tls"], peer_scheme="https"))
+
+    def check_service(self, cluster):
+        with cluster:
             leader, hidden = self.hide(cluster)
             hidden.wait_ready()
             self.assertEqual(0, eventually(lambda: etcdctl(hidden.endpoint, "put", "large", stdin="v" * 500_000))[0])

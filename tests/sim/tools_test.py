@@ -92,12 +92,12 @@ class Tools(unittest.TestCase):
     def test_a_seed_is_compared_with_a_file(self):
         plan = self.folder / "plan.txt"
         plan.write_text(STUCK)
-        differs = run("compare", "--seed", SHORT_SEED, "--calm", "--and-plan", plan)
+        differs = run("compare", "--seed", SHORT_SEED, "--members", "1", "--calm", "--and-plan", plan)
         self.assertEqual(differs.returncode, 1)
         self.assertEqual(differs.stderr, "")
         self.assertRegex(differs.stdout, r"^DIVERGED at event \d+, equal up to ")
         self.assertRegex(differs.stdout,
-                         rf"\none: .*--seed {SHORT_SEED} --calm(.*\n)+other: .*plan.txt.*\n.*member 1 > ")
+                         rf"\none: .*--seed {SHORT_SEED} --members 1 --calm(.*\n)+other: .*plan.txt.*\n.*member 1 > ")
 
     def test_what_does_not_fail_is_not_shrunk(self):
         result = run("shrink", "--seed", SHORT_SEED, "-o", self.folder / "small.txt")

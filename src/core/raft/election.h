@@ -16,8 +16,7 @@ void become_follower(State& state, Term term, MemberId leader, Output& out);
 void forget_leader(State& state, Output& out);
 /// The term and vote are durable, and their write has taken so long.
 void on_vote_written(State& state, Duration took);
-/// Instant::never() for a member that may not campaign. Requires: role !=
-/// Role::leader.
+/// Instant::never() for a member that may not campaign. Requires: role != Role::leader.
 Instant election_due_at(const State& state);
 /// A message shows that `from` leads `term`. Requires: term >= state.term.
 void hear_leader(State& state, MemberId from, Term term, Output& out);

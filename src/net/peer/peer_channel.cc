@@ -11,8 +11,7 @@ namespace {
 
 constexpr Duration ping_interval = Duration::milliseconds(500);
 /// Linux shrinks the congestion window of a connection that is idle for a retransmission timeout, which is 200 ms or
-/// more (RFC 2861). So pings are more frequent for a while after large messages, and the next ones need fewer round
-/// trips.
+/// more (RFC 2861; decisions: Pings after large messages).
 constexpr Duration warm_ping_interval = Duration::milliseconds(150);
 constexpr Duration warm_time = Duration::seconds(10);
 /// Between connection attempts. It doubles at each failure.
@@ -123,9 +122,7 @@ void PeerChannel::flush() {
     queue_.pop_front();
     ++context_.counts.messages_sent;
   }
-  if (lane_ == Lane::bulk && has_messages) {
-    if (std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
-  }
+  if (lane_ == Lane::bulk && has_messages && std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
     settling_ping_ = next_ping_++;
