@@ -194,7 +194,9 @@ class StoreRows:
                                  "-w", "json")
             learner.initial_cluster += "," + member.initial_cluster
             # It would have a machine of its own. Here it gets the CPU time that the member and its clients leave.
-            learner.wrapper = [*learner.wrapper, "chrt", "--idle", "0"]
+            # Beside other tests, none may be left.
+            if not self.bench.settings.smoke:
+                learner.wrapper = [*learner.wrapper, "chrt", "--idle", "0"]
             learner.arguments.append("--initial-cluster-state=existing")
             revision = self.status(member)["header"]["revision"]
             with AnonymousPeak(learner.start(wait=False)) as peak:
