@@ -15,8 +15,8 @@ std::optional<Finding> ClusterJudge::on_turn(std::uint64_t source, const Replica
     if (leader != config.member)
       return Finding{"O1", "it leads in " + text(status.term) + ", and so does " + shown(name)};
   }
-  // Each redacted recording has values of its own.
-  if (config.is_redacted) return std::nullopt;
+  // Each redacted recording has values of its own. A converted member takes a part of its state from the leader.
+  if (config.is_redacted || replica.members().is_provisional()) return std::nullopt;
   const auto violation = cluster.states.on_applied(Instant(), source, status.applied_index, replica.hash());
   if (!violation) return std::nullopt;
   return Finding{violation->oracle,

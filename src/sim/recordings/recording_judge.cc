@@ -71,7 +71,8 @@ std::optional<Finding> RecordingJudge::judge_calls(std::span<const Input> inputs
   if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
   const RequestId late = due_.begin()->second;
   // An applied put waits for its previous value as long as its client does.
-  if (replica_.holds().is_waiting({mvcc::Holder::Kind::small_answer, late.value()}) &&
+  const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica_.holds().is_waiting({kind, late.value()}); };
+  if ((waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer)) &&
       replica_.calls().large_answers.wake_at() != Instant::never())
     return std::nullopt;
   return Finding{"law 5", "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
