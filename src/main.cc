@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,7 @@
 #include "server/process_posix.h"
 #include "server/takeover_asio.h"
 #include "server/top/top_command_asio.h"
+#include "storage/files_memory.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
@@ -178,6 +180,7 @@ class Server {
   }
 
   Step open_directory() {
+    if (!configuration_.keeps_state && rejoins()) doubt_.emplace();
     if (!configuration_.keeps_state) return Done{};
     auto files = storage::PosixFiles::open_exclusively(configuration_.data_dir);
     if (!files) return files.error().message;
@@ -188,6 +191,13 @@ class Server {
     Step taken = take_over(configuration_, !has_moved.value(),
                            {loop_, network_, logger_, *directory_->files, directory_->engines});
     if (!taken) return taken;
+    if (rejoins()) {
+      const auto doubt = doubt_of(*directory_->files);
+      if (!doubt) return doubt.error().message;
+      doubt_ = doubt.value();
+      has_data_ = !doubt_;
+      return Done{};
+    }
     const auto has_data = storage::holds_member(*directory_->files);
     if (!has_data) return has_data.error().message;
     has_data_ = has_data.value();
@@ -197,13 +207,15 @@ class Server {
   /// Runs discovery, sets up TLS and asks the other members.
   Step find_cluster() {
     const net::TlsPorts tls_ports{loop_, network_, logger_};
-    const auto discovered = has_data_ ? configuration_ : discover(configuration_, loop_, tls_ports);
+    // The members that still run tell a damaged one about its cluster.
+    const bool has_run = has_data_ || (doubt_ && doubt_->kind != Doubt::Kind::empty);
+    const auto discovered = has_run ? configuration_ : discover(configuration_, loop_, tls_ports);
     if (!discovered) return discovered.error();
     auto encryption = encryption_of(discovered.value(), loop_, tls_ports);
     if (!encryption) return encryption.error();
     encryption_ = std::move(encryption).value();
-    const auto roster = ask_others(loop_, {network_, encryption_.peers.get()}, inquiry(discovered.value(), has_data_));
-    auto bootstrap = plan_bootstrap(discovered.value(), has_data_, roster);
+    const auto ask = [&] { return ask_others(loop_, peer_networks(), inquiry(discovered.value(), has_data_)); };
+    auto bootstrap = doubt_ ? rejoin(discovered.value()) : plan_bootstrap(discovered.value(), has_data_, ask());
     if (!bootstrap) return bootstrap.error();
     bootstrap_ = std::move(bootstrap).value();
     return Done{};
@@ -214,6 +226,13 @@ class Server {
     options.sessions.limits = net::with_room_for_files(options.sessions.limits);
     set_addresses(configuration_, encryption_, options);
     auto member = LocalMember::boot(options, ports());
+    if (!member && has_data_ && rejoins()) doubt_ = doubt_of(member.error());
+    if (!member && doubt_ && std::exchange(has_data_, false)) {
+      auto bootstrap = rejoin(configuration_);
+      if (!bootstrap) return bootstrap.error();
+      bootstrap_ = std::move(bootstrap).value();
+      return boot_member();
+    }
     if (!member) return member.error().message;
     member_ = std::move(member).value();
     if (directory_ == nullptr) return Done{};
@@ -241,9 +260,7 @@ class Server {
       const Members& members = member_->replica().members();
       if (const auto line = ignored_flags(configuration_, self.member, self.cluster, members)) logger_.log({*line});
     }
-    for (const std::string& warning : configuration_.warnings) {
-      logger_.log({{LogLevel::warn, "check the configuration", {{"warning", warning}}}});
-    }
+    if (!doubt_) log_configuration_warnings();
   }
 
   /// Returns the exit status.
@@ -261,6 +278,26 @@ class Server {
   }
 
  private:
+  bool rejoins() const {
+    return configuration_.member.config.replaces_members && !configuration_.member.forces_new_cluster;
+  }
+  net::PeerNetworks peer_networks() { return {network_, encryption_.peers.get()}; }
+
+  Result<Bootstrap, std::string> rejoin(Configuration configuration) {
+    // A wait may be long.
+    log_configuration_warnings();
+    set_addresses(configuration_, encryption_, configuration.member);
+    storage::MemoryFiles no_disk;
+    port::Files& files = directory_ != nullptr ? static_cast<port::Files&>(*directory_->files) : no_disk;
+    return wait_to_rejoin(configuration, *doubt_, loop_, peer_networks(), files, logger_);
+  }
+
+  void log_configuration_warnings() {
+    for (const std::string& warning : configuration_.warnings) {
+      logger_.log({{LogLevel::warn, "check the configuration", {{"warning", warning}}}});
+    }
+  }
+
   MemberPorts ports() {
     MemberPorts ports{.loop = loop_,
                       .storage = {},
@@ -294,6 +331,7 @@ class Server {
   std::unique_ptr<port::TokenSigner> signer_;  ///< Null with simple tokens.
   std::unique_ptr<Directory> directory_;       ///< Null with --engine=memory.
   bool has_data_ = false;
+  std::optional<Doubt> doubt_;  ///< With --auto-rejoin: why no member can run on the directory.
   Encryption encryption_;
   Bootstrap bootstrap_;
   FlightRecorder recorder_{loop_, logger_};

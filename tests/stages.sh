@@ -212,10 +212,13 @@ stage_mutants() {
   python3 tests/mutants/mutants.py --rotation "$turn"
 }
 
-# Three members of each release become this version, one after the other and under load.
+# Three members of a release become this version, one after the other and under load. Each release must be built first,
+# so they take turns, as the mutants do. METASTORE_RELEASES=all takes all.
 stage_upgrade() {
-  local release tree
-  for release in "${releases[@]}"; do
+  local release tree turn chosen=("${releases[@]}")
+  turn=$(first_seed)
+  [[ ${METASTORE_RELEASES:-} == all ]] || chosen=("${releases[turn % ${#releases[@]}]}")
+  for release in "${chosen[@]}"; do
     if ! git cat-file -e "$release^{commit}"; then
       echo "SKIPPED upgrade from $release: this clone does not have that commit"
       continue

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/sha1.h"
 #include "core/replica/members/member_id.h"
 #include "server/flags/initial_cluster.h"
 #include "server/logging/log_lines.h"
@@ -23,25 +24,6 @@ std::vector<std::string> urls_of_others(const Configuration& configuration) {
   return urls;
 }
 
-MemberOptions::NewCluster new_cluster_of(const Configuration& configuration) {
-  MemberOptions::NewCluster cluster;
-  std::vector<MemberId> ids;
-  for (const InitialMember& member : configuration.initial_cluster) {
-    ids.push_back(member_id(member.peer_urls, configuration.cluster_token));
-    cluster.members.push_back({.id = ids.back(), .name = member.name, .peer_urls = member.peer_urls});
-    if (member.name == configuration.member.config.name) cluster.self = ids.back();
-  }
-  cluster.cluster = cluster_id(ids);
-  return cluster;
-}
-
-/// Whether `urls`, in any order, are the URLs `sorted`.
-bool is_at(std::vector<std::string> urls, const std::vector<std::string>& sorted) {
-  // Comparing whole strings is a total order.
-  std::sort(urls.begin(), urls.end());
-  return urls == sorted;
-}
-
 const Peer* find_self(const Configuration& configuration, const net::Roster& roster) {
   const auto found = std::find_if(roster.peers.begin(), roster.peers.end(), [&](const Peer& peer) {
     return is_at(peer.urls, configuration.advertise_peer_urls);
@@ -57,12 +39,6 @@ std::string already_bootstrapped(const Configuration& configuration, MemberId id
   return "member " + hexadecimal(id.value()) + " has already been bootstrapped: " + describe_self(configuration) +
          " has run before, on another data directory. A member that lost its data never comes back as the same; "
          "remove it with 'member remove', add it with 'member add', and start it with --initial-cluster-state=existing";
-}
-
-/// Whether the answering cluster was created with this token. Then one of its first members has an id computed from it.
-bool has_token(const net::Roster& roster, const std::string& token) {
-  return std::any_of(roster.peers.begin(), roster.peers.end(),
-                     [&token](const Peer& peer) { return peer.id == member_id(peer.urls, token); });
 }
 
 Result<Bootstrap, std::string> join(const Configuration& configuration, const std::optional<net::Roster>& roster) {
@@ -116,6 +92,35 @@ Result<Bootstrap, std::string> found(const Configuration& configuration, const s
 }
 
 }  // namespace
+
+MemberOptions::NewCluster new_cluster_of(const Configuration& configuration) {
+  MemberOptions::NewCluster cluster;
+  std::vector<MemberId> ids;
+  for (const InitialMember& member : configuration.initial_cluster) {
+    ids.push_back(member_id(member.peer_urls, configuration.cluster_token));
+    cluster.members.push_back({.id = ids.back(), .name = member.name, .peer_urls = member.peer_urls});
+    if (member.name == configuration.member.config.name) cluster.self = ids.back();
+  }
+  cluster.cluster = cluster_id(ids);
+  return cluster;
+}
+
+bool is_at(std::vector<std::string> urls, const std::vector<std::string>& sorted) {
+  // Comparing whole strings is a total order.
+  std::sort(urls.begin(), urls.end());
+  return urls == sorted;
+}
+
+std::uint64_t data_id_with_token(std::uint64_t random, const std::string& token) {
+  constexpr std::uint64_t token_bits = 0xff'ffff;
+  return (random & ~token_bits) | (token_bits + 1) | (sha1_prefix(token) & token_bits);
+}
+
+bool has_token(const net::Roster& roster, const std::string& token) {
+  return std::any_of(roster.peers.begin(), roster.peers.end(), [&token](const Peer& peer) {
+    return peer.id == member_id(peer.urls, token) || peer.data_id == data_id_with_token(peer.data_id, token);
+  });
+}
 
 MemberOptions Bootstrap::added_to(const Configuration& configuration) const {
   MemberOptions options = configuration.member;

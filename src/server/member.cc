@@ -8,12 +8,14 @@
 #include "core/base/assert.h"
 #include "core/base/urls.h"
 #include "core/base/version.h"
+#include "core/host/port/remedy.h"
 #include "core/replica/members/conf_change.h"
 #include "core/replica/members/forced_cluster.h"
 #include "core/replica/snapshots/state_rows.h"
 #include "server/logging/log_lines.h"
 #include "server/metrics/debug_variables.h"
-#include "storage/outdated.h"
+#include "server/rejoin/directory.h"
+#include "storage/marks.h"
 #include "storage/packed_size.h"
 
 namespace metastore::server {
@@ -56,6 +58,10 @@ raft::LogWrite first_write(const MemberOptions::NewCluster& cluster) {
   write.append = bootstrap_entries(cluster.members);
   write.hard_state = raft::HardState{Term(1), MemberId(), write.append.back().index};
   return write;
+}
+
+std::uint64_t data_id_of(const MemberOptions::NewCluster& cluster, std::uint64_t drawn) {
+  return cluster.data_id != 0 ? cluster.data_id : drawn;
 }
 
 /// Rewrites the engine's file if that frees at least `bytes_min`.
@@ -133,7 +139,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
 
 LocalMember::~LocalMember() {
   ports_.loop.cancel(*this);
-  // The log store, the checkpointer, the fetcher and the exporter must outlive the workers' last jobs.
+  // The log store, the checkpointer, the fetcher, the scrub and the exporter must outlive the workers' last jobs.
   ports_.storage.reset();
 }
 
@@ -152,11 +158,11 @@ Status<BootError> LocalMember::listen(const std::vector<ListenAddress>& addresse
 
 Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOptions& options) {
   if (!options.forces_new_cluster && ports_.storage->files.exists(storage::outdated_path)) {
-    return BootError{storage::outdated_error().message};
+    return port::outdated_error();
   }
   storage::NewMember new_member;
   if (options.new_cluster.has_value()) {
-    new_member = {.data_id = ports_.loop.entropy()[0],
+    new_member = {.data_id = data_id_of(*options.new_cluster, ports_.loop.entropy()[0]),
                   .metadata = {options.new_cluster->self, options.new_cluster->cluster},
                   .first = first_write(*options.new_cluster)};
   } else if (const auto has_data = storage::holds_member(ports_.storage->files); has_data && !has_data.value()) {
@@ -164,11 +170,12 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   }
   auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member,
                                     options.config.residence(), &ports_.logger);
-  if (!recovered) return BootError{recovered.error().message};
+  if (!recovered) return recovered.error();
+  if (const auto status = drop_promise(ports_.storage->files); !status) return status.error();
   storage::Recovery& recovery = recovered.value();
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
                                                 options.tuning.defragment_bytes_min, ports_.logger);
-  if (!defragmented) return BootError{defragmented.error().message};
+  if (!defragmented) return defragmented.error();
   if (!options.forces_new_cluster) return std::move(recovery);
   if (recovery.recovered.log.entries.empty() && recovery.recovered.log.compacted.index == LogIndex(0)) {
     return BootError{
@@ -176,10 +183,9 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
         "cluster yet; start it without the flag, or use it on a member that has served"};
   }
   if (const auto write = force_new_cluster(recovery.recovered, recovery.metadata.member_id)) {
-    if (const auto status = recovery.wal->append({&*write, 1}); !status) return BootError{status.error().message};
+    if (const auto status = recovery.wal->append({&*write, 1}); !status) return status.error();
   }
-  if (const auto status = storage::clear_outdated(ports_.storage->files); !status)
-    return BootError{status.error().message};
+  if (const auto status = storage::clear_marks(ports_.storage->files); !status) return status.error();
   return std::move(recovery);
 }
 
@@ -192,7 +198,8 @@ Result<storage::Recovery, BootError> LocalMember::begin_anew(const MemberOptions
   recovery.created = true;
   // The number of former runs is unknown. A random incarnation makes this run's ids differ from theirs.
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
-  recovery.identity = {.data_id = drawn[0], .incarnation = 1 + (drawn[1] & incarnation_mask)};
+  recovery.identity = {.data_id = data_id_of(*options.new_cluster, drawn[0]),
+                       .incarnation = 1 + (drawn[1] & incarnation_mask)};
   // The only member of a cluster gets a new cluster id, so that clients and peers do not take it for its former run.
   const bool is_alone = options.new_cluster->members.size() == 1;
   const ClusterId cluster = is_alone ? ClusterId(ports_.loop.entropy()[0]) : options.new_cluster->cluster;
@@ -219,7 +226,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   config.erases_wait = config.has_engine;
   if (const auto& image = recovery.recovered.image) {
     const auto reclaimable = storage::reclaimable_bytes(*recovery.engine, image->applier->store());
-    if (!reclaimable) return BootError{reclaimable.error().message};
+    if (!reclaimable) return reclaimable.error();
     config.unused_file_bytes = reclaimable.value();
   }
   config.data_id = recovery.identity.data_id;
@@ -236,15 +243,18 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
     fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
                                                   *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
-                                                            host_, config.limits, ports_.loop, ports_.logger);
-    if (const auto& image = recovery.recovered.image; image && image->applier->store().values().has_missing()) {
-      checkpointer_->check_values(image->applier->store().current_revision());
-    }
+                                                            host_, config.limits, ports_.loop);
+    const std::optional<Image>& image = recovery.recovered.image;
+    scrub_ = std::make_unique<storage::Scrub>(storage::ScrubPorts{checkpointer_->jobs(), ports_.storage->files,
+                                                                  *log_store_, ports_.loop, ports_.logger, retirement_},
+                                              config.limits, image && image->applier->store().values().has_missing(),
+                                              config.seed);
   }
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
       config.limits, config.seed, net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger},
       net::PeerFlags{config.name, options.peer_urls});
+  if (scrub_ != nullptr) retirement_.watch(*scrub_, *peers_.link);
   peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
@@ -256,8 +266,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .passwords = authenticator_,
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
                .logger = limit_log_,
-               .supervisor = ports_.supervisor,
-               .retirement = retirement_,
+               .supervisor = retirement_,
                .meter = *this,
                .observer = ports_.observer},
               std::move(replica));
@@ -415,18 +424,11 @@ std::string LocalMember::metrics() const {
                        .gates = gates_,
                        .log = log_store_.get(),
                        .checkpointer = checkpointer_.get(),
+                       .scrub = scrub_.get(),
                        .process = ports_.process,
                        .compacted_at = compacted_at,
                        .detail = metrics_detail_}) +
          heaviest;
-}
-
-void LocalMember::Retirement::run() {
-  port::StorageError error = storage::outdated_error();
-  const port::StorageStatus marked =
-      member.ports_.storage ? storage::mark_outdated(member.ports_.storage->files) : Done{};
-  if (!marked) error.message += ". The directory could not be marked as outdated: " + marked.error().message;
-  member.host_.storage_failed(error);
 }
 
 void LocalMember::PeerForwarder::on_accepted(std::unique_ptr<port::Connection> connection) {

@@ -27,6 +27,7 @@
 #include "server/logging/limit_log.h"
 #include "server/member_options.h"
 #include "server/metrics/metrics.h"
+#include "server/rejoin/retirement.h"
 #include "storage/checkpointer.h"
 #include "storage/fetcher.h"
 #include "storage/log_memory.h"
@@ -66,9 +67,7 @@ struct MemberPorts {
 };
 
 /// Why a member cannot start, as a sentence for operators.
-struct BootError {
-  std::string message;
-};
+using BootError = port::StorageError;
 
 class LocalMember final : private port::MemberFacts, private port::Meter, private port::Task {
  public:
@@ -95,13 +94,6 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   struct PeerForwarder final : port::Acceptor {
     void on_accepted(std::unique_ptr<port::Connection> connection) override;
     std::unique_ptr<net::PeerLink> link;
-  };
-
-  /// Marks the data directory as outdated, and stops the member.
-  struct Retirement final : port::Task {
-    explicit Retirement(LocalMember& owner) : member(owner) {}
-    void run() override;
-    LocalMember& member;
   };
 
   LocalMember(const MemberOptions& options, MemberPorts ports);
@@ -139,8 +131,9 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   const FeatureGates gates_;
   MemberId id_;
   LimitLog limit_log_;
-  Retirement retirement_{*this};
   Host host_;
+  Retirement retirement_{host_, ports_.loop, ports_.storage ? &ports_.storage->files : nullptr, ports_.logger,
+                         ports_.supervisor};
   login::Authenticator authenticator_;
   api::LockService locks_;
   PeerForwarder peers_;
@@ -150,6 +143,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::unique_ptr<storage::LogStore> log_store_;  ///< Null if nothing is stored, like the checkpointer.
   std::unique_ptr<storage::Checkpointer> checkpointer_;
   std::unique_ptr<storage::Fetcher> fetcher_;
+  std::unique_ptr<storage::Scrub> scrub_;
   std::unique_ptr<port::BackupExecutor> exporter_;
   port::Task* drained_ = nullptr;
   Instant announced_by_;

@@ -8,8 +8,11 @@
 
 #include "net/tls/self_signed_openssl.h"
 #include "net/worker_asio.h"
+#include "server/absent_member.h"
 #include "server/discovery/discovery_asio.h"
 #include "server/flags/initial_cluster.h"
+#include "server/metrics/metrics.h"
+#include "server/rejoin/rejoin.h"
 
 namespace metastore::server {
 namespace {
@@ -106,6 +109,23 @@ std::optional<net::Roster> ask_others(net::LoopAsio& loop, const net::PeerNetwor
   const net::PeerInquiry inquiry(loop, networks, *std::move(subject), stop);
   loop.run();
   return inquiry.roster();
+}
+
+Result<Bootstrap, std::string> wait_to_rejoin(const Configuration& configuration, const Doubt& doubt,
+                                              net::LoopAsio& loop, const net::PeerNetworks& networks,
+                                              port::Files& files, port::Logger& logger) {
+  AbsentMember absent(configuration.member.sessions, loop, waiting_metrics_text());
+  std::vector<std::unique_ptr<port::Listener>> listeners;
+  for (const ListenAddress& address : configuration.member.metrics_addresses) {
+    port::Network& network = address.encrypted != nullptr ? *address.encrypted : networks.plain;
+    auto listener = network.listen(address.host, address.port, absent.pages());
+    if (!listener) return listener.error().message + "; stop what uses it, or change --listen-metrics-urls";
+    listeners.emplace_back(std::move(listener).value())->accept();
+  }
+  net::StopLoop stop(loop);
+  Rejoin rejoin(configuration, doubt, {loop, networks, files, logger, stop});
+  loop.run();
+  return rejoin.finish();
 }
 
 }  // namespace metastore::server

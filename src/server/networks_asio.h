@@ -11,7 +11,9 @@
 #include "net/loop_asio.h"
 #include "net/peer/peer_inquiry.h"
 #include "net/tls/tls_network_openssl.h"
+#include "server/bootstrap.h"
 #include "server/flags/configuration.h"
+#include "server/rejoin/directory.h"
 
 namespace metastore::server {
 
@@ -35,6 +37,11 @@ Result<Configuration, std::string> discover(const Configuration& configuration, 
 /// Asks the other members, if there are any, who belongs to the cluster.
 std::optional<net::Roster> ask_others(net::LoopAsio& loop, const net::PeerNetworks& networks,
                                       std::optional<net::PeerInquiry::Subject> subject);
+
+/// Runs a Rejoin to its end, and answers probes meanwhile. `configuration.member` has the addresses.
+Result<Bootstrap, std::string> wait_to_rejoin(const Configuration& configuration, const Doubt& doubt,
+                                              net::LoopAsio& loop, const net::PeerNetworks& networks,
+                                              port::Files& files, port::Logger& logger);
 
 }  // namespace metastore::server
 

@@ -6,12 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "api/gateway.h"
 #include "backup/conversion.h"
 #include "backup/file_swap.h"
-#include "core/base/version.h"
-#include "core/kv/fields.h"
 #include "net/worker_asio.h"
+#include "server/absent_member.h"
 #include "server/commands/offline_posix.h"
 #include "server/networks_asio.h"
 #include "server/takeover_checks_posix.h"
@@ -21,52 +19,6 @@ namespace metastore::server {
 namespace {
 
 constexpr Duration between_progress_lines = Duration::seconds(2);
-
-/// Stands behind the gateway in place of a member: alive, but without a leader.
-class AbsentMember final : public port::Inbox, public port::MemberFacts, private port::Task {
- public:
-  AbsentMember(const api::SessionOptions& options, port::Loop& loop)
-      : loop_(loop), gateway_(options, loop, *this, *this) {}
-  ~AbsentMember() override { loop_.cancel(*this); }
-
-  port::Acceptor& pages() { return gateway_.pages(); }
-
- private:
-  /// A health check reads a key. The check of /livez does so with the field `serializable`.
-  void post(Event event) override {
-    const auto* request = get_if<ClientRequest>(&event);
-    if (request == nullptr) return;
-    bool is_serializable = false;
-    const bool passes = kv::read_fields(request->message.view(), kv::field(7, is_serializable)) && is_serializable;
-    replies_.push_back(passes ? Reply{request->id, Bytes()} : Reply{request->id, ErrorCode::no_leader});
-    loop_.run_soon(*this);
-  }
-  void run() override { gateway_.reply(std::exchange(replies_, {})); }
-  void storage_failed(const port::StorageError&) override { UNREACHABLE(); }
-
-  bool has_leader() const override { return false; }
-  Instant awaits_leader_until(Instant) const override { return loop_.now(); }
-  const Memory& memory() const override { return memory_; }
-  bool is_learner() const override { return false; }
-  bool is_engine_behind() const override { return false; }
-  std::vector<std::string> alarms() const override { return {}; }
-  port::Versions versions() const override { return {.server = std::string(etcd_version)}; }
-  std::string cluster_id() const override { return ""; }
-  std::string members() const override { return "[]\n"; }
-  std::string metrics() const override { return ""; }
-  std::string debug_variables() const override { return "{}\n"; }
-  Result<std::string> accounting(const port::AccountingQuery&, const port::Credentials&) const override {
-    return ErrorCode::no_leader;
-  }
-  std::string user_of(const port::Credentials&) const override { return ""; }
-  port::Waits waits(port::Awaited, Instant, Instant) const override { return {}; }
-
-  port::Loop& loop_;
-  const Limits limits_ = {};
-  const Memory memory_{limits_};
-  api::Gateway gateway_;
-  std::vector<Reply> replies_;
-};
 
 /// Runs the conversion on a worker, and the loop until it has ended.
 class ConversionJob final : private port::Job, private port::Logger {
@@ -156,7 +108,8 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
 Status<std::string> take_over(const Configuration& configuration, bool has_log_elsewhere, const TakeoverPorts& ports) {
   if (backup::is_swap_unfinished(ports.files)) {
     if (const auto status = backup::finish_swap(ports.files); !status) return status.error().message;
-    ports.logger.log({{LogLevel::info, "finished an interrupted swap of files; former files end in .etcd-N", {}}});
+    ports.logger.log(
+        {{LogLevel::info, "finished an interrupted swap of files; former files end in .etcd-N or the like", {}}});
   }
   if (!backup::belongs_to_etcd(ports.files)) {
     const auto status = backup::check_log_is_ours(ports.files);

@@ -23,10 +23,16 @@ constexpr std::array<std::string_view, 8> lock_calls = {"lock",      "unlock",  
 /// Names in the order of UseCopy::Kind.
 constexpr std::array<std::string_view, 4> copy_uses = {"copy_disk", "roll_back", "start_copy", "stop_copy"};
 
+/// Names in the order of LoseDisk::Kind.
+constexpr std::array<std::string_view, 5> disk_losses = {"wipe", "wipe_member", "give_back", "damage", "corrupt"};
+
 std::string named(std::string_view name, std::uint64_t number) {
   return " " + std::string(name) + "=" + std::to_string(number);
 }
 std::string flag(std::string_view name, bool is_set) { return is_set ? " " + std::string(name) : ""; }
+std::string flip_text(const Flip& flip) {
+  return " flip=" + quoted_word(flip.path) + named("offset", flip.offset) + named("bit", flip.bit);
+}
 
 struct ActionPrinter {
   std::string operator()(const Ask& ask) const {
@@ -36,10 +42,7 @@ struct ActionPrinter {
   std::string operator()(const Boot& boot) const {
     std::string out = "boot" + named("member", boot.member);
     if (boot.power_off_after > 0) out += named("power_off_after", boot.power_off_after);
-    if (boot.flip) {
-      out +=
-          " flip=" + quoted_word(boot.flip->path) + named("offset", boot.flip->offset) + named("bit", boot.flip->bit);
-    }
+    if (boot.flip) out += flip_text(*boot.flip);
     if (boot.misplaced) {
       const Misplaced& piece = *boot.misplaced;
       out += " misplaced=" + quoted_word(piece.path) + named("from", piece.offset) + named("bytes", piece.bytes) +
@@ -60,6 +63,10 @@ struct ActionPrinter {
   std::string operator()(const SwapDisk& swap) const { return "swap_disk" + named("member", swap.member); }
   std::string operator()(const UseCopy& use) const {
     return std::string(copy_uses[static_cast<std::size_t>(use.kind)]) + named("member", use.member);
+  }
+  std::string operator()(const LoseDisk& loss) const {
+    return std::string(disk_losses[static_cast<std::size_t>(loss.kind)]) + named("member", loss.member) +
+           (loss.kind == LoseDisk::Kind::damage ? flip_text(loss.flip) : "");
   }
   std::string operator()(const StallDisk& stall) const {
     return "stall_disk" + named("member", stall.member) + " longer=" + duration_text(stall.longer) +
@@ -141,12 +148,16 @@ std::optional<ActionKind> parse_ask(WordReader& words) {
   return ask;
 }
 
+std::optional<Flip> take_flip(WordReader& words) {
+  const auto path = words.take_value("flip");
+  if (!path) return std::nullopt;
+  return Flip{*path, words.take_count("offset", 0), static_cast<unsigned>(words.take_count("bit", 0) & 7)};
+}
+
 std::optional<ActionKind> parse_boot(WordReader& words) {
-  Boot boot{
-      .member = words.take_count("member", 1), .power_off_after = words.take_count("power_off_after", 0), .flip = {}};
-  if (const auto path = words.take_value("flip")) {
-    boot.flip = Flip{*path, words.take_count("offset", 0), static_cast<unsigned>(words.take_count("bit", 0) & 7)};
-  }
+  Boot boot{.member = words.take_count("member", 1),
+            .power_off_after = words.take_count("power_off_after", 0),
+            .flip = take_flip(words)};
   if (const auto path = words.take_value("misplaced")) {
     boot.misplaced = Misplaced{.path = *path,
                                .offset = words.take_count("from", 0),
@@ -211,6 +222,10 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   if (const auto use = std::ranges::find(copy_uses, verb); use != copy_uses.end()) {
     return UseCopy{words.take_count("member", 1), static_cast<UseCopy::Kind>(use - copy_uses.begin())};
   }
+  if (const auto loss = std::ranges::find(disk_losses, verb); loss != disk_losses.end()) {
+    return LoseDisk{words.take_count("member", 1), static_cast<LoseDisk::Kind>(loss - disk_losses.begin()),
+                    take_flip(words).value_or(Flip())};
+  }
   if (verb == "stall_disk") {
     return StallDisk{words.take_count("member", 1), words.take_duration("longer", Duration::seconds(1)),
                      words.take_flag("engine")};
@@ -273,7 +288,7 @@ bool is_fault(const Action& action) {
                           [](const Pause&) { return true; }, [](const JumpClock&) { return true; },
                           [](const UseCopy&) { return true; }, [](const ForceCluster&) { return true; },
                           [](const Convert&) { return true; }, [](const CutLinks&) { return true; },
-                          [](const auto&) { return false; }},
+                          [](const LoseDisk&) { return true; }, [](const auto&) { return false; }},
                action.kind);
 }
 

@@ -90,6 +90,20 @@ struct UseCopy {
   Kind kind = Kind::take;
 };
 
+/// A member with --auto-rejoin loses its data for good (faults/disk_losses.h).
+struct LoseDisk {
+  enum class Kind : std::uint8_t {
+    wipe,         ///< The process is killed, and gets an empty disk.
+    wipe_member,  ///< The same, but only the directory `member` is gone.
+    give_back,    ///< The process is killed, and gets the disk that was wiped last.
+    damage,       ///< A bit flips, also under a running process.
+    corrupt,      ///< The process is killed, and its checkpoint gets a valid row that no other member has.
+  };
+  std::uint64_t member = 0;
+  Kind kind = Kind::wipe;
+  Flip flip = {};
+};
+
 /// All other members are lost for good, and this one starts with --force-new-cluster.
 struct ForceCluster {
   std::uint64_t member = 0;
@@ -223,10 +237,10 @@ struct CallLockService {
   bool is_late = false;  ///< It names the caller's term of office before the last one.
 };
 
-using ActionKind =
-    Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock, ChangeMembers,
-            MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch, AskProgress, ReadStream,
-            CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService, UseCopy, ForceCluster, Convert>;
+using ActionKind = Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock,
+                           ChangeMembers, MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch,
+                           AskProgress, ReadStream, CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService,
+                           UseCopy, ForceCluster, Convert, LoseDisk>;
 
 struct Action {
   Instant at;

@@ -89,6 +89,7 @@ Limits draw_limits(std::uint64_t seed) {
   // With the default, every member would fill 64 MB with zeros, which is too much for a simulated disk.
   limits.wal_segment_bytes = 262'144;
   for (const DrawnLimit& drawn : drawn_limits) draw_limit(seed, "plan limit", drawn, limits);
+  if (Prng prng(seed, "plan scrub"); prng.chance(1, 4)) limits.scrub_interval_ms = draw_scaled(prng, 1'000, 20'000);
   return limits;
 }
 

@@ -91,7 +91,8 @@ bool FinalPhase::have_members_caught_up() {
     }
   }
   return std::all_of(machines_.begin(), machines_.end(), [&](const auto& machine) {
-    return !machine->is_admitted() || (!machine->is_down() && machine->status().applied_index >= *owed_);
+    return !machine->is_admitted() ||
+           (!machine->is_down() && machine->status().applied_index >= *owed_ && !machine->members().replacement());
   });
 }
 
@@ -101,8 +102,11 @@ void FinalPhase::break_rest() {
   if (machines_.size() == 1 || weights == std::array<std::uint32_t, rest_kinds>{} ||
       faults_.cluster_operator.may_change())
     return;
-  // Such a member may stop at any moment.
-  if (std::ranges::any_of(machines_, [](const auto& machine) { return machine->has_forgotten(); })) return;
+  // Such a member may stop at any moment, or need all others for its replacement.
+  if (std::ranges::any_of(machines_, [](const auto& machine) { return machine->is_in_doubt(); })) return;
+  // With --auto-rejoin, a member that was added needs a leader before it can start.
+  const auto is_new = [](const auto& machine) { return machine->is_admitted() && !machine->has_run(); };
+  if (stage_.plan.tuning.rejoins && std::ranges::any_of(machines_, is_new)) return;
   const std::vector<std::vector<MemberId>> known = configurations();
   // Before any member has started, all would seem dispensable.
   if (known.empty()) return;

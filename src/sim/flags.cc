@@ -42,6 +42,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.heals_quota = tuning.heals_quota;
   options.config.pre_vote = !tuning.skips_pre_vote;
   options.config.strict_reconfig_check = !tuning.skips_reconfig_check;
+  options.config.replaces_members = tuning.rejoins;
   options.config.max_learners = tuning.max_learners;
   options.tuning.defragment_bytes_min = tuning.defragments_at_start ? 1 : 0;
   if (start.machine != plan.undialable) options.peer_addresses = {{"127.0.0.1", peer_port(start.machine)}};

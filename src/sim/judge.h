@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -123,6 +124,8 @@ class Judge {
   LogChecker& logs() { return logs_; }
   /// The states at which backups began.
   std::map<LogIndex, Fingerprint>& backed_up() { return backed_up_; }
+  /// The ids that a leader has removed with a successor, committed or not.
+  std::set<MemberId>& replaced() { return replaced_; }
   LeaseLog& lease_log() { return lease_log_; }
   ServiceChecker& service() { return service_; }
   PromptnessChecker& promptness() { return promptness_; }
@@ -175,6 +178,7 @@ class Judge {
   CommitChecker commits_;
   LogChecker logs_{durable_logs_};
   LeaseLog lease_log_;
+  std::set<MemberId> replaced_;
   std::map<LogIndex, Fingerprint> backed_up_;
   SerializabilityCounts serializability_;
   std::deque<WatchSession> watch_sessions_;

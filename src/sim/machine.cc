@@ -8,8 +8,8 @@
 #include "core/base/encoder.h"
 #include "core/base/field_codec.h"
 #include "core/base/limit_line.h"
+#include "core/host/port/remedy.h"
 #include "sim/timeline.h"
-#include "storage/outdated.h"
 
 namespace metastore::sim {
 namespace {
@@ -54,14 +54,19 @@ bool Machine::has_data() const {
 
 server::Configuration Machine::flags(const MemberSettings& settings) const {
   const bool is_older = boots_ < around_.plan.tuning.older_boots && !is_newcomer_;
+  const Tuning& tuning = around_.plan.tuning;
   server::Configuration flags =
-      configuration_of(around_.plan, settings, {number_, !is_newcomer_ && !has_data(), is_older});
+      configuration_of(around_.plan, settings, {number_, !is_newcomer_ && (tuning.rejoins || !has_data()), is_older});
+  // As in a chart that was scaled up.
+  if (tuning.rejoins && around_.plan.seed % 2 == 0) flags.starts_new_cluster = true;
+  if (number_ == tuning.without_rejoin && has_run()) flags.member.config.replaces_members = false;
   flags.member.forces_new_cluster = is_forced_;
   return flags;
 }
 
 void Machine::inquire(port::Task& done) {
-  inquiry_.reset();
+  end_inquiry();
+  if (wait_to_rejoin(done)) return;
   const auto subject = server::inquiry(flags(settings_of(around_.plan, 0)), has_data());
   // If no peer answers a member on an empty disk, the peer link must keep it out.
   const bool is_unanswered = !is_on_own_disk() && (++empty_starts_ + around_.plan.seed) % 3 != 0;
@@ -72,6 +77,11 @@ void Machine::inquire(port::Task& done) {
 
 std::optional<server::MemberOptions> Machine::bootstrap(const MemberSettings& settings) {
   const server::Configuration configuration = flags(settings);
+  if (waiting_) {
+    const auto found = waiting_->finish();
+    if (!found) return std::nullopt;
+    return found.value().added_to(configuration);
+  }
   const auto planned =
       server::plan_bootstrap(configuration, has_data(), inquiry_ ? inquiry_->asking.roster() : std::nullopt);
   // A peer that lags may still list a former member at this URL.
@@ -142,25 +152,19 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   if (!booted) {
     if (!facts_.contains("starting a new member")) ++failed_first_boots_;
     worker_ = engine_worker_ = nullptr;
-    const std::string& message = booted.error().message;
-    if (has_forgotten() && message == storage::outdated_error().message) {
-      is_admitted_ = false;
-    } else {
-      around_.judge.take(disk_checker_.on_refused(around_.world.now(), message, damaged_path, has_working_disk()));
-    }
-    if (around_.trace.is_wanted()) {
-      around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + message);
-    }
+    on_refused(booted.error(), damaged_path);
     if (!files().powered()) darken(around_, number_);
     return clear();
   }
   member_ = std::move(booted).value();
   is_forced_ = false;
+  if (around_.plan.tuning.rejoins) check_id();
   if (is_outdated_) around_.judge.fail({"copies", around_.world.now(), "a member starts again on an outdated copy"});
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
   if (around_.plan.tuning.trace_bytes > 0 && !idle_storage_) start_recorder(boot_name);
   subject_.id = id_;
   subject_.is_on_own_disk = is_on_own_disk();
+  subject_.is_corrupt = disk_->is_corrupt;
   subject_.member = member_.get();
   subject_.loop = loop_.get();
   subject_.files = &files();
@@ -168,6 +172,17 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
   if (is_calm_) calm_down();
+}
+
+void Machine::on_refused(const server::BootError& error, std::string_view damaged_path) {
+  if (has_forgotten() && error == port::outdated_error()) {
+    is_admitted_ = false;
+  } else if (is_damaged() && server::doubt_of(error)) {
+    found_damage_ = server::doubt_of(error);
+  } else {
+    around_.judge.take(disk_checker_.on_refused(around_.world.now(), error.message, damaged_path, has_working_disk()));
+  }
+  around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + error.message);
 }
 
 void Machine::start_recorder(const std::string& boot_name) {
@@ -286,7 +301,7 @@ bool Machine::settle() {
   const bool is_over = !files().powered() || run_.is_drained || run_.has_failed;
   if (!is_over) return false;
   if (!files().powered()) darken(around_, number_);
-  if (run_.is_drained && run_.is_removed) {
+  if (run_.is_drained && run_.is_removed && !was_replaced()) {
     give_up();
   } else {
     clear();
@@ -296,6 +311,9 @@ bool Machine::settle() {
 
 void Machine::give_up() {
   is_admitted_ = false;
+  doubted_.reset();
+  wiped_disk_.reset();
+  waiting_.reset();
   former_.push_back(id_);
   clear();
 }
@@ -337,8 +355,10 @@ void Machine::dismiss() {
 
 void Machine::member_failed(const port::StorageError& error) {
   run_.has_failed = true;
-  is_outdated_ = has_forgotten() && error.message == storage::outdated_error().message;
-  if (is_outdated_ || (member_ != nullptr && !replica().has_store())) return;
+  // Otherwise the directory may lack its mark.
+  is_outdated_ = has_forgotten() && error == port::outdated_error() && has_working_disk();
+  if (is_outdated_ || (is_damaged() && server::doubt_of(error)) || (member_ != nullptr && !replica().has_store()))
+    return;
   around_.judge.take(disk_checker_.on_failure(around_.world.now(), error.message, has_working_disk()));
 }
 
@@ -366,6 +386,7 @@ void Machine::on_effects(const Effects& effects) {
   const bool has_caught_up = std::min(status.commit_index, replica().raft().persisted_index()) >= forgotten_;
   if (has_forgotten() && has_caught_up && !replica().raft().unfinished_write() && !effects.log_loss)
     forgotten_ = LogIndex();
+  if (doubted_ != id_ && status.is_published && !members().is_successor(id_)) doubted_.reset();
   if (!effects.image_steps.empty()) run_.has_image_step = true;
   if (std::any_of(effects.log_writes.begin(), effects.log_writes.end(), marks_snapshot))
     run_.has_begun_installing = true;
@@ -380,6 +401,8 @@ void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
     if (limit_of(line) == &Limits::clients_bytes_max || limit_of(line) == &Limits::memory_bytes_max)
       transport_.expect_breaks();
+    if (line.message == "the scrub found that a restart may fail" && !is_damaged() && has_working_disk())
+      around_.judge.fail({"O11", around_.world.now(), line_text(line)});
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, line_text(line));
   }
@@ -413,7 +436,9 @@ void Machine::count(Counts& counts) const {
   counts.add("mark: checkpoints written", disk_->engines.counts().checkpoints);
   counts.add("mark: boots from a checkpoint", disk_->engines.counts().reopened);
 
+  counts.add("judged: O11 scrubs of whole files", logged("the scrub found no damage"));
   if (around_.plan.machines() == 1) return;
+  if (around_.plan.disk_losses > 0) counts.add("mark: members that saw a replacement end", logged("replaced a member"));
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
   if (around_.plan.undialable > 0) {
     counts.add("mark: connections that were reversed",

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +28,7 @@
 #include "sim/plan.h"
 #include "sim/recordings/origin.h"
 #include "sim/rolling_hash.h"
+#include "sim/waiting_process.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
 #include "sim/world/crypto_sim.h"
@@ -78,7 +80,14 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// Asks the other members, as a process does before it boots, and then runs `done`. That may be at once.
   void inquire(port::Task& done);
   /// Forgets the inquiry and its answer.
-  void end_inquiry() { inquiry_.reset(); }
+  void end_inquiry() {
+    inquiry_.reset();
+    waiting_.reset();
+  }
+  /// With --auto-rejoin: whether the inquiry lasts until the process has a place in the cluster.
+  bool is_waiting() const { return waiting_.has_value(); }
+  /// With --auto-rejoin: whether the last boot was refused for damage, so that the same process goes on to wait.
+  bool has_found_damage() const { return found_damage_.has_value(); }
   /// The next start has --force-new-cluster.
   void force() { is_forced_ = true; }
   bool has_data() const;
@@ -98,6 +107,18 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void roll_back(const FilesSim& copy);
   /// Whether its log lacks entries that it had before a rollback.
   bool has_forgotten() const { return forgotten_ != LogIndex(); }
+  /// See LoseDisk. All but damage() require: is_down().
+  void wipe(bool is_whole);
+  void give_back();
+  void damage(const Flip& flip);
+  void corrupt();
+  bool has_wiped_disk() const { return wiped_disk_ != nullptr; }
+  bool is_damaged() const { return disk_->is_damaged; }
+  /// Whether a member has booted on this disk.
+  bool has_run() const { return disk_->member != MemberId(); }
+  /// Whether it may have to be replaced, or its replacement has not ended.
+  bool is_in_doubt() const { return has_forgotten() || doubted_.has_value(); }
+  bool was_replaced() const { return around_.judge.replaced().contains(id_); }
   bool is_on_own_disk() const { return own_disk_ == nullptr; }
   /// Delays the next job of the disk, for the log or for the engine, by `stall`. Requires: !is_down().
   void stall(Duration stall, bool is_engine) { (is_engine ? engine_worker_ : worker_)->stall_next(stall); }
@@ -170,6 +191,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     Disk(Prng prng, const CrashWeights& weights) : files(prng, weights) {}
     FilesSim files;
     EnginesSim engines{files};
+    MemberId member;  ///< That has booted on it last.
+    bool is_damaged = false;
+    bool is_corrupt = false;
   };
 
   struct Inquiry {
@@ -212,6 +236,11 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 
   /// None if the answer of the inquiry forbids the start.
   std::optional<server::MemberOptions> bootstrap(const MemberSettings& settings);
+  /// Returns false if the directory may be sound.
+  bool wait_to_rejoin(port::Task& done);
+  void on_refused(const server::BootError& error, std::string_view damaged_path);
+  /// A member has booted under `id_`.
+  void check_id();
   void clear();
   void start_recorder(const std::string& boot_name);
 
@@ -223,6 +252,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   MessageFaults message_faults_;
   std::unique_ptr<Disk> disk_;
   std::unique_ptr<Disk> own_disk_;  ///< The original disk, while an empty one replaces it.
+  std::unique_ptr<Disk> wiped_disk_;
   CryptoSim crypto_;
   std::unique_ptr<LoopSim> loop_;
   std::unique_ptr<server::LocalMember> member_;
@@ -241,6 +271,11 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   MemberId id_;
   bool is_admitted_ = false;
   std::optional<Inquiry> inquiry_;
+  std::optional<WaitingProcess> waiting_;
+  std::optional<server::Doubt> found_damage_;
+  std::optional<MemberId> doubted_;  ///< The id that it had at its last loss.
+  std::set<MemberId> used_ids_;
+  std::uint64_t waits_ = 0;
   bool is_forced_ = false;
   bool is_calm_ = false;
   bool is_newcomer_;  ///< Its member was not in the initial cluster.

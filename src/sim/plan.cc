@@ -435,7 +435,7 @@ Plan without_faults(Plan plan) {
   plan.newcomers = plan.member_changes = plan.split_brains = plan.leader_transfers = plan.elections_during_install =
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
-  plan.forced_clusters = plan.conversions = plan.undialable = 0;
+  plan.forced_clusters = plan.conversions = plan.undialable = plan.disk_losses = 0;
   plan.writes_on = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();

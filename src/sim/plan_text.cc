@@ -42,6 +42,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("skips_reconfig_check", tuning.skips_reconfig_check);
   field("defragments_at_start", tuning.defragments_at_start);
   field("max_learners", tuning.max_learners);
+  field("auto_rejoin", tuning.rejoins);
+  field("without_rejoin", tuning.without_rejoin);
   field("older_boots", tuning.older_boots);
 }
 
@@ -69,6 +71,7 @@ void visit_fields(AnyPlan& plan, Field&& field) {
   field("sender_losses", plan.sender_losses);
   field("depositions", plan.depositions);
   field("rollbacks", plan.rollbacks);
+  field("disk_losses", plan.disk_losses);
   field("clones", plan.clones);
   field("loses_reminders", plan.peers.messages.loses_reminders);
   field("writes_on", plan.writes_on);

@@ -19,6 +19,7 @@ void Simulation::perform(const ActionKind& action) {
       Overloaded{[&](const Ask& ask) { clients_.plain[ask.client]->perform(ask); },
                  [&](const CutLinks& cut) { faults_.partitions.perform(cut); },
                  [&](const UseCopy& use) { faults_.copies.perform(use); },
+                 [&](const LoseDisk& loss) { faults_.disk_losses.perform(loss); },
                  [&](const ForceCluster& force) { faults_.interventions.perform(force); },
                  [&](const Convert& convert) { faults_.interventions.perform(convert); },
                  [&](const Mend& mend) { faults_.partitions.perform(mend); },

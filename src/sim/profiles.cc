@@ -139,6 +139,20 @@ void shape_small_memory(Plan& plan, Prng& prng) {
   plan.tuning.trace_bytes = 0;
 }
 
+/// With --auto-rejoin, members lose their disks for good.
+void shape_rejoin(Plan& plan, Prng& prng) {
+  plan.tuning.rejoins = true;
+  plan.disk_losses = draw_scaled(prng, 1, 8);
+  plan.think_max = std::max(plan.think_max, Duration::milliseconds(100));
+  if (prng.chance(1, 2)) plan.limits.scrub_interval_ms = draw_scaled(prng, 500, 5'000);
+  // Only DiskLosses knows how many members may be in doubt at once.
+  plan.flip_percent = plan.misplaced_percent = plan.reconfigure_percent = 0;
+  plan.relapses = plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
+  // Each of these may keep a member waiting for ever.
+  plan.clones = plan.undialable = plan.tuning.older_boots = 0;
+  plan.tuning.skips_reconfig_check = false;
+}
+
 /// Only the network fails, because a member that restarts has lost everything.
 void shape_in_memory(Plan& plan, Prng&) {
   const Plan drawn = plan;
@@ -154,8 +168,9 @@ constexpr Profile all_profiles[] = {
     // name         percent  sizes          sockets users changes short log
     {"single",         13, {1},                 10,  10,   0,   0, leave_as_drawn},
     {"small_memory",    5, {1, 0, 2},            0,   0,   0, 100, shape_small_memory},
-    {"cluster",        14, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
-    {"membership",     14, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn},
+    {"cluster",        11, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn},
+    {"membership",     11, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn},
+    {"rejoin",          6, {0, 0, 6, 1, 3},     10,  10,  30,  50, shape_rejoin},
     {"users",           6, {1, 0, 1},            0, 100,  10,  33, shape_users},
     {"large_values",   10, {3, 0, 1},           85,   0,   0,  33, shape_large_values},
     {"values_on_disk",  8, {1, 0, 3},           10,   0,  20, 100, shape_values_on_disk},

@@ -162,6 +162,7 @@ std::string Story::execute(const std::vector<std::string>& words, std::string_vi
   if (verb == "advance") return advance(words);
   if (verb == "name") return name(words);
   if (verb == "status") return status();
+  if (verb == "members") return members();
   if (verb == "converge") return converge();
   return act(words);
 }
@@ -266,7 +267,7 @@ std::string Story::status() const {
   for (const auto& [name, place] : shown) {
     const Machine& machine = *simulation_->machines()[place];
     if (machine.is_down()) {
-      out += name + " is down\n";
+      out += name + (machine.is_waiting() ? " waits\n" : " is down\n");
       continue;
     }
     const ReplicaStatus status = machine.status();
@@ -277,6 +278,16 @@ std::string Story::status() const {
            " revision=" + std::to_string(status.revision.value()) + "\n";
   }
   return out;
+}
+
+std::string Story::members() const {
+  const std::optional<std::uint64_t> leading = leading_machine(simulation_->machines());
+  if (!leading) return "no leader\n";
+  const Machine& leader = *simulation_->machines()[*leading - 1];
+  const raft::ConfState& conf = leader.replica().raft().conf_state();
+  return "voters=" + std::to_string(conf.voters.size()) + " learners=" + std::to_string(conf.learners.size()) +
+         " removed=" + std::to_string(leader.members().removed().size()) +
+         " alarms=" + std::to_string(leader.status().alarms.size()) + "\n";
 }
 
 std::string Story::converge() {

@@ -75,6 +75,8 @@ class Story {
   std::string advance(const std::vector<std::string>& words);
   std::string name(const std::vector<std::string>& words);
   std::string status() const;
+  /// As the leader knows them.
+  std::string members() const;
   std::string converge();
   std::string act(const std::vector<std::string>& words);
   /// Resolves a word that stands for a member: a number, a name that was assigned, "leader" (of the latest term), or

@@ -1,5 +1,6 @@
 #include "sim/simulation.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::sim {
@@ -10,6 +11,9 @@ constexpr Duration reply_patience_beyond_request_timeout = Duration::seconds(1);
 
 /// So many bytes of inputs and effects take about the processor time of one event.
 constexpr std::uint64_t bytes_an_event = 600;
+
+/// With --auto-rejoin, founders wait until all answer at once. Frequent faults can prevent that for ever.
+constexpr Instant founded_by = Instant() + Duration::seconds(120);
 
 Duration request_timeout(const Plan& plan) {
   Config config;
@@ -73,6 +77,8 @@ void Simulation::conclude() {
 }
 
 void Simulation::begin_final_phase_if_due() {
+  const auto has_run = [](const auto& machine) { return machine->has_run(); };
+  if (plan_.tuning.rejoins && world_.now() > founded_by && std::ranges::none_of(machines_, has_run)) end_workload();
   const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
   if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
 }

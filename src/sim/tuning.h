@@ -28,6 +28,8 @@ struct Tuning {
   bool skips_reconfig_check = false;
   bool defragments_at_start = false;
   std::uint64_t max_learners = 1;
+  bool rejoins = false;              ///< --auto-rejoin
+  std::uint64_t without_rejoin = 0;  ///< The machine that lacks this flag whenever it has data. Not drawn.
   std::uint64_t older_boots =
       0;  ///< So many first starts of each founding member are of a release with fewer commands.
 };

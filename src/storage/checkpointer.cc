@@ -9,9 +9,9 @@
 namespace metastore::storage {
 
 Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox,
-                           const Limits& limits, port::Loop& loop, port::Logger& log)
+                           const Limits& limits, port::Loop& loop)
     : jobs_{std::move(engine), worker, inbox},
-      upkeep_(jobs_, limits, loop, log),
+      upkeep_(jobs_, limits, loop),
       staging_(*this, 2 * limits.snapshot_window_bytes) {}
 
 void Checkpointer::write(Checkpoint checkpoint) {

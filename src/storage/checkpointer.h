@@ -25,13 +25,13 @@ namespace metastore::storage {
 class Checkpointer final : public port::CheckpointExecutor, private port::Job {
  public:
   Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox, const Limits& limits,
-               port::Loop& loop, port::Logger& log);
+               port::Loop& loop);
 
   void write(Checkpoint checkpoint) override;
   void defragment() override { upkeep_.defragment(); }
   void stage(std::vector<ImageStep> steps) override;
-  /// See Upkeep.
-  void check_values(Revision revision) { upkeep_.check_values(revision); }
+  /// For other work on the engine.
+  EngineJobs& jobs() { return jobs_; }
 
   /// How long each checkpoint took to become durable.
   const DiskDurations& write_nanoseconds() const { return write_nanoseconds_; }

@@ -14,9 +14,9 @@ port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::Re
   for (const auto& [record, message, is_found] : reads) {
     if (!is_found || mvcc::hash_of({message, record.digest.size}, record.revision, false) == record.digest.hash)
       continue;
-    return port::StorageError{source.name() +
+    return port::damage_error(source.name() +
                               " is damaged: " + describe_row(Table::records, NumberKey(record.revision).view()) +
-                              ": the hash of its value does not match" + port::remedy_for_damage};
+                              ": the hash of its value does not match");
   }
   return Done{};
 }

@@ -1,4 +1,4 @@
-// Files in memory that never lose a write, for tests that start a member tens of thousands of times. The disk that
+// Files in memory that never lose a write, for a member that stores nothing, and for tests. The disk that
 // loses unsynced writes is in src/sim.
 #ifndef METASTORE_STORAGE_FILES_MEMORY_H_
 #define METASTORE_STORAGE_FILES_MEMORY_H_

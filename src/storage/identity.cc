@@ -74,7 +74,7 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
                         "; start a newer build on it"};
   }
   const std::optional<Identity> identity = decode_identity(text);
-  if (!identity) return StorageError{std::string(path) + " is damaged" + port::remedy_for_damage};
+  if (!identity) return port::damage_error(std::string(path) + " is damaged");
   return identity;
 }
 

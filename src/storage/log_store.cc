@@ -22,7 +22,9 @@ LogStore::LogStore(std::unique_ptr<Wal> wal, const Limits& limits, port::Worker&
       batch_bytes_max_(limits.wal_batch_bytes_max),
       worker_(worker),
       inbox_(inbox),
-      costs_(wal_->costs()) {}
+      costs_(wal_->costs()) {
+  wal_->get_extent(extent_);
+}
 
 void LogStore::write(std::vector<raft::LogWrite> writes) {
   if (work_ == Work::failed) return;
@@ -67,6 +69,7 @@ void LogStore::done() {
   }
   const bool was_batch = work_ == Work::batch;
   costs_ = wal_->costs();
+  wal_->get_extent(extent_);
   if (was_batch) {
     inbox_.post(LogWritten{batch_.back().id});
     batch_.clear();

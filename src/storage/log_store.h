@@ -23,8 +23,9 @@ class LogStore final : public port::LogExecutor, private port::Job {
 
   void write(std::vector<raft::LogWrite> writes) override;
 
-  /// As of the last completed batch.
+  /// Both are as of the last completed job.
   const WalCosts& costs() const { return costs_; }
+  const WalExtent& extent() const { return extent_; }
 
  private:
   enum class Work : std::uint8_t { none, batch, upkeep, failed };
@@ -44,6 +45,7 @@ class LogStore final : public port::LogExecutor, private port::Job {
   std::vector<raft::LogWrite> batch_;   ///< The worker reads it while work_ is `batch`.
   port::StorageStatus status_ = Done{};
   WalCosts costs_;
+  WalExtent extent_;
 };
 
 }  // namespace metastore::storage

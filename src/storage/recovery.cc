@@ -27,20 +27,6 @@ struct ReadLog {
   raft::Recovered recovered;
 };
 
-/// The first segment that must be read. The log must be read from the checkpoint's last entry on, which must match.
-/// Earlier entries are read only as far as they are kept for slow followers.
-std::size_t first_needed(const std::vector<Segment>& segments, LogIndex checkpoint, const Limits& limits) {
-  std::size_t first = segments.size() - 1;
-  const auto is_enough = [&] {
-    const LogIndex begin = segments[first].first_index;
-    if (begin > checkpoint) return false;
-    return checkpoint.value() - begin.value() >= limits.log_entries_kept ||
-           (segments.size() - 1 - first) * limits.wal_segment_bytes >= limits.log_bytes_max;
-  };
-  while (first > 0 && !is_enough()) --first;
-  return first;
-}
-
 StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segments, const raft::Mark& checkpoint,
                                 Limits limits) {
   // A member that is alone has no slow followers.
@@ -51,8 +37,8 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
                    {segments.begin() + static_cast<std::ptrdiff_t>(first), segments.end()});
   ReadLog log;
   const auto refused = [&reader](std::string_view reason, const WalReader::Place& where) {
-    return StorageError{"the log contains data that no member writes, in " + reader.describe(where) + ": " +
-                        std::string(reason) + port::remedy_for_damage};
+    return port::damage_error("the log contains data that no member writes, in " + reader.describe(where) + ": " +
+                              std::string(reason));
   };
 
   struct Placed {
@@ -116,8 +102,9 @@ class ImageLoader final : public port::RowVisitor {
 
  private:
   static StorageError refused(const std::string& why) {
-    return StorageError{std::string(engine_directory) + " contains data that no member writes: " + why +
-                        port::remedy_for_damage};
+    if (why.ends_with("unknown to this version"))
+      return {std::string(engine_directory) + " cannot be served: " + why + "; start a newer build on it"};
+    return port::damage_error(std::string(engine_directory) + " contains data that no member writes: " + why);
   }
 
   const mvcc::Residence residence_;
@@ -196,24 +183,34 @@ StorageStatus check_fit(const std::optional<Image>& image, const raft::Recovered
   const std::string checkpoint =
       "the checkpoint in " + std::string(engine_directory) + " ends at entry " + std::to_string(applied.index.value());
   if (applied.index < first) {
-    return StorageError{checkpoint + ", but the log in " + std::string(wal_directory) + " begins after entry " +
-                        std::to_string(first.value()) + ": the checkpoint is gone or an old one" +
-                        port::remedy_for_damage};
+    return port::damage_error(checkpoint + ", but the log in " + std::string(wal_directory) + " begins after entry " +
+                              std::to_string(first.value()) + ": the checkpoint is gone or an old one");
   }
   if (applied.index > last) {
-    return StorageError{checkpoint + ", but the log in " + std::string(wal_directory) + " ends at entry " +
-                        std::to_string(last.value()) + ": its newest segments are gone or old ones" +
-                        port::remedy_for_damage};
+    return port::damage_error(checkpoint + ", but the log in " + std::string(wal_directory) + " ends at entry " +
+                              std::to_string(last.value()) + ": its newest segments are gone or old ones");
   }
   const Term term =
       applied.index == first ? log.compacted.term : log.entries[applied.index.value() - first.value() - 1].term;
   if (applied.index == LogIndex(0) || applied.term == term) return Done{};
-  return StorageError{checkpoint + " of term " + std::to_string(applied.term.value()) + ", where the log in " +
-                      std::string(wal_directory) + " has term " + std::to_string(term.value()) +
-                      ": they are not of one member" + port::remedy_for_damage};
+  return port::damage_error(checkpoint + " of term " + std::to_string(applied.term.value()) + ", where the log in " +
+                            std::string(wal_directory) + " has term " + std::to_string(term.value()) +
+                            ": they are not of one member");
 }
 
 }  // namespace
+
+std::size_t first_needed(const std::vector<Segment>& segments, LogIndex checkpoint, const Limits& limits) {
+  std::size_t first = segments.size() - 1;
+  const auto is_enough = [&] {
+    const LogIndex begin = segments[first].first_index;
+    if (begin > checkpoint) return false;
+    return checkpoint.value() - begin.value() >= limits.log_entries_kept ||
+           (segments.size() - 1 - first) * limits.wal_segment_bytes >= limits.log_bytes_max;
+  };
+  while (first > 0 && !is_enough()) --first;
+  return first;
+}
 
 StorageStatus make_member_directories(port::Files& files) {
   if (const StorageStatus status = files.create_directory(member_directory); !status) return status;
@@ -242,23 +239,23 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
 
   Recovery recovery;
   recovery.created = segments.value().empty();
-  recovery.identity = identity.value().value_or(Identity{new_member.data_id, 0});
+  recovery.identity = identity.value().value_or(Identity());
   if (recovery.created) {
     if (recovery.identity.incarnation > 0) {
-      return StorageError{"this member has an identity, but its log in " + std::string(wal_directory) +
-                          " is gone, or --wal-dir is missing or wrong, or a restore or migration was interrupted" +
-                          port::remedy_for_damage};
+      return port::damage_error(
+          "this member has an identity, but its log in " + std::string(wal_directory) +
+          " is gone, or --wal-dir is missing or wrong, or a restore or migration was interrupted");
     }
+    // The data id of an interrupted creation was never used.
+    recovery.identity.data_id = new_member.data_id;
     if (const StorageStatus status = write_identity(files, recovery.identity); !status) return status.error();
     const StorageStatus status = Wal::create(files, std::string(wal_directory), new_member.metadata, new_member.first);
     if (!status) return status.error();
     segments = list_segments(files, wal_directory);
     if (!segments) return segments.error();
   } else if (!identity.value()) {
-    return StorageError{
-        std::string(
-            "the data directory has a log but no member/identity: it was written by etcd, or the file is gone") +
-        port::remedy_for_damage};
+    return port::damage_error(std::string(
+        "the data directory has a log but no member/identity: it was written by etcd, or the file is gone"));
   }
 
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();

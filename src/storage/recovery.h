@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/host/port/engine.h"
@@ -39,6 +40,10 @@ struct Recovery {
   std::unique_ptr<Wal> wal;
   std::unique_ptr<port::Engine> engine;
 };
+
+/// The first segment that must be read. The log must be read from the checkpoint's last entry on, which must match.
+/// Earlier entries are read only as far as they are kept for slow followers.
+std::size_t first_needed(const std::vector<Segment>& segments, LogIndex checkpoint, const Limits& limits);
 
 /// Makes the directories of the identity and of the log, durably.
 port::StorageStatus make_member_directories(port::Files& files);

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/replica/snapshots/state_rows.h"
-
 namespace metastore::storage {
 
 namespace {
@@ -27,20 +25,14 @@ void Upkeep::defragment() {
   run();
 }
 
-void Upkeep::check_values(Revision revision) {
-  checks_to_ = revision;
-  run();
-}
-
 void Upkeep::on_replacing() {
   is_replaced_ = true;
   erases_.clear();
   erases_done_ = erases_taken_;
-  checks_to_.reset();
 }
 
 void Upkeep::run() {
-  const bool has_work = erases_done_ < erases_taken_ || defragments_at_ || checks_to_;
+  const bool has_work = erases_done_ < erases_taken_ || defragments_at_;
   if (is_working_ || !has_work || jobs_.is_failure_reported) return;
   if (const Instant at = std::min(rests_until_, busy_until_); loop_.now() < at) return loop_.run_at(*this, at);
 
@@ -52,8 +44,6 @@ void Upkeep::run() {
   // little.
   slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
   slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
-  is_checking_ = checks_to_ && !slice_.defragments;
-  slice_.checks_to = is_checking_ ? checks_to_ : std::nullopt;
   erased_before_ = slice_.erased;
   is_working_ = true;
   jobs_.worker.submit(slice_);
@@ -76,18 +66,6 @@ port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
     if (!result) return result.error();
     defragmented = std::move(result).value();
   }
-  if (!checks_to) return Done{};
-  checked_bytes = 0;
-  const port::StorageStatus checked = engine.read(Table::records, *this);
-  if (wants_more()) checks_to.reset();
-  return checked;
-}
-
-port::StorageStatus Upkeep::Slice::row(BytesView key, BytesView value) {
-  // The engine has checked the row.
-  checked_bytes += key.size() + value.size();
-  next_key.assign(key) += '\0';
-  if (key >= NumberKey(mvcc::RevisionPair{checks_to->next()}).view()) checks_to.reset();
   return Done{};
 }
 
@@ -103,10 +81,6 @@ void Upkeep::on_done() {
   if (slice_.defragmented) {
     defragments_at_.reset();
     jobs_.inbox.post(Defragmented{*std::exchange(slice_.defragmented, std::nullopt)});
-  }
-  if (is_checking_ && checks_to_ && !slice_.checks_to) {
-    checks_to_.reset();
-    log_.log({{LogLevel::info, "checked all values on disk", {}}});
   }
   run();
 }

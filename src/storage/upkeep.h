@@ -1,5 +1,5 @@
-// The engine's long work, in slices between checkpoints: it erases compacted records, defragments the file, and checks
-// the values that the start has not read. While checkpoints are written, it rests between slices and leaves most of the
+// The engine's long work, in slices between checkpoints: it erases compacted records and defragments the file.
+// While checkpoints are written, it rests between slices and leaves most of the
 // disk to the log. Erases do not fall behind, because their slices grow with the checkpoints.
 #ifndef METASTORE_STORAGE_UPKEEP_H_
 #define METASTORE_STORAGE_UPKEEP_H_
@@ -16,29 +16,23 @@ namespace metastore::storage {
 /// Must outlive the worker's last job.
 class Upkeep final : private port::Task {
  public:
-  Upkeep(EngineJobs& jobs, const Limits& limits, port::Loop& loop, port::Logger& log)
-      : jobs_(jobs), limits_(limits), loop_(loop), log_(log) {}
+  Upkeep(EngineJobs& jobs, const Limits& limits, port::Loop& loop) : jobs_(jobs), limits_(limits), loop_(loop) {}
   ~Upkeep() { loop_.cancel(*this); }
 
   /// A checkpoint with so many bytes was submitted. Its erases are executed after it.
   void on_checkpoint(std::uint64_t bytes, BytesView erases);
   /// Begins when all erases so far are executed. Answered by Defragmented.
   void defragment();
-  /// Reads every record up to this revision. A damaged one stops the member.
-  void check_values(Revision revision);
-  /// A snapshot is about to replace the rows. The erases and the check end.
+  /// A snapshot is about to replace the rows. The erases end.
   void on_replacing();
 
  private:
   /// One job of the worker.
-  struct Slice final : port::Job, port::RowVisitor {
+  struct Slice final : port::Job {
     explicit Slice(Upkeep& owner_) : owner(owner_) {}
     void run() override;
     void done() override { owner.on_done(); }
     port::StorageStatus work(port::Engine& engine);
-    port::StorageStatus row(BytesView key, BytesView value) override;
-    BytesView first_key() const override { return next_key; }
-    bool wants_more() const override { return checks_to && checked_bytes < owner.limits_.upkeep_slice_bytes; }
 
     Upkeep& owner;
     std::string erases;
@@ -46,9 +40,6 @@ class Upkeep final : private port::Task {
     std::uint64_t erased_bytes_max = 0;
     bool defragments = false;
     std::optional<std::string> defragmented;
-    std::optional<Revision> checks_to;  ///< None afterwards, if the check has ended.
-    std::string next_key;
-    std::uint64_t checked_bytes = 0;
     port::StorageStatus status = Done{};
   };
 
@@ -59,18 +50,15 @@ class Upkeep final : private port::Task {
   EngineJobs& jobs_;
   const Limits limits_;
   port::Loop& loop_;
-  port::Logger& log_;
   Slice slice_{*this};
   bool is_working_ = false;         ///< The worker has the slice.
   bool is_replaced_ = false;        ///< Since the slice began.
-  bool is_checking_ = false;        ///< In this slice.
   std::string erases_;              ///< They follow those of the slice.
   std::uint64_t erases_taken_ = 0;  ///< Bytes, since the start.
   std::uint64_t erases_done_ = 0;
   std::size_t erased_before_ = 0;                ///< Slice::erased, when the slice began.
   std::optional<std::uint64_t> defragments_at_;  ///< A value of erases_done_.
-  std::optional<Revision> checks_to_;
-  std::uint64_t checkpointed_bytes_ = 0;  ///< Since the last slice began.
+  std::uint64_t checkpointed_bytes_ = 0;         ///< Since the last slice began.
   Instant busy_until_;
   Instant rests_until_;
 };

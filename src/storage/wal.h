@@ -21,6 +21,12 @@
 
 namespace metastore::storage {
 
+/// The part of a log that stays as it is while the log is written.
+struct WalExtent {
+  std::vector<Segment> segments;
+  std::uint64_t end = 0;  ///< Of the last batch in the last segment.
+};
+
 class Wal {
  public:
   /// Creates a log of one segment with one batch, which follows `after`. The segment gets its name only when it is
@@ -50,6 +56,11 @@ class Wal {
   port::StorageStatus upkeep() { return may_release() ? release() : fill(); }
 
   const WalCosts& costs() const { return costs_; }
+  /// Leaves out the segment that upkeep() would remove.
+  void get_extent(WalExtent& extent) const {
+    extent.segments.assign(segments_.begin() + (may_release() ? 1 : 0), segments_.end());
+    extent.end = end_;
+  }
 
  private:
   Wal(port::Files& files, std::string directory, const Limits& limits, const Metadata& metadata, std::uint32_t crc);

@@ -19,11 +19,13 @@ bool is_zero(BytesView bytes) { return bytes.find_first_not_of('\0') == BytesVie
 /// Whether a record that reads as a configuration change is really a hard state. A hard state of the first terms looks
 /// like such an entry, without data, if a bit of its type has flipped. Members never write a configuration change
 /// without data.
-bool is_disguised_hard_state(BytesView bytes) {
-  const Result<Frame, Damage> frame = decode_frame(bytes);
-  if (!frame || frame.value().type != RecordType::entry) return false;
-  const std::optional<raft::Entry> entry = decode_entry(frame.value().data);
+bool is_disguised_hard_state(const Frame& frame) {
+  const std::optional<raft::Entry> entry = frame.type == RecordType::entry ? decode_entry(frame.data) : std::nullopt;
   return entry && entry->type != raft::EntryType::normal && entry->data.empty();
+}
+
+bool is_in_its_place(RecordType type, std::size_t records_before) {
+  return (type == RecordType::crc) == (records_before == 0) && (type == RecordType::metadata) == (records_before == 1);
 }
 
 /// What can still be read after a damaged place.
@@ -68,6 +70,10 @@ std::optional<Record> decode_body(const Frame& frame) {
   UNREACHABLE();
 }
 
+bool has_right_type(const Frame& frame, std::size_t records_before) {
+  return is_in_its_place(frame.type, records_before) && decode_body(frame) && !is_disguised_hard_state(frame);
+}
+
 WalReader::WalReader(port::Files& files, std::string directory, std::vector<Segment> segments)
     : files_(&files), directory_(std::move(directory)), segments_(std::move(segments)) {
   ASSERT(!segments_.empty());
@@ -104,7 +110,8 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
     if (is_in_first_batch()) return judge("it has lost its first entries");
     if (current_ + 1 == segments_.size()) {
       if (batch_end_ < offset_) {
-        if (is_disguised_hard_state(BytesView(bytes_).substr(record_offset_))) {
+        const Result<Frame, Damage> last = decode_frame(BytesView(bytes_).substr(record_offset_));
+        if (last && is_disguised_hard_state(last.value())) {
           return damaged(record_offset_, "a configuration change has no data", "no member writes that");
         }
         torn_ = unfinished_batch;
@@ -127,9 +134,7 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
     return judge("it does not continue " + path_in(directory_, file_name(segments_[current_ - 1])) +
                  ", which may be the damaged file");
   }
-  if ((frame.type == RecordType::crc) != (ordinal_ == 0) || (frame.type == RecordType::metadata) != (ordinal_ == 1)) {
-    return judge("a record of this type cannot be here");
-  }
+  if (!is_in_its_place(frame.type, ordinal_)) return judge("a record of this type cannot be here");
   std::optional<Record> record = decode_body(frame);
   if (!record) return judge("a record's data does not fit its type");
   if (const Metadata* metadata = get_if<Metadata>(&*record)) {
@@ -150,8 +155,8 @@ port::StorageResult<std::optional<Record>> WalReader::next() {
 }
 
 port::StorageError WalReader::damaged(std::uint64_t offset, std::string_view reason, std::string_view why) const {
-  return port::StorageError{"the log is damaged in " + describe({segment(), offset}) + ": " + std::string(reason) +
-                            ", and " + std::string(why) + ": this is not a torn write" + port::remedy_for_damage};
+  return port::damage_error("the log is damaged in " + describe({segment(), offset}) + ": " + std::string(reason) +
+                            ", and " + std::string(why) + ": this is not a torn write");
 }
 
 port::StorageResult<std::optional<Record>> WalReader::judge(std::string_view reason) {

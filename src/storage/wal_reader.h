@@ -31,6 +31,9 @@ using Record = Variant<ChainValue, Metadata, raft::Entry, raft::HardState, raft:
 /// None if the data does not fit the type.
 std::optional<Record> decode_body(const Frame& frame);
 
+/// Whether the type fits the data, and the number of records before it in its segment. No checksum covers a type.
+bool has_right_type(const Frame& frame, std::size_t records_before);
+
 /// WalTail::torn if only whole records follow. That is normal in etcd's logs, whose batches need no hard state.
 inline constexpr std::string_view unfinished_batch = "a batch without its hard state";
 

@@ -57,8 +57,8 @@ port::StorageResult<std::vector<Segment>> list_segments(port::Files& files, std:
     const std::optional<Segment> segment = parse_segment_name(name);
     if (!segment) continue;
     if (!segments.empty() && segment->sequence != segments.back().sequence + 1) {
-      return port::StorageError{"the log has a gap: " + path_in(directory, file_name(segments.back())) +
-                                " is followed by " + path_in(directory, name) + port::remedy_for_damage};
+      return port::damage_error("the log has a gap: " + path_in(directory, file_name(segments.back())) +
+                                " is followed by " + path_in(directory, name));
     }
     segments.push_back(*segment);
   }

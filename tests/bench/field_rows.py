@@ -1,5 +1,5 @@
 """The benchmark's rows for conditions in the field: distant members and clients, slow disks, a member that cannot be
-dialed, and a stop under load. The products take turns, and a row has the median of its rounds."""
+dialed, a stop under load, and a lost disk. The products take turns, and a row has the median of its rounds."""
 
 import base64
 import concurrent.futures
@@ -10,6 +10,7 @@ import json
 import shutil
 import signal
 import statistics
+import subprocess
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -40,11 +41,11 @@ def put(member: Server) -> bool:
     return succeeds(member, "kv/put", key=KEY, value=KEY)
 
 
-def seconds_until(is_done: Callable[[], object]) -> float:
+def seconds_until(is_done: Callable[[], object], most: int = 30) -> float:
     began = time.monotonic()
     while not is_done():
-        if time.monotonic() - began > 30:
-            raise SystemExit("bench: a member does not serve after 30 s")
+        if time.monotonic() - began > most:
+            raise SystemExit(f"bench: a member does not serve after {most} s")
         time.sleep(0.02)
     return time.monotonic() - began
 
@@ -79,6 +80,9 @@ class FieldRows:
                     found[side].append(measure(side))
             self.bench.add(name, {side: statistics.median(found[side]) for side in found}, unit, 1,
                            smaller_is_better=unit != "%")
+        pods = self.pods if self.smoke else 10**9 // POD_BYTES
+        if self.bench.wanted(name := f"a wiped member with {pods * POD_BYTES // 10**6} MB: start to full strength"):
+            self.bench.add(name, {side: self.rejoin(pods, side) for side in self.bench.sides}, "s")
 
     @contextlib.contextmanager
     def cluster(self, side: str, round_trip: float = 0) -> Iterator[Cluster]:
@@ -154,6 +158,24 @@ class FieldRows:
             joining.initial_cluster += "," + leader.initial_cluster
             joining.start(wait=False)
             return seconds_until(lambda: '"applied snapshot"' in joining.log())
+
+    def rejoin(self, pods: int, side: str) -> float | str:
+        """Until the successor is a voter and takes a put."""
+        usage = subprocess.run([self.bench.binaries[side], "--help"], capture_output=True, text=True, check=False)
+        if "auto-rejoin" not in usage.stdout + usage.stderr:
+            return "needs an operator"
+        cluster = ClusterRows(self.bench).cluster(side, ["--auto-rejoin"])
+        try:
+            leader = cluster.__enter__().leader()
+            self.bench.client(leader, "put", requests=pods, keys=10**9, value=POD_BYTES, in_flight=16)
+            wiped = next(member for member in cluster.members if member is not leader)
+            wiped.kill()
+            shutil.rmtree(wiped.data_directory)
+            self.bench.await_quiet()
+            wiped.start(wait=False)
+            return seconds_until(lambda: put(wiped), 600)
+        finally:
+            end(cluster)
 
     def large_put(self, side: str) -> float:
         with self.cluster(side, ROUND_TRIP) as cluster:

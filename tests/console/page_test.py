@@ -4,6 +4,8 @@ import base64
 import http.server
 import json
 import os
+import shutil
+import socket
 import sys
 import tempfile
 import threading
@@ -13,7 +15,7 @@ from page import Page, browser, panel
 
 # isort: split
 from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, free_ports
+from servers import HOST, Cluster, Server, free_ports, ids
 
 METASTORE = os.path.abspath(sys.argv.pop(1))
 FLAGS = ["--console", "--bcrypt-cost=4", "--trace-size=0"]
@@ -97,6 +99,22 @@ class Console(unittest.TestCase):
                             "cell.offsetHeight / cell.parentNode.offsetWidth / cell.parentNode.offsetHeight)")
         self.assertEqual([round(share * 19) for share in shares], [10] + [1] * 9)
         page.sees("app6/", ".treemap > .cell:first-child > a")
+
+    def test_a_replacement_is_shown(self):
+        cluster = self.enterContext(Cluster(METASTORE, arguments=[*FLAGS, "--auto-rejoin"]))
+        self.use(cluster.leader())
+        wiped = next(member for member in cluster.members if member is not self.server)
+        former = ids(self.server)[wiped.name]
+        wiped.kill()
+        shutil.rmtree(wiped.data_directory)
+        # The process gets its place, and then cannot boot.
+        with socket.create_server((HOST, wiped.client_port)):
+            wiped.start(wait=False).process.wait(30)
+        self.visit()
+        self.page.sees("Replacing a member", panel("State"))
+        self.page.sees(f"replaces {former}", panel("Members"))
+        wiped.start()
+        self.page.sees("Healthy0 alarms · 3 of 3 voters reached", panel("State"))
 
     def test_the_cluster_is_shown_and_stays_readable_without_a_quorum(self):
         cluster = self.enterContext(Cluster(METASTORE, arguments=[*FLAGS, "--election-timeout=2000"]))

@@ -81,7 +81,9 @@ test('h2spec', python_test, args: [files('h2spec_test.py'), metastore], suite: '
 test('examples', python_test, args: [files('examples_test.py'), metastore], suite: 'ecosystem', timeout: 900)
 test('gateway clients', python_test, args: [files('gateway_clients_test.py'), metastore],
   suite: 'ecosystem', timeout: 900)
-test('recovery', python_test, args: [files('recovery_test.py'), metastore], suite: 'integration', timeout: 180)
+test('recovery', python_test, args: [files('recovery/recovery_test.py'), metastore], suite: 'integration', timeout: 180)
+test('rejoin', python_test, args: [files('recovery/rejoin_test.py'), metastore], suite: 'slow', timeout: 300,
+  priority: 1)
 test('failover', python_test, args: [files('failover_test.py'), metastore], suite: 'integration', timeout: 60)
 test('field', python_test, args: [files('field_test.py'), metastore], suite: 'integration', timeout: 120)
 test('peer names', python_test, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)

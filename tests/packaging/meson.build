@@ -5,3 +5,5 @@ test('release', python_test, args: [files('release_test.py'), meson.project_buil
 test('kubernetes', python_test, suite: 'ecosystem', timeout: 900,
   args: [files('kubernetes_test.py'), meson.project_source_root(), meson.project_build_root(),
     meson.project_source_root() / 'tests/bench/etcd'])
+test('helm', python_test, args: [files('helm_test.py'), meson.project_source_root(), metastore],
+  suite: 'ecosystem', timeout: 600)

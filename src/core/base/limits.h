@@ -46,6 +46,7 @@ namespace metastore {
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
     "rows that the engine checks, copies or exports between two checkpoints; it erases four times as much")            \
   X(upkeep_rest_us, 4'000, "microseconds", "pause between two such slices while checkpoints are written")              \
+  X(scrub_interval_ms, 86'400'000, "milliseconds", "between two checks of the member's files for damage; 0: never")    \
   X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
   X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \

@@ -81,7 +81,7 @@ void Host::execute(Effects effects) {
   wake_at_ = effects.wake_at;
   loop_.run_at(*this, wake_at_);
   if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
-  if (effects.log_loss == LogLoss::own) return executors_->retirement.run();
+  if (effects.log_loss == LogLoss::own) return storage_failed(port::outdated_error());
   if (effects.log_loss == LogLoss::of_leader) {
     return storage_failed(
         {"other members run on older copies of their data, and only this one may still have some acknowledged writes: "
@@ -112,11 +112,13 @@ void Host::execute(Effects effects) {
   if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
   if (effects.leave) executors_->supervisor.member_removed();
   if (effects.lost_record) {
-    storage_failed({"member/db is damaged: it lacks a record of revision " +
-                    std::to_string(effects.lost_record->main.value()) + port::remedy_for_damage});
+    storage_failed(port::damage_error("member/db is damaged: it lacks a record of revision " +
+                                      std::to_string(effects.lost_record->main.value())));
   }
-  if (effects.stop_as_corrupt) {
-    storage_failed({"found data inconsistency with peers; " + std::string(port::replace_member)});
+  if (effects.stop_as_corrupt != Corruption::none) {
+    using enum port::StorageError::Kind;
+    storage_failed({"found data inconsistency with peers; " + std::string(port::replace_member),
+                    effects.stop_as_corrupt == Corruption::outvoted ? damage : other});
   }
 }
 

@@ -26,7 +26,6 @@ struct Executors {
   port::PeerExecutor& peers;
   port::Logger& logger;
   port::Supervisor& supervisor;
-  port::Task& retirement;  ///< Stops the member for good, after LogLoss::own.
   port::Meter& meter;
   port::Observer* observer = nullptr;
 };

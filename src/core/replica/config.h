@@ -73,6 +73,7 @@ struct Config {
   /// Refuse a membership change that leaves too few started or connected voters (etcd: Cluster).
   bool strict_reconfig_check = true;
   std::uint64_t max_learners = 1;
+  bool replaces_members = false;  ///< --auto-rejoin
   /// The members that other members named at the start. A joining member talks to them until its own member table is up
   /// to date.
   std::vector<Peer> initial_peers;
@@ -102,7 +103,7 @@ struct Config {
                    compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
                    prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
                    quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits,
-                   unused_file_bytes, has_eager_progress);
+                   unused_file_bytes, has_eager_progress, replaces_members);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -78,7 +78,7 @@ struct Driver {
     for (mvcc::Fetch& fetch : effects.fetches) fetches.push_back(std::move(fetch));
     if (effects.lost_record) lost_record = effects.lost_record;
     serves = serves || effects.serve;
-    is_corrupt = is_corrupt || effects.stop_as_corrupt;
+    is_corrupt = is_corrupt || effects.stop_as_corrupt != Corruption::none;
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
     if (effects.checkpoint.has_value()) {

@@ -112,6 +112,13 @@ enum class LogLoss : std::uint8_t {
   of_leader,  ///< The leader lacks entries that are committed here.
 };
 
+/// Why a member stops for its state.
+enum class Corruption : std::uint8_t {
+  none,
+  differs,   ///< The check at the start has found no peer with the same state.
+  outvoted,  ///< A majority of the voters agrees on another state (maintenance/outvote_check.h).
+};
+
 struct Effects {
   std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
   std::vector<Envelope> messages;              ///< In any order; may be lost.
@@ -127,8 +134,7 @@ struct Effects {
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
-  /// The check at the start has found that this member's state differs from that of its peers.
-  bool stop_as_corrupt = false;
+  Corruption stop_as_corrupt = Corruption::none;
   /// The engine lacks the row of this record, although it was never erased: stop the member.
   std::optional<mvcc::RevisionPair> lost_record;
   /// Stop the member, and execute no other effect of this turn.

@@ -46,6 +46,7 @@ struct EventDescriber {
 
   std::string operator()(const PeerLost& event) { return "peer " + raft::describe(event.peer) + " lost"; }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
+  std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }
   std::string operator()(const ImageStaged& event) {
     return "image " + std::to_string(event.image) + ": " + std::to_string(event.parts) + " parts staged";
   }

@@ -57,6 +57,16 @@ struct Expelled {
   METASTORE_FIELDS(by);
 };
 
+/// A process without data has just answered at the URL of `member`, and asks to take its place. Answered by
+/// RejoinReply.
+struct RejoinAsked {
+  MemberId member;
+  std::uint64_t data_id = 0;         ///< Of the directory that the process will make.
+  bool is_member_connected = false;  ///< The member itself has a connection to this one.
+  bool operator==(const RejoinAsked&) const = default;
+  METASTORE_FIELDS(member, data_id, is_member_connected);
+};
+
 /// All log writes up to `id` are durable.
 struct LogWritten {
   LogWriteId id;
@@ -209,7 +219,7 @@ struct BatchEnded {
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
-                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull>;
+                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked>;
 
 struct Input {
   Instant now;

@@ -54,6 +54,9 @@ struct MessageText {
   std::string operator()(const LogReminder& reminder) {
     return "reminder of entry " + text(reminder.index) + ", acknowledged in term=" + text(reminder.term);
   }
+  std::string operator()(const RejoinReply& reply) {
+    return "verdict " + text(static_cast<std::uint64_t>(reply.verdict)) + " on the wish to rejoin";
+  }
   std::string operator()(const auto& message) { return raft::describe(raft::Message(message)); }
 };
 

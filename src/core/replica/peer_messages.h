@@ -91,11 +91,32 @@ struct LogReminder {
   METASTORE_FIELDS(term, index, entry_term);
 };
 
+/// What a member says to a process that asks to take a member's place. The numbers are part of the wire format.
+enum class RejoinVerdict : std::uint8_t {
+  no_leader,  ///< The sender does not lead.
+  proposed,
+  join,  ///< The process may start under the member's id.
+  member_answers,
+  other_change,
+  leader_lacks_flag,
+  older_member,
+  no_learners_place,
+  no_majority,
+  data_id_was_used,  ///< The directory has gone back to the time before that member ran.
+};
+
+/// Answers a RejoinAsked. The peer link sends it only to such a process.
+struct RejoinReply {
+  RejoinVerdict verdict = RejoinVerdict::no_leader;
+  bool operator==(const RejoinReply&) const = default;
+  METASTORE_FIELDS(verdict);
+};
+
 /// New alternatives are added at the end, because the position is the message's number on the wire.
 using PeerMessage =
     Variant<raft::VoteRequest, raft::VoteReply, raft::AppendRequest, raft::AppendReply, raft::TimeoutNow,
             raft::ReadIndexRequest, raft::ReadIndexReply, ProposalForward, ProposalRefused, raft::SnapshotOffer,
-            raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart, LogReminder>;
+            raft::SnapshotReply, LeaderCall, LeaderReply, StateHash, SnapshotPart, LogReminder, RejoinReply>;
 
 /// A message from one member to another. It may be lost, repeated, reordered or late.
 struct Envelope {

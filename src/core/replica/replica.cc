@@ -39,7 +39,8 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       peers(state),
       prefetcher(state, calls.watches),
       values(state, checkpoints),
-      pace(state, changes) {}
+      pace(state, changes),
+      replacements(state, changes) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now),
@@ -95,6 +96,7 @@ void Replica::step(const Input& input, Effects& effects) {
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
       [&](const Expelled&) { parts_.peers.on_expelled(); },
+      [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
@@ -118,6 +120,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.compactions.run(now, effects);
   charge_memory();
   parts_.leases.count_down(now);
+  parts_.replacements.run(now, effects);
   parts_.proposals.append_held(now, effects);
   parts_.proposals.repeat_forward(now);
   if (auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at())) {
@@ -228,11 +231,11 @@ Instant Replica::wake_at(Instant now) const {
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-               prefetcher, values, pace] = parts_;
+               prefetcher, values, pace, replacements] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls,
                             logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-                            transfers, publication, peers, prefetcher, values, pace),
+                            transfers, publication, peers, prefetcher, values, pace, replacements),
                    state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
                    calls_.watches.wake_at(), calls_.large_answers.wake_at()});
 }

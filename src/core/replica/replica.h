@@ -23,6 +23,7 @@
 #include "core/replica/members/peer_list.h"
 #include "core/replica/members/publication.h"
 #include "core/replica/members/reconfiguration.h"
+#include "core/replica/members/replacements.h"
 #include "core/replica/peer_messages.h"
 #include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
@@ -138,9 +139,10 @@ class Replica {
     Prefetcher prefetcher;
     ValueCache values;
     CatchUpPace pace;
+    Replacements replacements;
     METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
                      leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
-                     publication, peers, prefetcher, values, pace);
+                     publication, peers, prefetcher, values, pace, replacements);
   };
 
   // Requests of clients and peers, as they arrive.

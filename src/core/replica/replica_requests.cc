@@ -261,6 +261,7 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
         if (screen(state_, envelope.from, reply)) to_raft(reply);
       },
       [&](const LogReminder& reminder) { on_reminder(state_, reminder, effects); },
+      [](const RejoinReply&) {},
       [&](const ProposalForward& forward) { parts_.proposals.on_forward(now, envelope.from, forward); },
       [&](const ProposalRefused& refused) { parts_.proposals.on_refused(now, refused, effects); },
       [&](const LeaderCall& call) {

@@ -222,6 +222,41 @@ TEST_CASE("if all members differ, all of them get the alarm") {
   for (const std::uint64_t n : cluster.up()) CHECK(corrupt(cluster, n) == std::set<std::uint64_t>{1, 2, 3});
 }
 
+TEST_CASE("with --auto-rejoin, only a member that a majority outvotes stops") {
+  Config config = often();
+  config.replaces_members = true;
+  for (const std::set<std::uint64_t>& damaged : {std::set<std::uint64_t>{1}, {2}, {1, 2}}) {
+    Cluster cluster(3, config);
+    cluster.begin();
+    Writer writer{cluster};
+    writer.put_some(10);
+    for (const std::uint64_t n : damaged) {
+      cluster.crash(n);
+      drop_put(cluster, n, "k" + std::to_string(n));
+      cluster.restart(n);
+    }
+    cluster.begin();
+    while (writer.put_next()) REQUIRE(writer.last < 100);
+    cluster.run(Duration::seconds(20));
+    for (const std::uint64_t n : cluster.up()) CHECK(cluster.at(n).is_corrupt == (damaged == std::set{n}));
+  }
+}
+
+TEST_CASE("with --auto-rejoin, an alarm that a client has raised stops no member") {
+  Config config = often();
+  config.replaces_members = true;
+  Cluster cluster(3, config);
+  cluster.begin();
+  etcdserverpb::AlarmRequest request;
+  request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+  request.set_alarm(etcdserverpb::CORRUPT);
+  request.set_memberid(2);
+  cluster.ask(1, 1, kv::Method::alarm, encoded(request));
+  cluster.run(Duration::seconds(20));
+  CHECK(corrupt(cluster, 2) == std::set<std::uint64_t>{2});
+  CHECK(!cluster.at(2).is_corrupt);
+}
+
 TEST_CASE("two members that differ wait for the third one's hash, up to a timeout") {
   Cluster cluster(3, often());
   cluster.begin();

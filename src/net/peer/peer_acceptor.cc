@@ -63,6 +63,12 @@ void PeerAcceptor::set_peers(const std::vector<Peer>& peers) {
   }
 }
 
+bool PeerAcceptor::is_admitted(MemberId peer) const {
+  return std::ranges::any_of(connections_, [peer](const auto& one) {
+    return one->is_admitted() && one->hello().from.member == peer && one->hello().lane == Lane::urgent;
+  });
+}
+
 std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
   const PeerIdentity& self = context_.self;
   const std::string caller = "member " + raft::describe(hello.from.member);
@@ -71,18 +77,19 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
                                                      ", and this is cluster " + hexadecimal(self.cluster) +
                                                      "; correct its --initial-cluster or its --data-dir"};
   }
+  const auto peer = peers_.find(hello.from.member);
+  // This comes first, because all members that the caller knows may have been replaced too.
+  if (peer != peers_.end() && peer->second.is_removed) {
+    return Refusal{RefusalReason::removed_member,
+                   caller + " has been removed for good; add it again as a new member, on an empty data directory"};
+  }
   if (hello.to != self.member) {
     return Refusal{RefusalReason::wrong_member, caller + " calls member " + raft::describe(hello.to) +
                                                     ", and this is " + raft::describe(self.member) +
                                                     "; correct the peer URLs of one of them"};
   }
-  const auto peer = peers_.find(hello.from.member);
   if (peer == peers_.end()) {
     return Refusal{RefusalReason::unknown_member, caller + " is not in this cluster; add it with 'member add'"};
-  }
-  if (peer->second.is_removed) {
-    return Refusal{RefusalReason::removed_member,
-                   caller + " has been removed for good; add it again as a new member, on an empty data directory"};
   }
   if (!has_data_id(hello.from, peer->second.data_id)) {
     return Refusal{RefusalReason::other_data, caller + " runs on another data directory than the one it joined with; " +

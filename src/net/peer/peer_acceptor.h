@@ -51,6 +51,8 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   void pass_http_to(port::Acceptor& pages) { pages_ = &pages; }
   /// Accepted connections of members that are no longer in `peers` are refused.
   void set_peers(const std::vector<Peer>& peers);
+  /// Whether `peer` has a connection here that it has used within the last peer_silence_ms.
+  bool is_admitted(MemberId peer) const;
 
  private:
   class IncomingConnection;

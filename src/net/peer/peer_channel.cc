@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
+#include "net/peer/peer_acceptor.h"
 
 namespace metastore::net {
 namespace {
@@ -63,6 +64,14 @@ PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng
 PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 
 void PeerChannel::queue(Envelope message) {
+  if (holds_alternative<RejoinReply>(message.message)) {
+    if (state_ != State::judging) return;
+    const std::size_t begin = begin_frame(last_frame_);
+    Encoder encoder(last_frame_);
+    encode(encoder, message);
+    end_frame(last_frame_, begin, FrameKind::message);
+    return part();
+  }
   const bool knows_reminders = is_connected() && answering_.run_id != 0;
   if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
   // Raft repeats its messages, and these would be stale once there is a connection. A forwarded proposal is not
@@ -162,7 +171,8 @@ void PeerChannel::run() {
       return end(Ending::silent, "no answer in time from " + attempt_->waits_for());
     case State::greeting:
       return end(Ending::silent, "the hello was not answered in time");
-    case State::introducing:
+    case State::judging:
+    case State::parting:
       return end(Ending::refused, {});
     case State::connected: {
       const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
@@ -255,6 +265,14 @@ bool PeerChannel::on_welcome(const Frame& frame) {
     refuse(RefusalReason::wrong_member, "another member answers at its URL; correct its peer URLs");
     return false;
   }
+  if (is_waiting(welcome->from)) {
+    // The member itself may still run at another address.
+    failed_call_at_ = called_at_;
+    state_ = State::judging;
+    if (lane_ == Lane::urgent)
+      context_.ports.inbox.post(RejoinAsked{peer_, welcome->from.data_id, context_.acceptor->is_admitted(peer_)});
+    return false;
+  }
   if (!has_data_id(welcome->from, data_id_)) {
     refuse(RefusalReason::other_data,
            "it runs on another data directory than the one it joined with; remove it and add it again");
@@ -282,14 +300,14 @@ bool PeerChannel::on_welcome(const Frame& frame) {
 
 void PeerChannel::on_drained() {
   is_writing_ = false;
-  if (state_ != State::introducing) return flush();
-  if (introduction_.empty()) return end(Ending::refused, {});
+  if (state_ != State::parting) return flush();
+  if (last_frame_.empty()) return end(Ending::refused, {});
   is_writing_ = true;
-  connection_->write(std::exchange(introduction_, {}));
+  connection_->write(std::exchange(last_frame_, {}));
 }
 
 void PeerChannel::on_closed() {
-  end(state_ == State::introducing ? Ending::refused : Ending::gone, "the connection broke");
+  end(state_ == State::parting || state_ == State::judging ? Ending::refused : Ending::gone, "the connection broke");
 }
 
 void PeerChannel::end(Ending ending, std::string_view why) {
@@ -300,7 +318,7 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   connection_.reset();
   reader_.reset();
   is_writing_ = owes_ping_ = false;
-  introduction_.clear();
+  last_frame_.clear();
   count_dropped(queue_.size());
   if (was_connected && lane_ == Lane::urgent) ++traffic_.disconnections;
   queue_.clear();
@@ -345,10 +363,14 @@ void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
 }
 
 void PeerChannel::introduce() {
-  state_ = State::introducing;
+  append_frame(last_frame_, FrameKind::roster, encode(Roster{context_.self, context_.members}));
+  part();
+}
+
+void PeerChannel::part() {
+  state_ = State::parting;
   due_ = now() + milliseconds(context_.limits.peer_hello_ms);
   arm();
-  append_frame(introduction_, FrameKind::roster, encode(Roster{context_.self, context_.members}));
   if (!is_writing_) on_drained();
 }
 

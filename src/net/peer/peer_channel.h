@@ -56,7 +56,8 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
     calling,
     greeting,
     connected,
-    introducing,  ///< This member is unknown there, and sends its roster.
+    judging,  ///< A process without data has answered, and the replica's verdict is awaited.
+    parting,  ///< A last frame is sent: that verdict, or the roster if this member is unknown there.
   };
   enum class Ending : std::uint8_t {
     gone,     ///< Refused or broken by the system: the peer's process has most likely ended.
@@ -81,6 +82,8 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// A peer that has been down does not know members that were added since. It learns them from the roster. A peer of
   /// an older version discards it.
   void introduce();
+  /// Ends the connection after `last_frame_`.
+  void part();
   void arm();
   void ping_later();
   void count_dropped(std::uint64_t messages);
@@ -126,8 +129,8 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
   Instant pinged_at_;
   bool owes_ping_ = false;
-  Instant warm_until_;        ///< Until then, pings are more frequent.
-  std::string introduction_;  ///< The frame that is to be sent.
+  Instant warm_until_;  ///< Until then, pings are more frequent.
+  std::string last_frame_;
 
   std::optional<bool> reported_connected_;   ///< The last report to the replica.
   bool is_loss_logged_ = false;              ///< Since the last welcome.

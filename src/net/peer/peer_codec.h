@@ -31,6 +31,9 @@ struct PeerIdentity {
   bool operator==(const PeerIdentity&) const = default;
 };
 
+/// Whether it is of a process that has no data yet, and waits to become a member (waiting_port.h).
+inline bool is_waiting(const PeerIdentity& identity) { return identity.incarnation == 0; }
+
 /// Whether `identity` is that of the data directory with which the member is known. 0: none is known.
 bool has_data_id(const PeerIdentity& identity, std::uint64_t known);
 

@@ -72,6 +72,9 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
     if (!frame) return fail();
     if (!frame.value().has_value()) return;
     is_over_ = true;
+    const auto welcome =
+        frame.value()->kind == FrameKind::welcome ? decode_welcome(frame.value()->payload) : std::nullopt;
+    if (welcome) inquiry_.waiting_ = welcome->from;
     auto roster = frame.value()->kind == FrameKind::roster ? decode_roster(frame.value()->payload) : std::nullopt;
     if (!roster) return inquiry_.on_failed();
     inquiry_.on_answered(*std::move(roster), url_);

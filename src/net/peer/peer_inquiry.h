@@ -40,6 +40,8 @@ class PeerInquiry final : private port::Task {
   const std::optional<Roster>& roster() const {
     return !is_helpful(roster_) && page_ && (!roster_ || is_helpful(page_)) ? page_ : roster_;
   }
+  /// How a process has answered that is no member yet.
+  const std::optional<PeerIdentity>& waiting() const { return waiting_; }
   bool has_ended() const { return has_ended_; }
 
  private:
@@ -64,6 +66,7 @@ class PeerInquiry final : private port::Task {
   bool has_ended_ = false;
   std::optional<Roster> roster_;
   std::optional<Roster> page_;  ///< From /members.
+  std::optional<PeerIdentity> waiting_;
 };
 
 }  // namespace metastore::net

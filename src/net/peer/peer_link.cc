@@ -56,8 +56,9 @@ void PeerLink::send(std::vector<Envelope> messages) {
     Channels& channels = *found->second;
     // The peer refuses entries that overtake others. So while a large message is being sent, entries that follow it use
     // the same connection.
-    const bool is_bulk = size_bytes(message) > context_.limits.peer_bulk_bytes ||
-                         holds_alternative<SnapshotPart>(message.message) ||
+    const bool is_large =
+        size_bytes(message) > context_.limits.peer_bulk_bytes && !holds_alternative<RejoinReply>(message.message);
+    const bool is_bulk = is_large || holds_alternative<SnapshotPart>(message.message) ||
                          (is_ordered(message) && !channels.bulk.is_settled());
     (is_bulk ? channels.bulk : channels.urgent).queue(std::move(message));
   }

@@ -111,9 +111,12 @@ class AccountingWriter {
     json_.array("peer_urls", member.peer_urls, write_url);
     json_.array("client_urls", member.client_urls, write_url);
     json_.flag("is_learner", member.is_learner);
+    const Members& members = replica_.members();
+    write_id("replaces_id", members.is_successor(member.id) ? members.replacement()->former : MemberId());
     json_.flag("is_connected", is_self || sources_.peers.is_connected(member.id));
     const std::vector<raft::PeerStatus> peers = replica_.peers();
     const auto peer = std::ranges::find(peers, member.id, &raft::PeerStatus::id);
+    json_.flag("receives_snapshot", peer != peers.end() && peer->is_snapshotted);
     if (!is_self && peer == peers.end()) return json_.null("lag_entries");
     const LogIndex reached = is_self ? status.applied_index : peer->match_index;
     json_.number("lag_entries", status.commit_index.value() - std::min(reached, status.commit_index).value());

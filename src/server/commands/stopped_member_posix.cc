@@ -16,7 +16,7 @@
 #include "core/host/port/remedy.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/log_salvage.h"
-#include "storage/outdated.h"
+#include "storage/marks.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {
@@ -220,7 +220,7 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
   if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
   if (files.exists(storage::outdated_path)) {
-    return StorageError{"cannot revert " + data_dir + ": " + storage::outdated_error().message};
+    return StorageError{"cannot revert " + data_dir + ": " + port::outdated_error().message};
   }
   StorageResult<std::string> version =
       command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;

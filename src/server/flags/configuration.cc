@@ -380,6 +380,12 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   configuration.peer_tls = peer_tls.value();
   configuration.self_signed_years = std::max<std::uint64_t>(flags.self_signed_cert_validity, 1);
   configuration.warnings.insert(configuration.warnings.end(), unsafe.begin(), unsafe.end());
+  if (flags.auto_rejoin &&
+      !(peer_tls.value().settings.demands_certificate && std::ranges::all_of(peers.urls, &Url::is_encrypted))) {
+    configuration.warnings.emplace_back(
+        "--auto-rejoin without peer certificates: any program at a stopped member's URL gets all data; use https peer "
+        "URLs and --peer-trusted-ca-file");
+  }
   return Done{};
 }
 

@@ -101,7 +101,7 @@ class Reader {
     const bool is_former = prefix == etcd_prefix;
     if (value.empty() || flag == "help-limits") return false;
     if (flag == "client-cert-allowed-cn" || flag == "enable-keys-routes") return true;
-    if (flag == "console" || flag == "eager-watch-progress") return !is_former;
+    if (flag == "console" || flag == "auto-rejoin" || flag == "eager-watch-progress") return !is_former;
     if (flag == "auto-disarm-nospace" || flag == "metrics-heaviest") return true;
     if (flag == "engine") return !is_former || value == "lmdb" || value == "memory";
     if (flag == "limits") return !is_former || is_of_limits(value);

@@ -208,6 +208,8 @@ using FlagDuration = Duration;
   X(FlagBoolean, console, "console", "false", "Serve the console, a web page, at /console/ on the client port.")     \
   X(FlagBoolean, auto_disarm_nospace, "auto-disarm-nospace", "false",                                                \
     "Clear the alarm NOSPACE once less than 90% of the quota is in use, without a defragmentation.")                 \
+  X(FlagBoolean, auto_rejoin, "auto-rejoin", "false",                                                                \
+    "If the data directory is empty, damaged or an older copy, ask the cluster to replace this member.")             \
   X(FlagBoolean, eager_watch_progress, "eager-watch-progress", "true",                                               \
     "Keep early requests for progress, and notify a watch stream that keeps asking after its client's reads.")       \
   X(FlagBoolean, discard_v2_keys, "discard-v2-keys", "false",                                                        \

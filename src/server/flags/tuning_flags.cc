@@ -40,6 +40,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
     return std::string("--compaction-sleep-interval must be at most 1h");
   if (flags.metrics_heaviest > 100) return std::string("--metrics-heaviest must be at most 100");
   config.heals_quota = flags.auto_disarm_nospace;
+  config.replaces_members = flags.auto_rejoin;
   config.has_eager_progress = flags.eager_watch_progress;
   config.advances_first_election = flags.initial_election_tick_advance;
   config.checkpoint_records = flags.backend_batch_limit;

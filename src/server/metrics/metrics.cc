@@ -321,6 +321,27 @@ void write_values(MetricsPage& page, const ReplicaMetrics& replica, const Limits
       .sample(replica.fetched_bytes);
 }
 
+/// `stage`: the one that is under way, or "".
+void write_replacement(MetricsPage& page, std::string_view stage) {
+  page.gauge("metastore_replacement", "1 for the stage that the replacement of a member is in.");
+  for (const std::string_view one : {"waiting", "adding", "catching_up"})
+    page.sample(one == stage ? 1 : 0, {{"stage", one}});
+}
+
+void write_repairs(MetricsPage& page, const MetricsSources& sources) {
+  const Members& members = sources.replica.members();
+  write_replacement(page, !members.replacement() ? "" : members.lacks_successor() ? "adding" : "catching_up");
+  std::uint64_t lag = 0;
+  for (const raft::PeerStatus& peer : sources.replica.peers()) {
+    if (members.is_successor(peer.id)) lag = sources.replica.raft().last_index().value() - peer.match_index.value();
+  }
+  page.gauge("metastore_replacement_lag_entries", "At the leader: entries that the successor lacks.").sample(lag);
+  if (sources.scrub == nullptr) return;
+  page.counter("metastore_scrubs_total", "Checks of the member's files.").sample(sources.scrub->passes());
+  page.gauge("metastore_scrub_failed", "1 if the last check found damage, or could not read a file.")
+      .sample(sources.scrub->finding() ? 1 : 0);
+}
+
 void write_limits(MetricsPage& page, const LimitLog& limits) {
   page.counter("metastore_limit_reached_total", "Calls and connections that a limit has refused or ended.");
   for (const auto& [limit, count] : limits.counts()) page.sample(count.total, {{"limit", limit}});
@@ -342,6 +363,12 @@ void write_process(MetricsPage& page, const port::ProcessUse& use) {
 
 std::string_view status_name(StatusCode code) { return code_names[static_cast<std::size_t>(code)]; }
 
+std::string waiting_metrics_text() {
+  MetricsPage page;
+  write_replacement(page, "waiting");
+  return page.take();
+}
+
 std::string metrics_text(const MetricsSources& sources) {
   const ReplicaMetrics metrics = sources.replica.metrics();
   MetricsPage page;
@@ -357,6 +384,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_memory(page, sources.replica);
   write_values(page, metrics, sources.replica.config().limits);
   write_recorder(page, sources.recorded);
+  write_repairs(page, sources);
   write_limits(page, sources.limits);
   write_pages(page, sources.pages);
   write_constant_metrics(page);

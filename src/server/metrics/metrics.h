@@ -19,6 +19,7 @@
 #include "server/member_options.h"
 #include "storage/checkpointer.h"
 #include "storage/log_store.h"
+#include "storage/scrub/scrub.h"
 
 namespace metastore::server {
 
@@ -35,6 +36,7 @@ struct MetricsSources {
   const FeatureGates& gates;
   const storage::LogStore* log = nullptr;
   const storage::Checkpointer* checkpointer = nullptr;
+  const storage::Scrub* scrub = nullptr;
   const port::Process* process = nullptr;
   std::optional<WallTime> compacted_at;  ///< When the last compaction was done.
   MetricsDetail detail = MetricsDetail::basic;
@@ -44,6 +46,8 @@ struct MetricsSources {
 std::string_view status_name(StatusCode code);
 
 std::string metrics_text(const MetricsSources& sources);
+/// Of a process that waits for a place in its cluster.
+std::string waiting_metrics_text();
 
 }  // namespace metastore::server
 

@@ -48,14 +48,15 @@ bool DirectoryCopies::is_possible(const UseCopy& use) const {
   const Machine& machine = *machines_[use.member - 1];
   if (use.kind == stop) return true;
   if (machine.is_down() || !machine.has_working_disk() || !machine.is_on_own_disk()) return false;
-  return use.kind == take || (use.member == copied_ && (use.kind == start || can_lose_log(machine)));
+  return use.kind == take ||
+         (use.member == copied_ && machine.id() == copied_id_ && (use.kind == start || can_lose_log(machine)));
 }
 
 bool DirectoryCopies::can_lose_log(const Machine& machine) const {
   const raft::Raft& raft = machine.replica().raft();
   // An entry of its term on every disk also ends all campaigns that it may have voted in.
   return machines_.size() >= 3 && std::ranges::all_of(machines_, [&](const auto& other) {
-           return !other->has_forgotten() && !other->holds_vote_for(machine.id()) &&
+           return !other->is_in_doubt() && !other->holds_vote_for(machine.id()) &&
                   raft.mark_at(raft.last_index()).term == raft.term() &&
                   (other.get() == &machine ||
                    stage_.judge.durable_logs().holds(other->id(), raft.last_index(), raft.term()));
@@ -70,6 +71,7 @@ void DirectoryCopies::perform(const UseCopy& use) {
     case UseCopy::Kind::take:
       copy_.copy_from(machine.files());
       copied_ = use.member;
+      copied_id_ = machine.id();
       copied_in_ = machine.replica().raft().unfinished_write() ? Term() : machine.status().term;
       return;
     case UseCopy::Kind::roll_back:

@@ -47,7 +47,8 @@ class DirectoryCopies final : private port::Task {
   World::Ticket ticket_;
   FilesSim copy_{prng_};
   std::uint64_t copied_ = 0;  ///< The machine whose copy waits to be used.
-  Term copied_in_;            ///< Its votes of earlier terms are in the copy.
+  MemberId copied_id_;
+  Term copied_in_;  ///< Its votes of earlier terms are in the copy.
   std::unique_ptr<Clone> clone_;
   MemberId original_;
   std::set<MemberId> witnesses_;  ///< See see().

@@ -15,7 +15,8 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
       sender_loss(stage.plan, stage.world, machines, nemeses),
       deposed_leader(stage.plan, stage.world, machines, partitions),
       copies(stage, network, machines, nemeses),
-      interventions(stage, machines, nemeses) {}
+      interventions(stage, machines, nemeses),
+      disk_losses(stage, machines, nemeses, cluster_operator) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
   if (machine.settle()) {
@@ -39,6 +40,7 @@ void Faults::retire() {
   deposed_leader.retire();
   copies.retire();
   interventions.retire();
+  disk_losses.retire();
   for (const auto& nemesis : nemeses) nemesis->retire();
 }
 
@@ -52,6 +54,7 @@ void Faults::count(Counts& counts) const {
   sender_loss.count(counts);
   deposed_leader.count(counts);
   copies.count(counts);
+  disk_losses.count(counts);
 }
 
 }  // namespace metastore::sim

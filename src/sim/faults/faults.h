@@ -10,6 +10,7 @@
 #include "sim/faults/deposed_leader.h"
 #include "sim/faults/directory_copies.h"
 #include "sim/faults/disasters.h"
+#include "sim/faults/disk_losses.h"
 #include "sim/faults/elect_during_install.h"
 #include "sim/faults/interventions.h"
 #include "sim/faults/leader_transfer.h"
@@ -44,6 +45,7 @@ struct Faults {
   DeposedLeader deposed_leader;
   DirectoryCopies copies;
   Interventions interventions;
+  DiskLosses disk_losses;
 };
 
 }  // namespace metastore::sim

@@ -169,7 +169,7 @@ void Nemesis::boot() {
   } else if (!is_spent() && prng_.below(100) < plan_.boot_crash_percent) {
     boot.power_off_after = 1 + prng_.below(plan_.boot_operations_ahead_max);
   }
-  if (!is_spent() && prng_.below(100) < plan_.flip_percent) boot.flip = draw_flip();
+  if (!is_spent() && prng_.below(100) < plan_.flip_percent) boot.flip = draw_flip(machine_.files(), prng_);
   if (!is_spent() && !boot.flip && oddities_.below(100) < plan_.misplaced_percent) boot.misplaced = draw_misplaced();
   if (!is_spent() && oddities_.below(100) < plan_.reconfigure_percent) {
     boot.configuration = 1 + oddities_.below(configurations);
@@ -181,6 +181,11 @@ void Nemesis::perform(const Boot& boot) {
   if (!machine_.is_down() || !machine_.is_admitted()) return;
   boot_ = boot;
   machine_.inquire(inquired_);
+  // Another boot kills the process that waits.
+  if (machine_.is_waiting() && !is_spent() && oddities_.chance(1, 2)) {
+    ++strikes_;
+    schedule(plan_.fault_interval_max);
+  }
 }
 
 void Nemesis::finish_boot() {
@@ -195,6 +200,8 @@ void Nemesis::finish_boot() {
   if (!machine_.is_down()) {
     if (broken_ == Rest::disk) fail_again();
     if (!is_spent()) schedule(plan_.fault_interval_max);
+  } else if (machine_.has_found_damage()) {
+    machine_.inquire(inquired_);
   } else if (machine_.has_working_disk()) {
     // The start was refused. An init system tries again.
     schedule(plan_.election_timeout * 2);
@@ -283,18 +290,18 @@ bool Nemesis::has_byte(const std::string& path, std::uint64_t offset) const {
   return std::find(files.begin(), files.end(), path) != files.end() && offset < machine_.files().contents(path).size();
 }
 
-std::optional<Flip> Nemesis::draw_flip() {
-  const std::vector<std::string> files = machine_.files().all_files();
+std::optional<Flip> draw_flip(const FilesSim& disk, Prng& prng) {
+  const std::vector<std::string> files = disk.all_files();
   if (files.empty()) return std::nullopt;
   Flip flip;
-  flip.path = files[prng_.below(files.size())];
-  const std::string contents = machine_.files().contents(flip.path);
+  flip.path = files[prng.below(files.size())];
+  const std::string contents = disk.contents(flip.path);
   if (contents.empty()) return std::nullopt;
   // Segments are filled with zeros in advance. Most flips should hit written data.
   const std::size_t last = contents.find_last_not_of('\0');
-  const bool is_anywhere = last == std::string::npos || prng_.chance(1, 4);
-  flip.offset = prng_.below(is_anywhere ? contents.size() : last + 1);
-  flip.bit = static_cast<unsigned>(prng_.below(8));
+  const bool is_anywhere = last == std::string::npos || prng.chance(1, 4);
+  flip.offset = prng.below(is_anywhere ? contents.size() : last + 1);
+  flip.bit = static_cast<unsigned>(prng.below(8));
   return flip;
 }
 
@@ -348,8 +355,9 @@ void Nemesis::strike() {
     case Fault::sync_error:
       return decide(BreakDisk{number_, DiskFault::sync_error, draw_operation()});
     case Fault::write_error:
-      return decide(BreakDisk{number_, oddities_.chance(1, 4) ? DiskFault::read_error : DiskFault::write_error,
-                              draw_operation()});
+      return decide(BreakDisk{
+          number_, oddities_.chance(1, 4) && !plan_.tuning.rejoins ? DiskFault::read_error : DiskFault::write_error,
+          draw_operation()});
     case Fault::disk_full:
       return decide(BreakDisk{number_, DiskFault::full, draw_operation()});
     case Fault::power_now:

@@ -38,6 +38,9 @@ struct NemesisCounts {
   DamageCounts misplaced;
 };
 
+/// None if the drawn file is empty.
+std::optional<Flip> draw_flip(const FilesSim& disk, Prng& prng);
+
 class Nemesis final : private port::Task {
  public:
   Nemesis(const Plan& plan, World& world, Machine& machine, TraceLog& trace, ActionLog& actions, std::uint64_t number);
@@ -102,7 +105,6 @@ class Nemesis final : private port::Task {
   std::optional<Damage> misplace(const Misplaced& misplaced);
   bool is_end_of_log(const std::string& path) const;
   void undo(const Damage& damage);
-  std::optional<Flip> draw_flip();
   std::optional<Misplaced> draw_misplaced();
   JumpClock draw_jump();
   bool has_byte(const std::string& path, std::uint64_t offset) const;

@@ -110,6 +110,9 @@ void Operator::perform(const ChangeMembers& change) {
   const Machine& machine = *machines_[change.target - 1];
   const bool is_addition = change.kind == ChangeMembers::Kind::add || change.kind == ChangeMembers::Kind::add_learner;
   if (!transport.is_open() || is_addition == machine.is_admitted() || transport.network() != nullptr) return;
+  // A change could take the majority that a replacement needs.
+  if (plan_.disk_losses > 0 && std::ranges::any_of(machines_, [](const auto& one) { return one->is_in_doubt(); }))
+    return;
   if (trace_.is_wanted()) trace_.add(world_.now(), "operator", action_text(change));
   asked_until_ = world_.now() + change_patience;
   switch (change.kind) {
@@ -177,7 +180,7 @@ const Machine* Operator::best() const {
 bool Operator::is_abandoned(const Machine& machine) const {
   // The members that run now may know less than one that ran before.
   if (machine.is_down() || best()->status().applied_index < known_at_) return false;
-  if (best()->members().find(machine.id()) != nullptr) return false;
+  if (best()->members().find(machine.id()) != nullptr || machine.was_replaced()) return false;
   return std::none_of(machines_.begin(), machines_.end(), [&](const auto& other) {
     return other.get() != &machine && other->is_admitted() && machine.members().find(other->id()) != nullptr;
   });
@@ -189,7 +192,7 @@ void Operator::look() {
 
 bool Operator::can_never_start(const Machine& machine) const {
   return machine.is_admitted() && machine.is_down() && !machine.has_data() && best() != nullptr &&
-         best()->members().removed().contains(machine.id());
+         best()->members().removed().contains(machine.id()) && !machine.was_replaced();
 }
 
 bool Operator::has_admitted_all() const {

@@ -107,7 +107,8 @@ void MemberJudge::on_turn(const ReplicaStatus& status, const Effects& effects) {
   judge_ends(effects);
   judge_replies(effects);
   // etcd's files lack a part of the state. A converted member takes that from its leader.
-  if (!replica.members().is_provisional()) judge_.on_applied(now, life_, status.applied_index, replica.hash());
+  if (!replica.members().is_provisional() && !subject_.is_corrupt)
+    judge_.on_applied(now, life_, status.applied_index, replica.hash());
   judge_refusals(status, effects);
   if (subject_.plan.has_users()) judge_.access().on_effects(subject_.machine, subject_.loop->now(), effects, replica);
   if (!judge_.access().complaint().empty()) judge_.fail({"O7", now, judge_.access().complaint()});

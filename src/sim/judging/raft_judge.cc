@@ -109,6 +109,7 @@ void RaftJudge::judge_elections(const ReplicaStatus& status, const Effects& effe
       judge_.take(elections.on_entry(now, entry.index, entry.term, contents));
       if (!status.is_leader || entry.term != status.term || entry.type != raft::EntryType::conf_change) continue;
       const std::optional<MembershipChange> change = decode_membership_change(entry.data.view());
+      if (change->successor) judge_.replaced().insert(change->member.id);
       if (change->kind != MembershipChange::Kind::promote) continue;
       judge_.take(matches_.on_promotion(now, change->member.id, entry.index));
     }

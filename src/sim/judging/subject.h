@@ -22,6 +22,7 @@ struct Subject {
   // The rest describes the current run of the member. The pointers are valid while it runs.
   MemberId id = {};
   bool is_on_own_disk = true;
+  bool is_corrupt = false;  ///< Its state differs on purpose.
   server::LocalMember* member = nullptr;
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;

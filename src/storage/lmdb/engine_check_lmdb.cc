@@ -40,6 +40,8 @@ namespace {
 constexpr std::uint64_t checked_map_bytes = 1 << 20;
 constexpr std::size_t sentence_bytes_max = 2048;
 /// The child's output if the file can be trusted. Otherwise it writes the reason.
+/// Precedes the child's sentence if that is about damage.
+constexpr const char* damage_mark = "!";
 constexpr std::string_view trusted = "trusted";
 
 [[noreturn]] void die_by_assertion(MDB_env*, const char*) { std::abort(); }
@@ -71,8 +73,10 @@ std::string signal_name(int number) {
   on_crash.sa_flags = SA_SIGINFO;
   for (const int number : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::sigaction(number, &on_crash, nullptr);
   const StorageStatus status = check(path);
-  const std::string_view verdict =
-      status ? trusted : std::string_view(status.error().message).substr(0, sentence_bytes_max);
+  const bool is_damage = !status && status.error().kind == StorageError::Kind::damage;
+  const std::string verdict =
+      status ? std::string(trusted)
+             : (is_damage ? damage_mark : "") + status.error().message.substr(0, sentence_bytes_max);
   const bool written = ::write(STDIN_FILENO, verdict.data(), verdict.size()) == static_cast<ssize_t>(verdict.size());
   ::_exit(written ? 0 : 2);
 }
@@ -321,6 +325,7 @@ StorageStatus check_in_child(const std::string& path) {
   // Several threads may crash at once.
   if (!verdict.empty() && verdict[0] > 0 && verdict[0] < ' ')
     return damaged(path, "reading it ended in " + signal_name(verdict[0]));
+  if (verdict.starts_with(damage_mark)) return StorageError{verdict.substr(1), StorageError::Kind::damage};
   if (!verdict.empty()) return StorageError{verdict};
   return StorageError{"the check of " + path + " did not finish, because its process was killed" +
                       (WIFSIGNALED(status) ? " by " + signal_name(WTERMSIG(status)) : "") +

@@ -11,7 +11,7 @@ using port::StorageError;
 using port::StorageResult;
 
 StorageError damaged(const std::string& path, std::string_view what) {
-  return StorageError{path + " is damaged: " + std::string(what) + port::remedy_for_damage};
+  return port::damage_error(path + " is damaged: " + std::string(what));
 }
 
 StorageError failed(std::string_view operation, const std::string& path, int code) {
@@ -19,10 +19,12 @@ StorageError failed(std::string_view operation, const std::string& path, int cod
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
-    case MDB_VERSION_MISMATCH:
     case MDB_CURSOR_FULL:
     case MDB_INCOMPATIBLE:
       return damaged(path, std::string(::mdb_strerror(code)) + " (LMDB " + std::to_string(code) + ")");
+    case MDB_VERSION_MISMATCH:
+      // A newer LMDB may have written it.
+      return {damaged(path, ::mdb_strerror(code)).message};
     default:
       break;
   }

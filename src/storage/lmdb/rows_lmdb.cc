@@ -19,9 +19,8 @@ StorageResult<Summary> Rows::format() const {
   if (code != 0) return failed("read", path_, code);
   Result<Summary, std::string> summary = decode_format(to_view(item));
   if (summary) return summary.value();
-  const bool is_damage = summary.error().ends_with("damaged");
-  return port::StorageError{path_ + " cannot be served: " + summary.error() +
-                            (is_damage ? port::remedy_for_damage : "")};
+  const std::string what = path_ + " cannot be served: " + summary.error();
+  return what.ends_with("damaged") ? port::damage_error(what) : port::StorageError{what};
 }
 
 StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor, BytesView end) {

@@ -29,6 +29,7 @@ function stateTiles(facts) {
   const tone = used > 0.9 ? 'bad' : used > 0.7 ? 'warn' : '';
   const alarms = [...new Set(facts.alarms.map(({alarm}) => alarm))];
   const state = !facts.leader_id ? h('span.bad', 'No quorum') : alarms.length ? h('span.bad', alarms.join(', '))
+    : facts.members.some(member => member.replaces_id) ? h('span.warn', 'Replacing a member')
     : !cluster.isRoot ? 'Serving' : reached < voters.length ? h('span.warn', 'Degraded') : 'Healthy';
   return [
     tile('State', state, plural(alarms.length, 'alarm'),
@@ -84,13 +85,16 @@ async function graphs(element) {
 function members(facts) {
   const isSelf = member => member.id === facts.member_id;
   const link = member => isSelf(member) ? h('span.quiet', 'this member')
-    : member.is_connected ? tag('connected', 'good') : tag('unreachable', 'bad');
+    : !member.is_connected ? tag('unreachable', 'bad')
+    : member.receives_snapshot ? tag('receives a snapshot', 'warn') : tag('connected', 'good');
   // A member chooses its URLs, so only those of the web become links.
   const url = text => /^https?:\/\//.test(text)
     ? h('a', {href: text.replace(/\/?$/, '/console/'), rel: 'noreferrer'}, name(fromText(text))) : name(fromText(text));
+  const role = member => member.id === facts.leader_id ? tag('leader', 'good')
+    : member.replaces_id ? tag(`replaces ${member.replaces_id}`, 'warn') : member.is_learner ? 'learner' : 'voter';
   const columns = [
     ['Name', member => h('strong', memberName(member))],
-    ['Role', member => member.id === facts.leader_id ? tag('leader', 'good') : member.is_learner ? 'learner' : 'voter'],
+    ['Role', role],
     ...cluster.isRoot ? [['Link', link],
       ['Lag, entries', member => member.lag_entries === null ? '–' : count(member.lag_entries), 'number']] : [],
     ['Id', member => h('span.name.quiet', member.id)],

@@ -24,6 +24,8 @@ struct StorageError {
   enum class Kind : std::uint8_t {
     other,
     too_early,  ///< The files are whole, but the member must run for longer first.
+    damage,     ///< The files are not what the member has written. Errors of the system and newer formats are not.
+    outdated,   ///< The files are whole, but an older copy.
   };
   std::string message;
   Kind kind = Kind::other;

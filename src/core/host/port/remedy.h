@@ -3,6 +3,11 @@
 #ifndef METASTORE_CORE_HOST_PORT_REMEDY_H_
 #define METASTORE_CORE_HOST_PORT_REMEDY_H_
 
+#include <string>
+#include <utility>
+
+#include "core/host/port/files.h"
+
 namespace metastore::port {
 
 inline constexpr const char* replace_member =
@@ -13,6 +18,19 @@ inline constexpr const char* remedy_for_damage =
     "; nothing was changed. If other members have a quorum, remove this one from the cluster and add it again on a "
     "new, empty directory. Otherwise keep these files, and restore a new cluster from another member's data, a backup, "
     "or 'metastore snapshot save FILE --data-dir DIR --salvage'";
+
+inline StorageError damage_error(std::string what) {
+  return {std::move(what.append(remedy_for_damage)), StorageError::Kind::damage};
+}
+
+inline StorageError outdated_error() {
+  return {
+      "this member has lost entries that it acknowledged, so its data directory is an older copy and it must not vote "
+      "again: " +
+          std::string(replace_member) +
+          "; otherwise start the member with the newest data once with --force-new-cluster",
+      StorageError::Kind::outdated};
+}
 
 }  // namespace metastore::port
 

@@ -22,7 +22,7 @@ void InitialCheck::run(Instant now, const std::optional<StateHash>& own, Effects
     is_pending_ = false;
     effects.log_lines.push_back({LogLevel::info, "initial corruption checking passed; no corruption", {}});
   } else if (!differing_.empty() && (differing_.size() >= peers || now >= ends_at_)) {
-    effects.stop_as_corrupt = true;
+    effects.stop_as_corrupt = Corruption::differs;
   } else if (now >= ends_at_) {
     is_pending_ = false;
     effects.log_lines.push_back({LogLevel::warn, "skipped the initial corruption check: no peer told its hash", {}});

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/command.h"
+#include "core/raft/quorum.h"
 
 namespace metastore {
 
@@ -13,6 +14,7 @@ void StateComparison::hash_state(LogIndex index) {
   if (state_.members.is_provisional()) return;
   own_ = StateHash{Term(), index, state_.config.is_redacted ? 0 : state_.hash()};
   reported_to_ = {};
+  outvote_.on_point();
 }
 
 void StateComparison::on_hash(MemberId from, const StateHash& hash) {
@@ -23,7 +25,10 @@ void StateComparison::on_hash(MemberId from, const StateHash& hash) {
     if (is_comparable) state_.send(from, StateHash{state_.raft.term(), own_->index, own_->hash});
     return;
   }
-  if (is_comparable) initial_.on_answer(from, *own_, hash);
+  if (is_comparable) {
+    initial_.on_answer(from, *own_, hash);
+    outvote_.on_answer(from, *own_, hash);
+  }
   if (state_.is_leader()) hashes_.report(from, hash.index, hash.hash);
 }
 
@@ -67,11 +72,14 @@ void StateComparison::run(Instant now, Effects& effects) {
   if (!state_.is_leader()) hashes_.clear();
   baseline_.run(now, effects);
   initial_.run(now, own_, effects);
+  outvote_.run(now, own_, effects);
   if (may_serve()) report();
   if (!state_.raft.accepts_proposals()) return;
   for (const StateHashes::Suspect& suspect : hashes_.judge(now, state_.raft.conf_state().voters)) {
     const kv::Alarm alarm{kv::AlarmType::corrupt, suspect.member};
-    if (state_.members.find(suspect.member) == nullptr || state_.applier->alarms().is_raised(alarm)) continue;
+    // An alarm behind the member's removal would outlast its replacement.
+    const bool is_member = raft::contains(raft::all_members(state_.raft.conf_state()), suspect.member);
+    if (!is_member || state_.applier->alarms().is_raised(alarm)) continue;
     LogLine line{
         LogLevel::error,
         "found data inconsistency with peers",

@@ -10,6 +10,7 @@
 #include "core/base/fields.h"
 #include "core/replica/effects.h"
 #include "core/replica/maintenance/initial_check.h"
+#include "core/replica/maintenance/outvote_check.h"
 #include "core/replica/maintenance/state_baseline.h"
 #include "core/replica/maintenance/state_hashes.h"
 #include "core/replica/peer_messages.h"
@@ -23,6 +24,7 @@ class StateComparison {
       : state_(state),
         hashes_(state.config.request_timeout()),
         initial_(state, calls, proposals),
+        outvote_(state, proposals),
         baseline_(state),
         marked_at_(now),
         compaction_marked_at_(now),
@@ -51,12 +53,13 @@ class StateComparison {
   LogIndex hashed_at_;                     ///< The last point that was applied.
   std::pair<Term, LogIndex> marked_;       ///< The last point that this leader has proposed.
   InitialCheck initial_;
+  OutvoteCheck outvote_;
   StateBaseline baseline_;
   Instant marked_at_;
   Instant compaction_marked_at_;
   Revision compacted_;                        ///< The last compaction that got a point.
   std::optional<LogIndex> compaction_point_;  ///< That point, until a majority agrees on it.
-  METASTORE_FIELDS(hashes_, own_, reported_to_, hashed_at_, marked_, initial_, baseline_, marked_at_,
+  METASTORE_FIELDS(hashes_, own_, reported_to_, hashed_at_, marked_, initial_, outvote_, baseline_, marked_at_,
                    compaction_marked_at_, compacted_, compaction_point_);
 };
 

@@ -25,7 +25,10 @@ std::string published_version(CommandLevel level) {
   return std::string(etcd_version) + std::string(level_mark) + std::to_string(static_cast<std::uint32_t>(level));
 }
 
-bool knows(const Member& member, CommandLevel level) { return level_of(member.version) >= level; }
+bool knows(const Member& member, CommandLevel level) {
+  const bool is_noted = member.version.empty() && member.data_id > data_id_under_etcd;
+  return (is_noted ? CommandLevel::replacements : level_of(member.version)) >= level;
+}
 
 bool do_all_know(const Members& members, CommandLevel level) {
   return !members.all().empty() &&

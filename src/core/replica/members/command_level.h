@@ -16,14 +16,16 @@ enum class CommandLevel : std::uint32_t {
   first_release = 1,
   auth = 2,
   unbounded_txns = 3,
-  own_alarms = 4,  ///< No new command: the member clears its own alarm NOSPACE.
-  newest = own_alarms,
+  own_alarms = 4,    ///< No new command: the member clears its own alarm NOSPACE.
+  replacements = 5,  ///< Changes of members carry data ids and successors.
+  newest = replacements,
 };
 
 /// What a member of this build publishes, such as "3.7.1+commands.3".
 std::string published_version(CommandLevel level = CommandLevel::newest);
 
-/// A member that has not published itself knows only the commands of the first release.
+/// A member that has not published itself knows only the commands of the first release, unless its data id was noted
+/// for it. Only --auto-rejoin does that.
 bool knows(const Member& member, CommandLevel level);
 bool do_all_know(const Members& members, CommandLevel level);
 

@@ -52,6 +52,7 @@ bool from_json(const nlohmann::json& json, Member& member) {
     const nlohmann::json& value = item.value();
     if (value.is_null()) continue;
     if (key == "id" && value.is_number_unsigned()) member.id = MemberId(value.get<std::uint64_t>());
+    if (key == "dataID" && value.is_number_unsigned()) member.data_id = value;
     if (key == "name" && value.is_string()) member.name = value;
     if (key == "isLearner" && value.is_boolean()) member.is_learner = value;
     if (key == "peerURLs" && !read_urls(value, member.peer_urls)) return false;
@@ -60,9 +61,12 @@ bool from_json(const nlohmann::json& json, Member& member) {
   return true;
 }
 
+/// etcd's removals have no context. Ours may have the successor there.
 std::string to_context(const MembershipChange& change) {
-  nlohmann::json context = to_json(change.member);
-  if (change.kind == Kind::add_learner) context["isLearner"] = true;
+  const Member& member = change.successor ? *change.successor : change.member;
+  nlohmann::json context = to_json(member);
+  if (change.successor ? member.is_learner : change.kind == Kind::add_learner) context["isLearner"] = true;
+  if (member.data_id != 0) context["dataID"] = member.data_id;
   if (change.kind == Kind::promote) context["isPromote"] = true;
   return context.dump();
 }
@@ -115,7 +119,7 @@ Bytes encode(const MembershipChange& change, std::uint64_t proposal_id) {
   if (proposal_id != 0) message.set_id(proposal_id);
   message.set_type(type_of(change.kind));
   message.set_node_id(change.member.id.value());
-  if (change.kind != Kind::remove) message.set_context(to_context(change));
+  if (change.kind != Kind::remove || change.successor) message.set_context(to_context(change));
   return Bytes::copy_of(message.SerializeAsString());
 }
 
@@ -134,11 +138,15 @@ std::optional<MembershipChange> decode_membership_change(BytesView entry) {
   raftpb::ConfChange message;
   if (!message.ParseFromArray(entry.data(), static_cast<int>(entry.size()))) return std::nullopt;
   MembershipChange change{.kind = Kind::remove, .member = {.id = MemberId(message.node_id())}};
-  if (message.type() == raftpb::ConfChangeRemoveNode) return change;
-
   const nlohmann::json context = nlohmann::json::parse(message.context(), nullptr, false);
   Member named;
-  if (!from_json(context, named)) return std::nullopt;
+  const bool is_named = from_json(context, named);
+  if (message.type() == raftpb::ConfChangeRemoveNode) {
+    if (is_named && named.data_id != 0) change.successor = std::move(named);
+    return change;
+  }
+  if (!is_named) return std::nullopt;
+  change.member.data_id = named.data_id;
   change.member.name = std::move(named.name);
   change.member.peer_urls = std::move(named.peer_urls);
   const auto promotes = context.find("isPromote");

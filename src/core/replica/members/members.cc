@@ -18,6 +18,7 @@ MembershipChange Members::apply_conf_change(const raft::Entry& entry) {
   ASSERT(decoded.has_value());
   const MembershipChange& change = *decoded;
   const MemberId id = change.member.id;
+  follow_replacement(change);
   switch (change.kind) {
     case MembershipChange::Kind::add:
     case MembershipChange::Kind::add_learner:
@@ -40,6 +41,19 @@ MembershipChange Members::apply_conf_change(const raft::Entry& entry) {
   return *std::move(decoded);
 }
 
+void Members::follow_replacement(const MembershipChange& change) {
+  using enum MembershipChange::Kind;
+  const bool is_of_successor = is_successor(change.member.id);
+  if (change.successor) {
+    replacement_ = {change.member.id, *change.successor};
+  } else if (is_of_successor && change.kind == add_learner) {
+    if (replacement_->successor.is_learner) replacement_.reset();
+  } else if (is_of_successor ? change.kind != update : lacks_successor()) {
+    // Only --force-new-cluster, or etcd after a revert, puts another change before the successor's addition.
+    replacement_.reset();
+  }
+}
+
 void Members::publish(kv::MemberAttributes attributes) {
   const auto found = members_.find(attributes.member);
   if (found == members_.end()) return;
@@ -58,6 +72,7 @@ void Members::adopt(const Members& leaders) {
   for (const MemberId id : std::exchange(removed_, leaders.removed_)) {
     if (!removed_.contains(id)) dropped_.insert(id);
   }
+  replacement_ = leaders.replacement_;
   // Only configuration entries say who belongs to the cluster and who votes. A difference there must show in the hash.
   for (auto& [id, member] : members_) {
     const bool is_learner = member.is_learner;
@@ -94,6 +109,7 @@ std::uint64_t Members::computed_hash() const {
     out.bytes(member.version);
   }
   for (const MemberId id : removed_) out.tagged(id);
+  if (replacement_) out.tagged(replacement_->successor.id);
   return mvcc::hash_of(state);
 }
 

@@ -38,7 +38,17 @@ struct MembershipChange {
   enum class Kind : std::uint8_t { add, add_learner, promote, remove, update };
   Kind kind = Kind::add;
   Member member;  ///< promote and remove use only the id, update also the peer URLs.
+  /// Of a removal: the member that takes this one's place. It stays a learner if it has `is_learner`.
+  std::optional<Member> successor = {};
   bool operator==(const MembershipChange&) const = default;
+};
+
+/// Lasts from the removal of a member until its successor has the role that it had (replacements.h).
+struct Replacement {
+  MemberId former;
+  Member successor;
+  bool operator==(const Replacement&) const = default;
+  METASTORE_FIELDS(former, successor);
 };
 
 class Members {
@@ -52,14 +62,20 @@ class Members {
   const std::map<MemberId, Member>& all() const { return members_; }
   const Member* find(MemberId id) const;
   const std::set<MemberId>& removed() const { return removed_; }
+  const std::optional<Replacement>& replacement() const { return replacement_; }
+  /// Whether a replacement has removed a member, and has not added its successor yet.
+  bool lacks_successor() const { return replacement_ && !members_.contains(replacement_->successor.id); }
+  /// Whether `id` is a successor that is still to be promoted.
+  bool is_successor(MemberId id) const { return replacement_ && replacement_->successor.id == id; }
   /// Restores a member from a checkpoint or snapshot.
   void restore(Member member) {
     hash_.reset();
     members_.insert_or_assign(member.id, std::move(member));
   }
-  void restore_removed(MemberId id) {
+  void restore_removed(MemberId id, std::optional<Member> successor = {}) {
     hash_.reset();
     removed_.insert(id);
+    if (successor) replacement_ = {id, *std::move(successor)};
   }
   /// Whether this state was converted from etcd's, and has not taken a baseline since (maintenance/state_baseline.h).
   bool is_provisional() const { return is_provisional_; }
@@ -74,15 +90,18 @@ class Members {
   std::uint64_t version() const { return version_; }
 
  private:
+  /// Requires: the table does not show the change yet.
+  void follow_replacement(const MembershipChange& change);
   std::uint64_t computed_hash() const;
 
   std::map<MemberId, Member> members_;
   std::set<MemberId> removed_;  ///< Ids of removed members, which are never used again.
   std::set<MemberId> dropped_;
+  std::optional<Replacement> replacement_;
   bool is_provisional_ = false;
   std::uint64_t version_ = 0;
   mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
-  METASTORE_FIELDS(members_, removed_, dropped_, is_provisional_, version_, hash_);
+  METASTORE_FIELDS(members_, removed_, dropped_, replacement_, is_provisional_, version_, hash_);
 };
 
 /// The first entries in the log of a new cluster: one configuration change per member, sorted by member id, with term

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/proto/raft.pb.h"
+#include "core/replica/members/conf_change.h"
 
 namespace metastore::members_test {
 namespace {
@@ -61,6 +62,32 @@ TEST_CASE("the table applies etcd's changes: add as learner, update, remove") {
   CHECK(members.find(MemberId(4)) == nullptr);
   members.publish({MemberId(4), "ghost", {}});
   CHECK(members.all().empty());
+}
+
+TEST_CASE("a replacement ends with the successor's role, with its removal, or with a forced change") {
+  using enum MembershipChange::Kind;
+  const Member voter{.id = MemberId(9), .name = "two", .peer_urls = {"http://b:1"}, .data_id = 77};
+  const auto is_under_way = [](const Member& successor, const std::vector<MembershipChange>& changes) {
+    Members members;
+    for (const raft::Entry& entry : bootstrap_entries({founder(1, "one"), founder(2, "two"), founder(3, "three")}))
+      members.apply_conf_change(entry);
+    const auto apply = [&](const MembershipChange& one) {
+      members.apply_conf_change({Term(2), LogIndex(9), raft::EntryType::conf_change, encode(one, 0)});
+    };
+    apply({remove, {.id = MemberId(2)}, successor});
+    CHECK(members.replacement() == Replacement{MemberId(2), successor});
+    CHECK(members.lacks_successor());
+    for (const MembershipChange& one : changes) apply(one);
+    return members.replacement().has_value();
+  };
+  const MembershipChange other{remove, {.id = MemberId(3)}};
+  CHECK(is_under_way(voter, {{add_learner, voter}, other, {update, voter}}));
+  CHECK(!is_under_way(voter, {{add_learner, voter}, {promote, voter}}));
+  CHECK(!is_under_way(voter, {{add_learner, voter}, {remove, voter}}));
+  CHECK(!is_under_way(voter, {other}));
+  Member learner = voter;
+  learner.is_learner = true;
+  CHECK(!is_under_way(learner, {{add_learner, learner}}));
 }
 
 }  // namespace

@@ -26,10 +26,13 @@ void PeerList::announce(Effects& effects) {
 void PeerList::leave_if_removed(Effects& effects) {
   if (has_left_ || (!is_expelled_ && !state_.members.removed().contains(state_.config.member))) return;
   has_left_ = effects.leave = true;
-  effects.log_lines.push_back({LogLevel::warn,
-                               "the member has been permanently removed from the cluster; to add it again, delete its "
-                               "data directory first",
-                               {{"local-member-id", raft::describe(state_.config.member)}}});
+  effects.log_lines.push_back(
+      {LogLevel::warn,
+       state_.config.replaces_members
+           ? "the member has been permanently removed from the cluster"
+           : "the member has been permanently removed from the cluster; to add it again, delete its "
+             "data directory first",
+       {{"local-member-id", raft::describe(state_.config.member)}}});
 }
 
 }  // namespace metastore

@@ -59,6 +59,8 @@ void Publication::on_cluster_version(std::string version, Effects& effects) {
 
 void Publication::serve_if_ready(Effects& effects) {
   if (serves_ || !state_.is_published() || !state_.has_leader()) return;
+  // As a learner, it would refuse the clients that used its former self.
+  if (state_.members.is_successor(state_.config.member)) return;
   serves_ = effects.serve = true;
   effects.log_lines.push_back({LogLevel::info, "ready to serve client requests", {}});
 }

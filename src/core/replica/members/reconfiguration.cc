@@ -52,6 +52,8 @@ std::optional<ErrorCode> Reconfiguration::forbidden(BytesView command) const {
   const std::optional<MembershipChange> decoded = decode_membership_change(command);
   if (!decoded.has_value()) return ErrorCode::undecodable;
   const MembershipChange& change = *decoded;
+  // Only the leader begins a replacement.
+  if (change.successor) return ErrorCode::undecodable;
   // A change counts before it is applied, so the leader judges its caller. All kinds of changes need the same rank.
   const kv::MemberRemoveRequest request{change.member.id};
   if (const auto denial = kv::denial(state_.accounts(), state_.lessor(), kv::caller_of(command), request))
@@ -77,8 +79,20 @@ bool Reconfiguration::is_caught_up(MemberId learner) const {
 }
 
 void Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects) {
+  const std::optional<Replacement> before = state_.members.replacement();
   const MembershipChange change = state_.members.apply_conf_change(entry);
   effects.log_lines.push_back(line_of(change));
+  if (const std::optional<Replacement>& after = state_.members.replacement(); after != before) {
+    const bool is_done = before && state_.members.find(before->successor.id) != nullptr;
+    const Replacement& named = after ? *after : *before;
+    effects.log_lines.push_back({LogLevel::info,
+                                 after     ? "replacing a member"
+                                 : is_done ? "replaced a member"
+                                           : "gave up replacing a member",
+                                 {{"name", named.successor.name},
+                                  {"former-member-id", raft::describe(named.former)},
+                                  {"member-id", raft::describe(named.successor.id)}}});
+  }
   if (change.kind == MembershipChange::Kind::remove) on_disconnected(change.member.id);
   if (!key.has_value()) return;
   const bool is_addition =

@@ -27,6 +27,10 @@ class Reconfiguration {
   std::optional<ErrorCode> unsafe(Instant now, const MembershipChange& change) const;
   /// Whether all earlier changes are applied, so that this leader's table can judge the next one.
   bool can_judge() const { return state_.raft.accepts_changes() && state_.applied_index >= state_.raft.conf_index(); }
+  /// The same for a client's change. It must not come between a removal and the addition of the successor.
+  bool can_judge_request() const { return can_judge() && !state_.members.lacks_successor(); }
+  /// Whether the learner may be promoted. Requires: this member leads.
+  bool is_caught_up(MemberId learner) const;
   /// Why the leader must not propose the change. Requires: can_judge().
   std::optional<ErrorCode> forbidden(BytesView command) const;
 
@@ -39,8 +43,6 @@ class Reconfiguration {
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:
-  bool is_caught_up(MemberId learner) const;
-
   ReplicaState& state_;
   Calls& calls_;
   Connections connections_;

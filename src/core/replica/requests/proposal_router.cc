@@ -56,7 +56,7 @@ void ProposalRouter::append_change(Instant now, Proposal proposal, Effects& effe
   if (!state_.is_leader()) {
     return state_.has_leader() ? forward(now, std::move(proposal)) : held_.push_back(std::move(proposal));
   }
-  if (!changes_.can_judge()) return held_.push_back(std::move(proposal));
+  if (!changes_.can_judge_request()) return held_.push_back(std::move(proposal));
   if (const auto reason = changes_.forbidden(proposal.command.view())) {
     return calls_.answer(proposal.key, *reason, effects);
   }
@@ -144,7 +144,7 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
     return;
   }
   if (forward.type != raft::EntryType::conf_change) return;
-  if (!changes_.can_judge()) return refuse(from, forward, ErrorCode::too_many_requests);
+  if (!changes_.can_judge_request()) return refuse(from, forward, ErrorCode::too_many_requests);
   if (const auto reason = changes_.forbidden(forward.data.view())) return refuse(from, forward, *reason);
   ASSERT(state_.raft.propose(now, forward.type, forward.data, state_.raft_output).ok());
 }

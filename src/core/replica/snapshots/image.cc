@@ -121,7 +121,7 @@ Status<std::string> Image::take_member(BytesView key, BytesView value) {
     *id == 0 ? members.restore_provisional() : members.restore_removed(MemberId(*id));
     return Done{};
   }
-  Member member{.id = MemberId(id.value_or(0))};
+  Member member{.id = is_removed ? in.tagged<MemberId>() : MemberId(id.value_or(0))};
   const auto texts = [&] {
     std::vector<std::string> list;
     for (std::uint64_t count = in.u64(); count > 0 && in.ok(); --count) list.emplace_back(in.bytes());
@@ -134,8 +134,8 @@ Status<std::string> Image::take_member(BytesView key, BytesView value) {
   // Members that the first version wrote have neither a data id nor a version.
   if (!in.at_end()) member.data_id = in.u64();
   if (!in.at_end()) member.version = in.bytes();
-  if (!id.has_value() || is_removed || !in.ok() || !in.at_end()) return refusal("members", key, "cannot be read");
-  members.restore(std::move(member));
+  if (!id.has_value() || !in.ok() || !in.at_end()) return refusal("members", key, "cannot be read");
+  is_removed ? members.restore_removed(MemberId(*id), std::move(member)) : members.restore(std::move(member));
   return Done{};
 }
 

@@ -9,10 +9,12 @@ constexpr Revision bump_mark{-2};
 
 NumberKey key_of(LeaseId id) { return NumberKey(static_cast<std::uint64_t>(id.value())); }
 
-void put_member(RowWriter& rows, const Member& member) {
+/// The row of a member. That of a removed one, `id`, describes its successor.
+void put_member(RowWriter& rows, MemberId id, const Member& member) {
   std::string value;
   Encoder out(value);
-  out.boolean(false);
+  out.boolean(id != member.id);
+  if (id != member.id) out.tagged(member.id);
   out.bytes(member.name);
   for (const std::vector<std::string>* urls : {&member.peer_urls, &member.client_urls}) {
     out.u64(urls->size());
@@ -21,7 +23,7 @@ void put_member(RowWriter& rows, const Member& member) {
   out.boolean(member.is_learner);
   out.u64(member.data_id);
   out.bytes(member.version);
-  rows.put(Table::members, NumberKey(member.id.value()).view(), value);
+  rows.put(Table::members, NumberKey(id.value()).view(), value);
 }
 
 void put_auth(RowWriter& rows, const auth::Accounts& accounts) {
@@ -185,9 +187,13 @@ void erase_lease(RowWriter& rows, LeaseId id) { rows.erase(Table::leases, key_of
 void put_alarm(RowWriter& rows, const kv::Alarm& alarm) { rows.put(Table::alarms, NumberKey(alarm).view(), {}); }
 
 void put_members(RowWriter& rows, const Members& members) {
-  for (const auto& [id, member] : members.all()) put_member(rows, member);
+  for (const auto& [id, member] : members.all()) put_member(rows, id, member);
   // Removed members stay in the table, so that their ids are never used again.
-  for (const MemberId id : members.removed()) rows.put(Table::members, NumberKey(id.value()).view(), "\1");
+  for (const MemberId id : members.removed()) {
+    const std::optional<Replacement>& replacement = members.replacement();
+    replacement && replacement->former == id ? put_member(rows, id, replacement->successor)
+                                             : rows.put(Table::members, NumberKey(id.value()).view(), "\1");
+  }
   // No member has the id 0, and former releases can read this row.
   if (members.is_provisional()) rows.put(Table::members, NumberKey(0).view(), "\1");
 }

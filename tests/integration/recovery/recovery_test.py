@@ -11,6 +11,7 @@ import time
 import unittest
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from servers import READY_SECONDS, Cluster, Server, etcdctl, roll_back
 
 METASTORE = os.path.abspath(sys.argv[1])

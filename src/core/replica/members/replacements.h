@@ -1,0 +1,49 @@
+// Replaces a member that has lost its data (decisions: Replacing a member). A process that waits at the member's URL
+// asks for that each time that this member dials it, and gets an answer. The leader removes the member, and names the
+// successor in that entry. From then on, every leader adds the successor as a learner and promotes it. It must never
+// begin a replacement without such a request.
+#ifndef METASTORE_CORE_REPLICA_MEMBERS_REPLACEMENTS_H_
+#define METASTORE_CORE_REPLICA_MEMBERS_REPLACEMENTS_H_
+
+#include "core/base/fields.h"
+#include "core/replica/input.h"
+#include "core/replica/members/reconfiguration.h"
+#include "core/replica/replica_state.h"
+
+namespace metastore {
+
+class Replacements {
+ public:
+  Replacements(ReplicaState& state, const Reconfiguration& changes) : state_(state), changes_(changes) {}
+
+  void on_asked(Instant now, const RejoinAsked& asked);
+  /// As the leader: takes the next step of the replacement that is under way.
+  void run(Instant now, Effects& effects);
+  /// Never, because heartbeats wake a leader that has peers.
+  Instant wake_at(Instant) const { return Instant::never(); }
+
+ private:
+  RejoinVerdict judge(Instant now, const RejoinAsked& asked, const Member& member) const;
+  /// For a process with the data id that the table has for `member`.
+  RejoinVerdict judge_first_start(const Member& member) const;
+  /// Whether this leader has applied all changes, all entries of former leaders, and the data ids that it has noted.
+  bool is_table_current() const;
+  /// Whether `member` is the only other voter, and the log has no publication of it. No entry can be committed before
+  /// it starts. And this member is in every quorum, so it does not matter what the other one may have forgotten.
+  bool is_second_voter(MemberId member) const;
+  /// Whether the voters that answer this leader are a majority without `member`.
+  bool has_majority_without(Instant now, MemberId member) const;
+  bool has_learners_place(const Member& member) const;
+  void propose(Instant now, const MembershipChange& change);
+  void report_progress(Instant now, MemberId successor, Effects& effects);
+
+  ReplicaState& state_;
+  const Reconfiguration& changes_;
+  LogIndex noted_at_;  ///< The last entry in which this member has noted another one's data id.
+  Instant reports_at_ = Instant::from_nanoseconds(0);
+  METASTORE_FIELDS(noted_at_, reports_at_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_MEMBERS_REPLACEMENTS_H_

@@ -1,0 +1,87 @@
+#include "net/peer/waiting_port.h"
+
+#include <optional>
+#include <string>
+
+#include "net/peer/peer_frame.h"
+
+namespace metastore::net {
+
+/// One connection. It ends after one exchange, or when its time is over.
+class WaitingPort::Caller final : private port::ConnectionUser, private port::Task {
+ public:
+  Caller(WaitingPort& owner, std::unique_ptr<port::Connection> connection)
+      : owner_(owner), connection_(std::move(connection)) {
+    connection_->set_user(*this);
+    owner_.loop_.run_at(*this, owner_.loop_.now() + owner_.patience_);
+  }
+  ~Caller() { owner_.loop_.cancel(*this); }
+
+  bool has_ended() const { return connection_ == nullptr; }
+
+ private:
+  void on_bytes(BytesView bytes) override {
+    while (!has_ended()) {
+      const auto frame = reader_.next(bytes);
+      if (!frame) return run();
+      if (!frame.value().has_value()) return;
+      has_answered_ ? listen_to(*frame.value()) : answer(*frame.value());
+    }
+  }
+  void on_drained() override {}
+  void on_closed() override { run(); }
+  void run() override { connection_.reset(); }
+
+  void answer(const Frame& frame) {
+    has_answered_ = true;
+    if (frame.kind == FrameKind::inquiry) return write(FrameKind::welcome, encode(Welcome{owner_.self_}));
+    const std::optional<Hello> hello = frame.kind == FrameKind::hello ? decode_hello(frame.payload) : std::nullopt;
+    if (!hello) return run();
+    const std::string sentence = "the process at its URL has no data, and waits to rejoin";
+    if (hello->lane == Lane::bulk)
+      return write(FrameKind::refusal, encode(Refusal{RefusalReason::wrong_member, sentence}));
+    if (owner_.places_.contains({hello->from.cluster, hello->to})) {
+      request_ = {hello->to, hello->from.cluster, owner_.self_.data_id};
+      return write(FrameKind::welcome, encode(Welcome{*request_}));
+    }
+    reader_.set_payload_bytes_max(roster_bytes_max);
+    write(FrameKind::refusal, encode(Refusal{RefusalReason::unknown_member, sentence}));
+  }
+
+  void listen_to(const Frame& frame) {
+    if (frame.kind == FrameKind::ping) return;
+    auto roster = frame.kind == FrameKind::roster ? decode_roster(frame.payload) : std::nullopt;
+    if (roster) owner_.news_.rosters.push_back(*std::move(roster));
+    const auto message = frame.kind == FrameKind::message ? decode_envelope(frame.payload) : std::nullopt;
+    const auto* reply = message && request_ ? get_if<RejoinReply>(&message->message) : nullptr;
+    if (reply != nullptr) owner_.news_.verdicts.push_back({request_->member, request_->data_id, reply->verdict});
+    owner_.loop_.run_soon(owner_.told_);
+    run();
+  }
+
+  void write(FrameKind kind, BytesView payload) {
+    std::string out;
+    append_frame(out, kind, payload);
+    connection_->write(std::move(out));
+  }
+
+  WaitingPort& owner_;
+  std::unique_ptr<port::Connection> connection_;
+  FrameBudget budget_{2 * roster_bytes_max, 0};
+  FrameReader reader_{budget_, greeting_bytes_max};
+  bool has_answered_ = false;
+  std::optional<PeerIdentity> request_;
+};
+
+WaitingPort::WaitingPort(port::Loop& loop, const Limits& limits, port::Task& told)
+    : loop_(loop), patience_(milliseconds(limits.peer_hello_ms)), told_(told) {}
+
+WaitingPort::~WaitingPort() = default;
+
+void WaitingPort::on_accepted(std::unique_ptr<port::Connection> connection) {
+  constexpr std::size_t callers_max = 32;
+  std::erase_if(callers_, [](const auto& caller) { return caller->has_ended(); });
+  if (callers_.size() < callers_max) callers_.push_back(std::make_unique<Caller>(*this, std::move(connection)));
+}
+
+}  // namespace metastore::net

@@ -1,0 +1,19 @@
+#include "storage/marks.h"
+
+namespace metastore::storage {
+
+port::StorageStatus mark(port::Files& files, std::string_view path) {
+  const auto file = files.open(path, files.exists(path) ? port::OpenMode::read_write : port::OpenMode::create);
+  if (!file) return file.error();
+  if (const port::StorageStatus status = file.value()->sync(); !status) return status;
+  return files.sync_directory("member");
+}
+
+port::StorageStatus clear_marks(port::Files& files) {
+  for (const std::string_view path : mark_paths) {
+    if (const port::StorageStatus status = files.exists(path) ? files.remove(path) : Done{}; !status) return status;
+  }
+  return files.sync_directory("member");
+}
+
+}  // namespace metastore::storage

@@ -1,0 +1,25 @@
+// Empty files that say why a member must not run on its data directory again. The next start could not find that out
+// by itself: the next leader cannot prove a loss again, and a start does not read everything.
+#ifndef METASTORE_STORAGE_MARKS_H_
+#define METASTORE_STORAGE_MARKS_H_
+
+#include <string_view>
+
+#include "core/host/port/files.h"
+
+namespace metastore::storage {
+
+/// The member has acknowledged entries that it lacks.
+inline constexpr std::string_view outdated_path = "member/outdated";
+/// Only --auto-rejoin writes and reads these two.
+inline constexpr std::string_view damaged_path = "member/damaged";
+inline constexpr std::string_view removed_path = "member/removed";
+inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path};
+
+/// Both are durable when they return.
+port::StorageStatus mark(port::Files& files, std::string_view path);
+port::StorageStatus clear_marks(port::Files& files);
+
+}  // namespace metastore::storage
+
+#endif  // METASTORE_STORAGE_MARKS_H_
