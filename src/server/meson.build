@@ -23,7 +23,7 @@ if part != 'pure'
     'flags/log_flags.cc',
     'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
-    'commands/backup_flags.cc',
+    'client/client_flags.cc', 'commands/backup_flags.cc',
     link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
@@ -36,6 +36,7 @@ program_sources = files(
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'top/page_request.cc',
   'top/top_command_asio.cc', 'top/top_flags.cc', 'top/top_screen.cc',
+  'client/client_networks_asio.cc',
 )
 member_test_source = files('member_test.cc')
 if part == 'all' or part == 'checked'

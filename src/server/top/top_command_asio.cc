@@ -6,16 +6,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <list>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/base64.h"
-#include "net/loop_asio.h"
-#include "net/network_asio.h"
-#include "net/tls/tls_network_openssl.h"
-#include "net/worker_asio.h"
+#include "server/client/client_networks_asio.h"
 #include "server/discovery/blocking_client_asio.h"
 #include "server/top/top_flags.h"
 #include "server/top/top_screen.h"
@@ -29,12 +25,12 @@ constexpr std::size_t usual_rows = 20;
 Exit top_failure(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
 
 /// Asks all endpoints at the same time.
-class TopClient final : private port::Logger {
+class TopClient {
  public:
   TopClient(const TopCommand& command, PageWish wish) : command_(command), wish_(std::move(wish)) {}
 
   std::vector<EndpointAnswer> ask() {
-    std::vector<EndpointAnswer> answers = ask(command_.endpoints);
+    std::vector<EndpointAnswer> answers = ask(command_.client.endpoints);
     if (!command_.asks_cluster) return answers;
     std::vector<Url> others;
     for (const std::string& text : other_members(answers)) {
@@ -44,45 +40,32 @@ class TopClient final : private port::Logger {
     for (EndpointAnswer& answer : ask(others)) answers.push_back(std::move(answer));
     return answers;
   }
-  void pause() { run_for(loop_, command_.interval); }
+  void pause() { run_for(networks_.loop(), command_.interval); }
 
   /// Errors: a sentence that names the file.
   Status<std::string> open_tls() {
-    if (!command_.asks_cluster && std::ranges::none_of(command_.endpoints, &Url::is_encrypted)) return Done{};
-    auto contexts = net::TlsContexts::open(command_.tls);
-    if (!contexts) return contexts.error();
-    std::vector<std::unique_ptr<port::Worker>> workers;
-    workers.push_back(std::make_unique<net::WorkerAsio>(loop_));
-    tls_ = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), net::TlsPorts{loop_, network_, *this},
-                                             std::move(workers), "");
-    return Done{};
+    if (!command_.asks_cluster && std::ranges::none_of(command_.client.endpoints, &Url::is_encrypted)) return Done{};
+    return networks_.open_tls(command_.client.tls);
   }
 
  private:
-  /// A failed connection shows in its answer.
-  void log(const std::vector<LogLine>&) override {}
-
   std::vector<EndpointAnswer> ask(const std::vector<Url>& urls) {
-    net::StopLoop stop(loop_);
+    net::LoopAsio& loop = networks_.loop();
+    net::StopLoop stop(loop);
     std::list<PageRequest> requests;
-    for (const Url& url : urls) {
-      requests.emplace_back(loop_, url.is_encrypted() ? static_cast<port::Network&>(*tls_) : network_, url, wish_,
-                            stop);
-    }
+    for (const Url& url : urls) requests.emplace_back(loop, networks_.to(url), url, wish_, stop);
     std::vector<EndpointAnswer> answers;
     for (const PageRequest& request : requests) {
-      while (!request.answer().has_value()) loop_.run();
+      while (!request.answer().has_value()) loop.run();
       answers.push_back({to_string(urls[answers.size()]), *request.answer()});
     }
-    loop_.cancel(stop);
+    loop.cancel(stop);
     return answers;
   }
 
   const TopCommand& command_;
   const PageWish wish_;
-  net::LoopAsio loop_;
-  net::NetworkAsio network_{loop_};
-  std::unique_ptr<net::TlsNetwork> tls_;
+  ClientNetworks networks_;
 };
 
 /// Writes over the last screen, so that it does not flicker. It changes no mode of the terminal, so a signal may end
@@ -103,21 +86,20 @@ void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
 }  // namespace
 
 Exit run_top_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
-  const auto parsed_command = parse_top_command(arguments, environment);
+  auto parsed_command = parse_top_command(arguments, environment);
   if (!parsed_command) return parsed_command.error();
-  const TopCommand& command = parsed_command.value();
+  TopCommand& command = parsed_command.value();
+  ClientSettings& settings = command.client;
+  if (const auto asked = ask_for_password(settings); !asked) return top_failure(asked.error());
   const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
-  PageWish wish{
-      .authorization = command.token, .dial_timeout = command.dial_timeout, .answer_timeout = command.command_timeout};
+  PageWish wish{.authorization = settings.token,
+                .dial_timeout = settings.dial_timeout,
+                .answer_timeout = settings.command_timeout};
   // More than is shown, so that sums and shares are right.
   wish.target = command.prefix ? "/accounting/keys?limit=500&prefix=" + url_encoded(*command.prefix)
                                : "/accounting/top?limit=" + std::to_string(command.writes_json ? rows : 100) +
                                      "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
-  if (!command.user.empty()) {
-    const char* const password = command.password ? command.password->c_str() : ::getpass("Password: ");
-    if (password == nullptr) return top_failure("cannot ask for the password; give --password");
-    wish.authorization = "Basic " + encode_base64(command.user + ":" + password);
-  }
+  if (!settings.user.empty()) wish.authorization = "Basic " + encode_base64(settings.user + ":" + *settings.password);
   TopClient client(command, std::move(wish));
   if (const auto opened = client.open_tls(); !opened) return top_failure(opened.error());
 

@@ -1,5 +1,4 @@
-// The command line of `metastore top`. Endpoints, certificates and users are given as to etcdctl, by flags or by
-// variables ETCDCTL_*, so that it works wherever etcdctl does.
+// The command line of `metastore top`. It has etcdctl's flags and its own.
 #ifndef METASTORE_SERVER_TOP_TOP_FLAGS_H_
 #define METASTORE_SERVER_TOP_TOP_FLAGS_H_
 
@@ -8,24 +7,15 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/base/time.h"
-#include "core/base/urls.h"
-#include "net/tls/tls_settings.h"
-#include "server/flags/flags.h"
+#include "server/client/client_flags.h"
 
 namespace metastore::server {
 
 struct TopCommand {
-  std::vector<Url> endpoints;
+  ClientSettings client;
   bool asks_cluster = false;  ///< Also the other members, at their advertised URLs.
-  net::TlsSettings tls;
-  std::string user;
-  std::optional<std::string> password;  ///< None: it is to be asked for, if there is a user.
-  std::string token;
-  Duration dial_timeout;
-  Duration command_timeout;
   bool writes_json = false;
   bool is_once = false;
   Duration interval;
