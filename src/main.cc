@@ -39,6 +39,7 @@
 #include "server/process_posix.h"
 #include "server/takeover_asio.h"
 #include "server/top/top_command_asio.h"
+#include "server/undo/undo_command_asio.h"
 #include "storage/files_memory.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
@@ -366,6 +367,9 @@ int main(int argc, char** argv) {
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
   if (!arguments.empty() && arguments[0] == "top") {
     return leave(run_top_command(std::span(arguments).subspan(1), environment));
+  }
+  if (!arguments.empty() && arguments[0] == "undo") {
+    return leave(undo::run_command(std::span(arguments).subspan(1), environment));
   }
   const bool is_preflight = !arguments.empty() && arguments[0] == "preflight";
   auto flags = parse_flags(std::span(arguments).subspan(is_preflight ? 1 : 0), environment);

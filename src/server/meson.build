@@ -27,6 +27,7 @@ if part != 'pure'
     link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
+  subdir('undo')
 endif
 # What only the server's program has.
 program_sources = files(
@@ -36,7 +37,7 @@ program_sources = files(
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'top/page_request.cc',
   'top/top_command_asio.cc', 'top/top_flags.cc', 'top/top_screen.cc',
-  'client/client_networks_asio.cc',
+  'client/client_networks_asio.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
 )
 member_test_source = files('member_test.cc')
 if part == 'all' or part == 'checked'

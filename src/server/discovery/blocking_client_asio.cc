@@ -5,8 +5,6 @@
 namespace metastore::server {
 namespace {
 
-/// The default of gRPC's libraries.
-constexpr std::size_t call_bytes_max = 4 << 20;
 constexpr const char* closed_by_server = "the server closed the connection";
 
 }  // namespace
@@ -17,11 +15,11 @@ void run_for(net::LoopAsio& loop, Duration time) {
   loop.run();
 }
 
-BlockingClient::BlockingClient(net::LoopAsio& loop, const Url& url)
+BlockingClient::BlockingClient(net::LoopAsio& loop, const Url& url, std::size_t message_bytes_max)
     : loop_(loop),
       url_(url),
       http2_({.authority = url.is_unix() ? "localhost" : address_text(url.host, url.port),
-              .message_bytes_max = call_bytes_max}) {}
+              .message_bytes_max = message_bytes_max}) {}
 
 Status<CallFailure> BlockingClient::connect(port::Network& network, Duration timeout) {
   const auto attempt = network.connect(url_.host, url_.port, *this);
@@ -56,11 +54,38 @@ Status<CallFailure> BlockingClient::await_responses(std::string_view path, Bytes
   return Done{};
 }
 
+Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const std::function<bool(BytesView)>& take) {
+  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  const auto stream = http2_.open(wish.path, std::nullopt, metadata_);
+  http2_.send(stream, Bytes::copy_of(wish.request));
+  Instant reminder_due = loop_.now() + wish.period;
+  Instant deadline = loop_.now() + wish.silence_max;
+  for (bool wants_more = true; wants_more;) {
+    if (failure_ || loop_.now() >= deadline) return failure();
+    if (!wait(reminder_due) && !failure_) {
+      http2_.send(stream, Bytes::copy_of(wish.reminder));
+      reminder_due = loop_.now() + wish.period;
+    }
+    for (const api::StreamMessage& response : http2_.take_received()) {
+      wants_more = wants_more && take(response.message.view());
+      deadline = loop_.now() + wish.silence_max;
+    }
+    if (results_.empty()) continue;
+    const api::CallResult end = std::exchange(results_, {}).front();
+    if (!wants_more) return Done{};
+    return end.code == StatusCode::ok ? CallFailure{.text = "the server ended the stream"}
+                                      : CallFailure{end.code, end.text};
+  }
+  http2_.cancel(stream, results_);
+  results_.clear();
+  return Done{};
+}
+
 bool BlockingClient::wait(Instant deadline) {
   if (failure_ || loop_.now() >= deadline) return false;
   if (connection_ != nullptr && !is_writing_) {
     std::string out;
-    http2_.write_to(out, call_bytes_max, results_);
+    http2_.write_to(out, usual_message_bytes_max, results_);
     is_writing_ = !out.empty();
     if (is_writing_) connection_->write(std::move(out));
   }

@@ -1,9 +1,10 @@
-// One gRPC connection to another server, for the time before the member starts. Each call runs the loop until it has
-// its result or its time is over. After a failure, the connection is not to be used again.
+// One gRPC connection to another server, for commands and for the time before the member starts. Each call runs the
+// loop until it has its result or its time is over. After a failure, the connection is not to be used again.
 #ifndef METASTORE_SERVER_DISCOVERY_BLOCKING_CLIENT_ASIO_H_
 #define METASTORE_SERVER_DISCOVERY_BLOCKING_CLIENT_ASIO_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,9 +27,20 @@ struct CallFailure {
   std::string text;
 };
 
+struct StreamWish {
+  std::string_view path;
+  std::string request;
+  std::string reminder;  ///< A request that is sent after each `period`.
+  Duration period;
+  Duration silence_max;  ///< The stream fails after this time without a response.
+};
+
 class BlockingClient final : private port::Connector, private port::ConnectionUser, private port::Task {
  public:
-  BlockingClient(net::LoopAsio& loop, const Url& url);
+  /// The default of gRPC's libraries.
+  static constexpr std::size_t usual_message_bytes_max = 4 << 20;
+
+  BlockingClient(net::LoopAsio& loop, const Url& url, std::size_t message_bytes_max = usual_message_bytes_max);
 
   Status<CallFailure> connect(port::Network& network, Duration timeout);
   /// Later calls carry it.
@@ -36,6 +48,8 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
   Result<Bytes, CallFailure> call(std::string_view path, BytesView request, Duration timeout);
   /// Opens a stream and cancels it after `count` responses, or after `time`.
   Status<CallFailure> await_responses(std::string_view path, BytesView request, std::size_t count, Duration time);
+  /// Opens a stream and passes its responses to `take` until that returns false.
+  Status<CallFailure> read_stream(const StreamWish& wish, const std::function<bool(BytesView)>& take);
 
  private:
   void on_connected(std::unique_ptr<port::Connection> connection) override;

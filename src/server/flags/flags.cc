@@ -165,6 +165,9 @@ constexpr std::string_view usage =
     "  metastore top\n"
     "    Show what fills the store and which clients load it.\n"
     "\n"
+    "  metastore undo --prefix PREFIX [--apply]\n"
+    "    Bring deleted keys of a running cluster back, from its history or from a backup.\n"
+    "\n"
     "  metastore trace save DIR\n"
     "    Copy the flight recorder's trace.\n"
     "\n"
@@ -199,7 +202,7 @@ std::string help_text() {
       "Flags are written -name x, --name x or --name=x; booleans --name or --name=false. Each can be set\n"
       "by an environment variable too: ETCD_ and the name in capitals, with _ for -. Variables of flags\n"
       "that etcd does not have begin with METASTORE_. The command line overrides the environment.\n"
-      "The commands revert, migrate, snapshot, top and trace list their own flags with --help.\n";
+      "The commands revert, migrate, snapshot, top, undo and trace list their own flags with --help.\n";
   for (const FlagRow& row : rows) {
     for (const auto& [first, title] : flag_groups) {
       if (first == row.flag) text += "\n" + std::string(title) + ":\n";

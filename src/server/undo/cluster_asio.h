@@ -1,0 +1,83 @@
+// The running cluster, as `metastore undo` reads and writes it by gRPC. A call that fails for a passing reason is
+// repeated at the next endpoint. That is safe for writes too, because each compares the revisions of its keys.
+#ifndef METASTORE_SERVER_UNDO_CLUSTER_ASIO_H_
+#define METASTORE_SERVER_UNDO_CLUSTER_ASIO_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "server/client/client_networks_asio.h"
+#include "server/discovery/blocking_client_asio.h"
+#include "server/undo/plan.h"
+#include "server/undo/report.h"
+#include "server/undo/selection.h"
+
+namespace metastore::server::undo {
+
+/// A value, or a sentence for the user.
+template <typename Value>
+using Answer = Result<Value, std::string>;
+
+/// The first keys of a span, in their order. It is empty only if the span is.
+struct Page {
+  std::vector<KeyState> keys;
+  bool has_more = false;
+  std::uint64_t count = 0;  ///< The keys of the whole span.
+};
+
+struct Deletions {
+  std::vector<Deletion> all;
+  Revision compacted;  ///< If it is not 0, the history begins too late, and `all` is incomplete.
+};
+
+/// One put or deletion of a plan.
+struct Write {
+  const Difference& difference;
+  std::string value;
+  LeaseId lease;  ///< For a key that comes back. A changed key keeps the lease that it has.
+};
+
+class Cluster {
+ public:
+  /// `settings` has its password, if it has a user.
+  explicit Cluster(ClientSettings settings);
+
+  /// Connects, and returns the current revision. The user must be permitted to read `key`.
+  Answer<Revision> open(const std::string& key);
+  /// Revision 0 is the current one.
+  Answer<Page> read(const KeySpan& span, Revision revision);
+  /// The deletions of selected keys from the revision `first` to `last`. `progress` counts revisions.
+  Answer<Deletions> deletions(const Selection& selection, Revision first, Revision last, port::Logger& progress);
+  Answer<bool> has_lease(LeaseId lease);
+  /// One transaction. Returns why it was refused, if fewer or other keys might succeed. Other failures are errors.
+  Answer<std::optional<std::string>> write(std::span<const Write> writes);
+
+ private:
+  using Attempt = std::function<Status<CallFailure>()>;
+
+  Status<CallFailure> connect();
+  /// Runs `attempt` with a connection until it succeeds, fails for good, or has failed too often.
+  Status<CallFailure> retry(const Attempt& attempt);
+  template <typename Request, typename Response>
+  Status<CallFailure> call(const std::string& method, const Request& request, Response& response);
+  Status<CallFailure> watch(const KeySpan& span, Revision first, Revision last, const Selection& selection,
+                            port::Logger& progress, Deletions& found);
+  std::string sentence(const CallFailure& failure) const;
+
+  ClientSettings settings_;
+  ClientNetworks networks_;
+  std::size_t endpoint_ = 0;
+  std::unique_ptr<BlockingClient> client_;  ///< Null without a connection.
+  bool has_answered_ = false;
+  std::int64_t page_keys_;
+};
+
+}  // namespace metastore::server::undo
+
+#endif  // METASTORE_SERVER_UNDO_CLUSTER_ASIO_H_

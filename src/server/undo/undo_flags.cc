@@ -1,0 +1,74 @@
+#include "server/undo/undo_flags.h"
+
+#include <cstdint>
+
+#include "backup/etcd_schema.h"
+
+namespace metastore::server::undo {
+namespace {
+
+constexpr ClientFlag own_flags[] = {
+    {"prefix", "", "Select the keys with this prefix; '' selects all. \\xNN stands for a byte. It can be repeated."},
+    {"pattern", "", "Select the keys that match. * stands for any bytes, and ? for one. It can be repeated."},
+    {"revision", "",
+     "The earlier point. By default: before the last deletion of a selected key, or the snapshot's end."},
+    {"until", "", "Undo only what happened up to this revision. By default: that deletion, or the current revision."},
+    {"from-snapshot", "", "Take the earlier point from this file, and not from the store's history."},
+    {"skip-hash-check", "false", "Accept a snapshot without a hash, such as the database of a stopped etcd."},
+    {"apply", "false", "Write. Without it, the difference is only shown."},
+    {"revert-changed", "false", "Also set changed keys to their earlier values."},
+    {"delete-created", "false", "Also delete keys that did not exist at the earlier point."},
+    {"with-leased", "false", "Include keys with leases. If its lease has ended, a key comes back without one."},
+    {"max-txn-ops", "128", "Keys in one transaction. With 1, each key gets its own revision."},
+    {"rows", "20", "Keys that each list names; 0: all."},
+};
+
+constexpr ClientSyntax syntax = {
+    "undo",
+    "  Bring deleted keys of a running cluster back, from its history or from a snapshot file.\n"
+    "  It shows the difference, and writes only with --apply.\n",
+    own_flags};
+
+std::optional<Revision> revision_flag(ClientFlags& flags, std::string_view name) {
+  if (!flags.is_given(name)) return std::nullopt;
+  return Revision(static_cast<std::int64_t>(flags.number(name, 1, backup::revision_max, "a revision, from 1 on")));
+}
+
+}  // namespace
+
+Result<Command, Exit> parse_command(std::span<const std::string_view> arguments,
+                                    std::span<const std::string_view> environment) {
+  Result<ClientFlags, Exit> given = ClientFlags::parse(syntax, arguments, environment);
+  if (!given) return given.error();
+  ClientFlags& flags = given.value();
+  Command command;
+  command.client = flags.settings();
+  const std::string notation = R"(text in which a backslash begins \xNN or \\)";
+  for (const std::string& text : flags.all("prefix"))
+    flags.demand(command.selection.add_prefix(text), "prefix", notation);
+  for (const std::string& text : flags.all("pattern")) {
+    flags.demand(command.selection.add_pattern(text), "pattern", text.empty() ? "one byte or more" : notation);
+  }
+  if (command.selection.empty()) flags.refuse("select keys with --prefix or --pattern");
+  command.snapshot = flags.text("from-snapshot");
+  flags.demand(command.snapshot.empty() != flags.is_given("from-snapshot"), "from-snapshot", "a file");
+  command.skips_hash_check = flags.boolean("skip-hash-check");
+  command.revision = revision_flag(flags, "revision");
+  command.until = revision_flag(flags, "until");
+  command.wishes = {flags.boolean("revert-changed"), flags.boolean("delete-created"), flags.boolean("with-leased")};
+  command.applies = flags.boolean("apply");
+  command.txn_ops_max = flags.number("max-txn-ops", 1, SIZE_MAX, "a number, from 1 on");
+  command.rows = flags.number("rows", 0, SIZE_MAX, "a number");
+  if (command.rows == 0) command.rows = SIZE_MAX;
+  if (command.reads_history() && command.revision && command.until) {
+    flags.demand(*command.until > *command.revision, "until", "above --revision");
+  }
+  // The last deletion may be another one than in the preview.
+  if (command.reads_history() && command.applies && !command.revision) {
+    flags.refuse("--apply needs --revision; a run without --apply finds it");
+  }
+  if (flags.mistake()) return *flags.mistake();
+  return command;
+}
+
+}  // namespace metastore::server::undo

@@ -1,0 +1,40 @@
+// The command line of `metastore undo`. It has etcdctl's flags and its own. No variable stands for one of its own, so
+// the environment cannot make it write.
+#ifndef METASTORE_SERVER_UNDO_UNDO_FLAGS_H_
+#define METASTORE_SERVER_UNDO_UNDO_FLAGS_H_
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/tagged.h"
+#include "server/client/client_flags.h"
+#include "server/undo/plan.h"
+#include "server/undo/selection.h"
+
+namespace metastore::server::undo {
+
+struct Command {
+  ClientSettings client;
+  Selection selection;
+  std::string snapshot;  ///< Empty: the source is the store's history.
+  bool skips_hash_check = false;
+  std::optional<Revision> revision;  ///< The earlier point.
+  std::optional<Revision> until;
+  Wishes wishes;
+  bool applies = false;
+  std::size_t txn_ops_max = 0;
+  std::size_t rows = 0;  ///< Of each list.
+
+  bool reads_history() const { return snapshot.empty(); }
+};
+
+/// `arguments` are those behind "undo".
+Result<Command, Exit> parse_command(std::span<const std::string_view> arguments,
+                                    std::span<const std::string_view> environment);
+
+}  // namespace metastore::server::undo
+
+#endif  // METASTORE_SERVER_UNDO_UNDO_FLAGS_H_

@@ -1,0 +1,204 @@
+"""`metastore undo` with a real member and etcdctl: undo_test.py METASTORE."""
+
+import base64
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from authority import Authority
+from http_client import HttpClient, b64
+from servers import HOST, Server, etcdctl, free_ports
+
+METASTORE = os.path.abspath(sys.argv.pop(1))
+PASSWORD = "pass:word"
+HOSTILE = b"\x1b[2J\x00\xff\xe2\x80\xae\n" + "größe".encode()
+
+
+class Undo(unittest.TestCase):
+    def start(self, *flags, **settings):
+        flags = ["--bcrypt-cost=4", "--trace-size=0", "--unsafe-no-fsync", *flags]
+        self.server = self.enterContext(Server(METASTORE, flags, **settings))
+        self.http = HttpClient(self, self.server.endpoint)
+
+    def ctl(self, *words):
+        status, out, err = etcdctl(self.server.endpoint, *words)
+        self.assertEqual(status, 0, err)
+        return out
+
+    def launch(self, *flags, **variables):
+        return subprocess.Popen([METASTORE, "undo", *flags], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True,
+                                env={"ETCDCTL_ENDPOINTS": self.server.endpoint, **variables})
+
+    def undo(self, *flags, status=0, **variables):
+        with self.launch(*flags, **variables) as process:
+            out = process.communicate(timeout=120)[0]
+        self.assertEqual(process.returncode, status, out)
+        return out
+
+    def put(self, key, value="v", **more):
+        return int(self.http.call("kv/put", key=b64(key), value=b64(value), **more)["header"]["revision"])
+
+    def records(self, **options):
+        return self.http.call("kv/range", key=b64("\0"), range_end=b64("\0"), **options).get("kvs", [])
+
+    def state(self):
+        return {base64.b64decode(one["key"]): base64.b64decode(one.get("value", "")) for one in self.records()}
+
+    def snapshot(self):
+        path = os.path.join(self.server.directory, "backup.db")
+        self.ctl("snapshot", "save", path)
+        return path
+
+    def compact(self):
+        self.ctl("compact", str(self.put("other")))
+
+    def test_the_last_deletion_is_found_shown_and_undone_once(self):
+        self.start("--max-txn-ops=100")
+        for batch in range(5):
+            self.http.put_all([f"app/{batch}{number:02}" for number in range(100)], f"batch {batch}")
+        self.put(b"app/" + HOSTILE, HOSTILE)
+        self.put("app/empty", "")
+        self.put("app/former")
+        self.ctl("del", "app/former")
+        revision = self.put("beside")
+        before = self.state()
+        self.put("app/lock", lease=self.http.call("lease/grant", TTL=3600)["ID"])
+        self.ctl("del", "--prefix", "app/")
+
+        preview = self.undo("--prefix=app/", "--rows=0")
+        shown = r"\x1b[2J\x00\xff\xe2\x80\xae\x0agröße"
+        for text in ("To bring back: 502 keys", f'+ app/{shown}  "{shown}"\n', "includes them): 1 key\n  app/lock\n",
+                     "1 key, such as app/former"):
+            self.assertIn(text, preview)
+        flags = re.search("To write, add: (.*)", preview)[1].split()
+        self.assertEqual(flags, [f"--revision={revision + 1}", f"--until={revision + 2}", "--apply"])
+        self.assertEqual(list(self.state()), [b"beside"])
+
+        self.assertIn("Wrote 502 of 502 keys.", self.undo("--prefix=app/", *flags))
+        self.assertEqual(self.state(), before)
+        self.ctl("del", "app/007")
+        again = self.undo("--prefix=app/", *flags)
+        self.assertIn(f"after revision {revision + 2}: 1 key\n  app/007\n", again)
+        self.assertIn("nothing to write", again)
+
+        self.compact()
+        self.assertIn("without --until", self.undo("--prefix=app/", *flags, status=1))
+        self.assertIn("compacted; use --from-snapshot", self.undo("--prefix=app/", flags[0], status=1))
+        self.assertIn("no deletion", self.undo("--prefix=app/", status=1))
+        self.assertIn("in the future", self.undo("--prefix=app/", "--revision=99999", status=1))
+
+    def test_flags_revert_changes_delete_new_keys_and_revive_leased_ones_in_their_order(self):
+        self.start()
+        lives, ends = (self.http.call("lease/grant", TTL=3600)["ID"] for _ in range(2))
+        self.put("z/1", lease=lives)
+        self.put("y/1", lease=ends)
+        self.put("x/1")
+        self.put("w/1")
+        self.put("unselected/2")
+        revision = self.put("changed/1", "before")
+        self.put("changed/1", "after")
+        self.put("created/1")
+        self.http.call("lease/revoke", ID=ends)
+        self.ctl("del", "--from-key", "u")
+        self.undo("--pattern=*/1", f"--revision={revision}", "--revert-changed", "--delete-created", "--with-leased",
+                  "--max-txn-ops=1", "--apply")
+        self.assertEqual([(one["key"], one["value"], one.get("lease"))
+                          for one in self.records(sort_target="CREATE", sort_order="ASCEND")],
+                         [(b64("changed/1"), b64("before"), None), (b64("z/1"), b64("v"), lives),
+                          *((b64(key), b64("v"), None) for key in ("y/1", "x/1", "w/1"))])
+
+    def test_a_key_that_changes_after_the_comparison_is_left_alone_and_a_restart_is_outlasted(self):
+        self.start()
+        keys = [f"app/{number:03}" + "-" * 2000 for number in range(128)]
+        revision = self.http.put_all(keys, "earlier")
+        self.ctl("del", "--prefix", "app/")
+        with self.launch("--prefix=app/", f"--revision={revision}", "--rows=0", "--apply") as process:
+            # The preview exceeds the pipe's buffer, so the first write waits until it is read.
+            process.stdout.readline()
+            self.put(keys[70], "newer")
+            self.put(keys[90], "earlier")
+            self.server.terminate()
+            self.server.start()
+            out = process.stdout.read()
+        self.assertEqual(process.returncode, 1)
+        self.assertIn(f"Wrote 127 of 128 keys.\nNot written: 1 key\n  {keys[70]}  (it has changed meanwhile)", out)
+        self.assertEqual(self.state(), {key.encode(): b"newer" if key == keys[70] else b"earlier" for key in keys})
+
+    def test_an_undo_with_tls_and_users_goes_on_after_an_interruption(self):
+        ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-undo-")))
+        for name in "server", "client":
+            ca.issue(name)
+        *ports, port, unused = free_ports(4)
+        self.start(f"--listen-client-urls=http://{HOST}:{ports[0]},https://{HOST}:{port}", "--client-cert-auth",
+                   f"--trusted-ca-file={ca.path('ca.pem')}", *ca.flags("server"), ports=ports)
+        self.put("app/first")
+        revision = self.put("apq/second")
+        self.ctl("del", "--prefix", "ap")
+        self.http.enable_auth("app/")
+        self.ctl(f"--user=root:{PASSWORD}", "role", "grant-permission", "ann", "--prefix", "read", "apq/")
+        flags = ["--prefix=app/", "--prefix=apq/", f"--revision={revision}", "--max-txn-ops=1", "--apply"]
+        tls = {"ETCDCTL_ENDPOINTS": f"{HOST}:{unused},{HOST}:{port}", "ETCDCTL_CACERT": ca.path("ca.pem"),
+               "ETCDCTL_CERT": ca.path("client.pem"), "ETCDCTL_KEY": ca.path("client.key")}
+        self.assertIn("authentication failed", self.undo(*flags, "--user=ann:wrong", status=1, **tls))
+        self.assertIn("permission denied", self.undo("--prefix=app/", "--pattern=ap*", f"--user=ann:{PASSWORD}",
+                                                     status=1, **tls))
+        out = self.undo(*flags, f"--user=ann:{PASSWORD}", status=1, **tls)
+        self.assertIn("Wrote 1 of 2 keys.", out)
+        self.assertIn("permission denied; the undo is incomplete", out)
+        self.assertIn("Wrote 1 of 1 key.", self.undo(*flags, ETCDCTL_USER=f"root:{PASSWORD}", **tls))
+        self.assertEqual(self.ctl(f"--user=root:{PASSWORD}", "get", "--prefix", "--keys-only", "ap").split(),
+                         ["app/first", "apq/second"])
+
+    def test_a_snapshot_serves_after_a_compaction_and_its_large_values_stay_out_of_memory(self):
+        self.start()
+        count, size = 128, 1 << 20
+        for number in range(count):
+            self.http.request("PUT", f"/keys/app/{number:03}", bytes([number]) * size)
+        revision = self.put("app/small", "first")
+        self.put("app/small", "second")
+        path = self.snapshot()
+        self.ctl("del", "--prefix", "app/")
+        self.compact()
+        out = self.undo("--prefix=app/s", f"--from-snapshot={path}", "--skip-hash-check", f"--revision={revision}")
+        self.assertIn('+ app/small  "first"', out)
+        with self.launch("--prefix=app/", f"--from-snapshot={path}", "--apply") as process:
+            out = process.stdout.read()
+            peak_bytes = os.wait4(process.pid, 0)[2].ru_maxrss << 10
+        self.assertIn(f"Wrote {count + 1} of {count + 1} keys.", out)
+        self.assertLess(peak_bytes, count * size * 3 // 4)
+        for number in 0, 77, count - 1:
+            self.assertTrue(self.http.request("GET", f"/keys/app/{number:03}")[1] == bytes([number]) * size)
+        self.assertEqual(self.http.request("GET", "/keys/app/small")[1], b"second")
+
+    def test_a_value_that_fits_no_transaction_is_named_and_holds_up_no_other(self):
+        self.start("--max-request-bytes=5000")
+        self.put("app/" + "large" * 100, "v" * 4200)
+        self.put("app/a", "v" * 3000)
+        revision = self.put("app/b", "v" * 3000)
+        self.ctl("del", "--prefix", "app/")
+        out = self.undo("--prefix=app/", f"--revision={revision}", "--apply", status=1)
+        self.assertIn("large  (it is too large", out)
+        self.assertEqual(list(self.state()), [b"app/a", b"app/b"])
+
+    def test_a_damaged_snapshot_and_a_revision_that_it_lacks_are_refused(self):
+        self.start()
+        self.put("app/a", "a value")
+        path = self.snapshot()
+        self.ctl("del", "app/a")
+        flags = ["--prefix=app/", f"--from-snapshot={path}", "--apply"]
+        self.assertIn("has the revisions 1 to 2, and not 3", self.undo(*flags, "--revision=3", status=1))
+        with open(path, "r+b") as file:
+            file.seek(file.read().index(b"a value"))
+            file.write(b"A")
+        self.assertIn("hash does not match", self.undo(*flags, status=1))
+        self.assertEqual(self.state(), {})
+
+
+if __name__ == "__main__":
+    unittest.main()
