@@ -87,6 +87,7 @@ class Console(unittest.TestCase):
         self.visit()
         page.sign_in("root", PASSWORD)
         page.sees("team6", panel("Heaviest client"))
+        page.sees("Load of m1 only.")
         for title in "Busiest prefix", "Largest prefix":
             page.sees("/apps/app6/", panel(title))
         page.click("Load", "nav")

@@ -1,4 +1,4 @@
-// The cluster at a glance: its state, what stands out, rates and latencies, and its members.
+// The cluster at a glance: its state and its members, and the load of the member that serves the page.
 
 import {fromPercent, fromText} from './bytes.js';
 import {charts} from './chart.js';
@@ -105,10 +105,20 @@ function members(facts) {
       'A learner does not list the members.'));
 }
 
+/** Without this, the load of one member would pass for that of the cluster. */
+function scope(facts) {
+  const self = facts.members.find(member => member.id === facts.member_id);
+  return h('p.quiet', h('strong', 'Load of ', self ? memberName(self) : facts.member_id, ' only.'),
+    ' Clients, watchers and graphs are those of this member. ',
+    facts.members.length > 1 && 'Each other member has its own console, and metastore top --cluster adds them up.');
+}
+
 export function clusterView(_, signal) {
   const plots = h('div.columns');
   if (cluster.isRoot) repeat(signal, () => load(plots, () => graphs(plots)));
   return [live('div.tiles', signal, () => stateTiles(currentFacts())),
-    cluster.isRoot ? [live('div.tiles.names', signal, firstRows), plots] : note('Load and graphs need the role root.'),
+    cluster.isRoot ? [live('div', signal, () => scope(currentFacts())),
+      live('div.tiles.names', signal, firstRows), plots]
+      : note('Load and graphs need the role root.'),
     live('div', signal, () => members(currentFacts()))];
 }
