@@ -276,7 +276,7 @@ class Console(unittest.TestCase):
         self.visit("keys")
         page.column("Prefixes", 2, ["deleted"])
         page.click("Deleted keys")
-        page.lists(f"{panel('Deleted keys')} td", ["dir/k", "5"])
+        page.lists(f"{panel('Deleted keys')} td", ["dir/k", "5", "Undo…"])
         page.click("dir/k", panel("Deleted keys"))
         page.column("History", 2, ["deleted", "3", "2"])
         page.sees("Older revisions are compacted.")

@@ -11,11 +11,12 @@ import {leasesView, locksView} from './lease_views.js';
 import {loadView} from './load_view.js';
 import {explain, problem, refreshing, repeat} from './refresh.js';
 import {treeView} from './tree_view.js';
+import {undoView} from './undo_view.js';
 import {watchView} from './watch_view.js';
 
 /** Each takes its parameters and a signal that ends it, and returns its elements. */
 const views = new Map([['cluster', clusterView], ['load', loadView], ['keys', treeView], ['key', keyView],
-  ['watch', watchView], ['leases', leasesView], ['locks', locksView]]);
+  ['watch', watchView], ['leases', leasesView], ['locks', locksView], ['undo', undoView]]);
 const tabs = ['cluster', 'load', 'keys', 'watch', 'leases', 'locks'];
 const alarmEffects = {NOSPACE: 'The store is over its quota, and refuses to grow.',
   CORRUPT: 'The data of a member differs from that of the others, and all writes are refused.'};
@@ -32,8 +33,9 @@ function showView() {
   const [, asked, query] = /^#?([^?]*)(.*)/.exec(location.hash);
   const view = views.has(asked) ? asked : tabs[0];
   const parameters = [...new URLSearchParams(query)].map(([key, value]) => [key, fromNotation(value)]);
+  const current = view === 'undo' ? 'keys' : view;
   update(element('views'), tabs.map(tab =>
-    h('a', {href: address(tab), 'aria-current': tab.startsWith(view) && 'page'}, titleOf(tab))));
+    h('a', {href: address(tab), 'aria-current': tab.startsWith(current) && 'page'}, titleOf(tab))));
   if (!cluster.facts) return;
   const content = views.get(view)(Object.fromEntries(parameters), ending.signal);
   element('view').replaceChildren(h(`div.stack.${view}`, content));

@@ -8,6 +8,7 @@ import {count, percent, plural, size} from './format.js';
 import {readLevel, readableRanges} from './levels.js';
 import {load} from './refresh.js';
 import {treemap} from './treemap.js';
+import {undoAddress} from './undo_view.js';
 
 const colors = 8;
 /** So many of the largest prefixes show their parts in the treemap. */
@@ -152,7 +153,9 @@ function deleted(prefix, signal) {
       (records.length > rowsMax ? `, the last ${rowsMax} shown` : '');
     const further = from === asked && from > 1 && !isCut && button('Look further back', () => search(10 * revisions));
     return panel('Deleted keys', [h('span', remark), further], table([['Key', record => keyLink(record.key), 'wide'],
-      ['Deleted at revision', record => count(record.revision), 'number']], records.slice(0, rowsMax), 'None.'));
+      ['Deleted at revision', record => count(record.revision), 'number'],
+      ['', record => h('a', {href: undoAddress(prefix, record.revision)}, 'Undo…'), 'number']],
+    records.slice(0, rowsMax), 'None.'));
   }, 'Your user may not read all keys with this prefix.');
   search(100000);
   return element;
@@ -179,7 +182,8 @@ export function treeView(parameters, signal) {
     h('div.title', view.title, form,
       button('Deleted keys', go('keys', {deleted: !parameters.deleted && 'yes'}),
         {'aria-pressed': String(Boolean(parameters.deleted))}),
-      button('Watch', go('watch', {run: 'yes'})), button('Reload', () => dispatchEvent(new Event('hashchange')))),
+      button('Undo…', go('undo')), button('Watch', go('watch', {run: 'yes'})),
+      button('Reload', () => dispatchEvent(new Event('hashchange')))),
     parameters.deleted && deleted(prefix, signal),
     cluster.isRoot ? h('div.columns', view.tree, panel('Bytes', legend, view.map)) : view.tree];
 }

@@ -1,0 +1,64 @@
+"""The console's undo in Chromium, with a real member: undo_view_test.py METASTORE."""
+
+import os
+import sys
+import tempfile
+import unittest
+
+from page import Page, browser, panel
+
+# isort: split
+from http_client import HttpClient, b64
+from servers import Server
+
+METASTORE = os.path.abspath(sys.argv.pop(1))
+
+
+class Undo(unittest.TestCase):
+    def test_the_last_deletion_is_previewed_and_undone_except_for_leased_and_newer_keys(self):
+        path = browser.find()
+        if path is None:
+            self.skipTest("there is no Chromium")
+        page = Page(path, self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        self.addCleanup(page.close)
+        server = self.enterContext(Server(METASTORE, ["--console", "--trace-size=0", "--max-txn-ops=100"]))
+        http = HttpClient(self, server.endpoint)
+        prefix = {"key": b64("app/"), "range_end": b64("app0")}
+
+        def state():
+            return {one["key"]: one["value"] for one in http.call("kv/range", **prefix).get("kvs", [])}
+
+        http.put_all([b"app/z\xff\x00"], bytes(range(256)))
+        for batch in "ba":
+            http.put_all([f"app/{batch}{number:02}" for number in range(100)], batch)
+        before = state()
+        http.call("kv/put", key=b64("app/lock"), value=b64("v"), lease=http.call("lease/grant", TTL=3600)["ID"])
+        deleted = int(http.call("kv/deleterange", **prefix)["header"]["revision"])
+
+        page.visit(server.endpoint)
+        page.go("keys", prefix="app/")
+        page.click("Undo…")
+        page.lists(f"{panel('To bring back')} tr:nth-child(-n+2) td:first-child", [r"app/z\xff\x00", "app/b00"])
+        page.column("Skipped because of a lease", 1, ["app/lock"])
+        self.assertEqual(state(), {})
+        http.put_all(["app/a50"], "newer")
+        page.click("Bring back 201 keys")
+        page.sees("Brought back 200 of 201 keys.")
+        page.column("Not written", 1, ["app/a50"])
+        self.assertEqual(state(), before | {b64("app/a50"): b64("newer")})
+
+        revision = http.call("kv/deleterange", key=b64("app/b07"))["header"]["revision"]
+        page.click("Preview")
+        page.column("Skipped because of a later deletion", 1, ["app/b07"])
+        page.sees("There is nothing to bring back.")
+        page.go("undo", prefix="app/", revision=deleted - 1)
+        page.column("To bring back", 1, ["app/b07"])
+        self.assertIn(f"until={revision}", page.evaluate("location.hash"))
+        http.call("kv/compaction", revision=revision)
+        page.click("Preview")
+        page.sees("That revision is compacted.")
+        self.assertEqual(page.errors(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
