@@ -25,7 +25,7 @@ HOSTILE = b"/\x1b[2J\x07<b>\n\xff\xc2\x9b%\x7f/"
 
 def top(*words, **variables):
     done = subprocess.run([METASTORE, "top", *words], env=variables, capture_output=True, timeout=60, check=False)
-    return done.returncode, done.stdout.decode("ascii"), done.stderr.decode("ascii")
+    return done.returncode, done.stdout.decode(), done.stderr.decode("ascii")
 
 
 def first_row(screen, heading):
@@ -148,6 +148,26 @@ class Accounting(unittest.TestCase):
         self.assertEqual([(row["watchers"], row["slow_watchers"], row["key"]) for row in self.page("top")["watchers"]],
                          [(1, 1, "/busy/"), (1, 0, "")])
         self.assertRegex(first_row(self.screen(), "WATCHING CLIENTS"), r"^127\.\S+ +m1 +1 +1 +\d+ .* /busy/$")
+
+    def test_watch_traffic_counts_for_the_prefix_of_its_events(self):
+        self.serve()
+        stream = self.client.open("GET", "/keys//apps/?prefix&watch")
+        self.client.put_all(["/apps/web/key"], "v" * 100_000)
+        while len(stream.readline()) < 100_000:
+            pass
+        sent = {row["prefix"]: row["sent_bytes"] for row in self.page("top")["prefixes"]}
+        self.assertGreater(sent["/apps/web/"], 100_000)
+
+    def test_top_shows_visible_utf8_as_text_in_straight_columns(self):
+        self.serve()
+        self.client.put_all(["größe/k", "名前/k", "a\u202eb\u0085/k", "%C3%B6/k"], "v")
+        rows = self.screen().split("\n")
+        columns = {row.split()[0]: row.index("% ") for row in rows[3:7]}
+        self.assertEqual(set(columns), {"größe/", "名前/", "a%E2%80%AEb%C2%85/", "%25C3%25B6/"})
+        # Each of these two characters takes two columns.
+        self.assertEqual(columns["größe/"], columns["名前/"] + 2)
+        self.assertEqual(columns["größe/"], columns["%25C3%25B6/"])
+        self.assertIn("größe/k", self.screen("--prefix=größe/"))
 
     def test_top_shows_any_bytes_as_text_and_refreshes_on_a_terminal(self):
         self.serve("--name=m\x1b[1", name="m\x1b[1")

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/base/urls.h"
+#include "core/kv/first_key.h"
 #include "core/mvcc/hash.h"
 #include "core/mvcc/prefixes.h"
 
@@ -63,6 +64,13 @@ BytesView row_prefix(BytesView key) {
 BytesView parent_prefix(BytesView prefix) {
   prefix.remove_suffix(1);
   return prefix.substr(0, prefix.rfind('/') + 1);
+}
+
+BytesView watched_key(BytesView request) { return kv::first_field(kv::first_field(request, 1), 1); }
+
+BytesView first_event_key(std::span<const Bytes> parts) {
+  // The first part has the fields before the events. Those are in field 11, and have their record in field 2.
+  return parts.size() < 2 ? BytesView() : kv::first_field(kv::first_field(kv::first_field(parts[1].view(), 11), 2), 1);
 }
 
 }  // namespace metastore::api

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "core/base/bytes.h"
 #include "core/host/port/credentials.h"
@@ -47,6 +48,11 @@ class ClientLabel {
 BytesView row_prefix(BytesView key);
 /// "/a/" for "/a/b/", "/" for "/a/", and "" for "/".   Requires: it is not empty.
 BytesView parent_prefix(BytesView prefix);
+
+/// The key of a WatchRequest that creates a watcher. Empty for any other.
+BytesView watched_key(BytesView request);
+/// The key of the first event in the parts with which a WatchResponse begins. Empty if it has no event.
+BytesView first_event_key(std::span<const Bytes> parts);
 
 }  // namespace metastore::api
 

@@ -71,7 +71,7 @@ Ledger::Run& Ledger::end_client_run(Run& run) {
 }
 
 Ledger::Run& Ledger::end_prefix_run(Run& run) {
-  if (run.load.requests == 0) return run;
+  if (run.load == Load()) return run;
   slices_.back().of_keys += run.load;
   for (BytesView prefix = run.name.view(); !prefix.empty(); prefix = parent_prefix(prefix)) {
     prefixes_.add(prefix, run.load);

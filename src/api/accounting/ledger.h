@@ -61,7 +61,9 @@ class Ledger {
   void add_unary(kv::Method method, const Label& client, const Label& prefix, const Load& load) {
     rates_.add_unary(method, load.nanoseconds);
     add(client, load);
-    if (!kv::has_keys(method)) return;
+    if (kv::has_keys(method)) add_to_prefix(prefix, load);
+  }
+  void add_to_prefix(const Label& prefix, const Load& load) {
     Run& run = prefix_runs_[prefix.hash % runs];
     if (prefix.name.data() != run.name.data()) end_prefix_run(run).name = prefix.name;
     run.load += load;

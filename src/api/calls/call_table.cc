@@ -141,7 +141,10 @@ void CallTable::send_request(StreamRequest request) {
   if (found == streams_.end()) return;
   counts_.received(found->second.method, request.message.size());
   ledger_.advance(loop_.now());
-  ledger_.add(found->second.client, {.requests = 1, .received_bytes = request.message.size()});
+  const Load load{.requests = 1, .received_bytes = request.message.size()};
+  ledger_.add(found->second.client, load);
+  if (found->second.method == kv::Method::watch)
+    ledger_.add_to_prefix(ledger_.prefix_of(watched_key(request.message.view())), load);
   inbox_.post(std::move(request));
 }
 
@@ -281,6 +284,8 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
       counts_.sent(call->method, chunk.message_bytes);
       call->sent_bytes += chunk.message_bytes;
       if (kv::kind(call->method) == kv::Kind::stream) ledger_.add(call->client, {.sent_bytes = chunk.message_bytes});
+      if (call->method == kv::Method::watch)
+        ledger_.add_to_prefix(ledger_.prefix_of(first_event_key(chunk.parts)), {.sent_bytes = chunk.message_bytes});
     }
     call->sink->send(call->tag, message_bytes, chunk.parts);
   }

@@ -77,7 +77,7 @@ void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
   lines.resize(std::min<std::size_t>(lines.size(), size.ws_row - 1U));
   std::string text = "\x1b[H";
   for (const ScreenLine& line : lines) {
-    text += (line.is_heading ? "\x1b[1m" : "") + line.text.substr(0, size.ws_col - 1U) + "\x1b[m\x1b[K\n";
+    text += (line.is_heading ? "\x1b[1m" : "") + first_columns(line.text, size.ws_col - 1U) + "\x1b[m\x1b[K\n";
   }
   std::fputs((text + "\x1b[J").c_str(), stdout);
   std::fflush(stdout);

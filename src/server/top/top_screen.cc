@@ -1,6 +1,7 @@
 #include "server/top/top_screen.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "core/base/urls.h"
+#include "server/top/character.h"
 
 namespace metastore::server {
 namespace {
@@ -37,10 +39,30 @@ Json parsed(const EndpointAnswer& answer) {
   return Json::parse(answer.answer.body, [](int depth, Json::parse_event_t, Json&) { return depth < 16; }, false);
 }
 
+/// Pages have names percent-encoded. Visible characters beyond ASCII become text again. The escapes of ASCII stay, so
+/// that --prefix takes a name as it is shown.
 std::string printable(std::string_view text) {
+  std::string bytes;
+  while (!text.empty()) {
+    unsigned char byte = 0;
+    if (text.size() >= 3 && text[0] == '%') std::from_chars(text.data() + 1, text.data() + 3, byte, 16);
+    bytes += byte >= 0x80 ? static_cast<char>(byte) : text[0];
+    text.remove_prefix(byte >= 0x80 ? 3 : 1);
+  }
   std::string shown;
-  for (const char& c : text) shown += c >= ' ' && c <= '~' ? std::string(1, c) : url_encoded({&c, 1});
+  for (std::string_view rest = bytes; !rest.empty();) {
+    const Character character = first_character(rest);
+    const std::string_view own = rest.substr(0, character.size);
+    shown += character.is_visible() ? std::string(own) : url_encoded(own);
+    rest.remove_prefix(character.size);
+  }
   return shown;
+}
+
+std::size_t columns_of(std::string_view text) {
+  std::size_t columns = 0;
+  for (; !text.empty(); text.remove_prefix(first_character(text).size)) columns += first_character(text).columns();
+  return columns;
 }
 
 /// "1.5" for 15.
@@ -117,15 +139,15 @@ void append_table(std::vector<ScreenLine>& lines, const TopTable& table, std::si
   for (Cells& row : rows) {
     for (std::size_t i = 0; i < row.size(); ++i) {
       row[i] = printable(row[i]);
-      if (row[i].size() > cell_width_max) row[i] = row[i].substr(0, cell_width_max - 3) + "...";
-      widths[i] = std::max(widths[i], row[i].size());
+      if (columns_of(row[i]) > cell_width_max) row[i] = first_columns(row[i], cell_width_max - 3) + "...";
+      widths[i] = std::max(widths[i], columns_of(row[i]));
     }
   }
   lines.emplace_back();
   for (const Cells& row : rows) {
     std::string text;
     for (std::size_t i = 0; i < row.size(); ++i) {
-      const std::string padding(widths[i] - row[i].size(), ' ');
+      const std::string padding(widths[i] - columns_of(row[i]), ' ');
       text += (i == 0 ? "" : "  ") + (table.headings[i].starts_with(' ') ? padding + row[i] : row[i] + padding);
     }
     lines.push_back({text.substr(0, text.find_last_not_of(' ') + 1), &row == rows.data()});
@@ -251,6 +273,17 @@ TopTable slowest_table(const std::vector<Json>& pages) {
 }
 
 }  // namespace
+
+std::string first_columns(std::string_view text, std::size_t columns) {
+  std::size_t size = 0;
+  while (size < text.size()) {
+    const Character character = first_character(text.substr(size));
+    if (character.columns() > columns) break;
+    columns -= character.columns();
+    size += character.size;
+  }
+  return std::string(text.substr(0, size));
+}
 
 std::string failure_of(const EndpointAnswer& answer) {
   const Json page = parsed(answer);

@@ -1,9 +1,10 @@
-// What `metastore top` prints of the members' answers. All of it is printable ASCII, whatever a server has sent.
+// What `metastore top` prints of the members' answers. All of it is printable UTF-8, whatever a server has sent.
 #ifndef METASTORE_SERVER_TOP_TOP_SCREEN_H_
 #define METASTORE_SERVER_TOP_TOP_SCREEN_H_
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/top/page_request.h"
@@ -24,6 +25,9 @@ struct ScreenLine {
   std::string text;
   bool is_heading = false;
 };
+
+/// As many whole characters of a line as fit on a terminal of this width.
+std::string first_columns(std::string_view text, std::size_t columns);
 
 /// Of /accounting/top or /accounting/keys. Each table has up to `rows` rows; fewer, if they must fit into `height`.
 std::vector<ScreenLine> top_screen(const std::vector<EndpointAnswer>& answers, std::size_t rows, std::size_t height);

@@ -5,9 +5,9 @@
 #include <map>
 
 #include "api/grpc/rpc.h"
-#include "core/base/utf8.h"
 #include "core/kv/fields.h"
 #include "server/logging/log_lines.h"
+#include "server/top/character.h"
 #include "sim/words.h"
 
 namespace metastore::sim {
@@ -22,27 +22,8 @@ std::string padded(std::uint64_t number, std::size_t width, int base = 10) {
   return std::string(width - std::min(width, text.size()), '0') + text;
 }
 
-struct Character {
-  std::uint32_t code = 0;
-  std::size_t size = 1;
-  bool is_valid = true;
-
-  /// Not a control, a line break, a mark of direction or a character without width.
-  bool is_visible() const {
-    const auto is_in = [this](std::uint32_t first, std::uint32_t last) { return code >= first && code <= last; };
-    return is_valid && code >= ' ' && !is_in(0x7f, 0xa0) && code != 0xad && code != 0x61c && !is_in(0x2000, 0x200f) &&
-           !is_in(0x2028, 0x202f) && !is_in(0x205f, 0x206f) && code != 0xfeff && !is_in(0xe0000, 0xe007f);
-  }
-};
-
-Character first_character(BytesView bytes) {
-  const std::size_t size = utf8_length(bytes);
-  std::uint32_t code = static_cast<unsigned char>(bytes[0]);
-  if (size <= 1) return {code, 1, size == 1};
-  code &= 0x7fU >> size;
-  for (const char byte : bytes.substr(1, size - 1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
-  return {code, size};
-}
+using server::Character;
+using server::first_character;
 
 std::int64_t days_of_month(std::int64_t year, std::int64_t month) {
   constexpr std::int64_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
