@@ -1,5 +1,6 @@
 #include "storage/recovery.h"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -7,6 +8,7 @@
 
 #include "core/host/port/remedy.h"
 #include "core/replica/snapshots/state_rows.h"
+#include "storage/compacted/compacted_records.h"
 #include "storage/each_row.h"
 #include "storage/log_replay.h"
 #include "storage/schema.h"
@@ -73,13 +75,18 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
 /// Builds an image from the engine's rows.
 class ImageLoader final : public port::RowVisitor {
  public:
-  explicit ImageLoader(const mvcc::Residence& residence)
-      : residence_(residence), image_(Image::Source::checkpoint, residence) {}
+  /// It gives up if the load takes more than `memory_bytes`, and compacted records may be the cause.
+  explicit ImageLoader(const mvcc::Residence& residence, std::uint64_t memory_bytes = UINT64_MAX)
+      : residence_(residence), memory_bytes_(memory_bytes), image_(Image::Source::checkpoint, residence) {}
+
+  bool has_given_up() const { return has_given_up_; }
+  Revision compacted() const { return compacted_; }
 
   StorageResult<std::optional<Image>> load(port::Engine& engine) {
     for (const Table table : tables) {
       table_ = table;
       if (const StorageStatus status = engine.read(table, *this); !status) return status.error();
+      if (has_given_up_) return std::optional<Image>();
     }
     if (const Status<std::string> status = image_.finish(); !status) return refused(status.error());
     if (image_.empty()) return std::optional<Image>();
@@ -95,12 +102,27 @@ class ImageLoader final : public port::RowVisitor {
   StorageStatus row(BytesView key, BytesView value) override {
     const Status<std::string> status = image_.take(table_, key, value);
     if (!status) return refused(status.error());
+    if (table_ == Table::state && key == row_keys::revisions) {
+      Decoder in(value);
+      in.tagged<Revision>();
+      compacted_ = in.tagged<Revision>();
+    }
+    if (table_ != Table::records) return Done{};
+    // The load goes through the past states of the store, and the memory of the largest one stays taken.
+    const mvcc::Store& store = image_.applier->store();
+    peak_bytes_ = std::max(peak_bytes_, store.resident_bytes());
+    has_given_up_ = peak_bytes_ + store.unsaved_erases() * erase_memory_bytes > memory_bytes_ &&
+                    (store.unsaved_erases() > 0 || decode_revision(key)->main <= compacted_);
     return Done{};
   }
 
+  bool wants_more() const override { return !has_given_up_; }
   bool wants_outlines() const override { return residence_.has_disk; }
 
  private:
+  /// What a record that the load has freed takes until the first checkpoint is written: its erase, in several copies.
+  static constexpr std::uint64_t erase_memory_bytes = 128;
+
   static StorageError refused(const std::string& why) {
     if (why.ends_with("unknown to this version"))
       return {std::string(engine_directory) + " cannot be served: " + why + "; start a newer build on it"};
@@ -108,9 +130,33 @@ class ImageLoader final : public port::RowVisitor {
   }
 
   const mvcc::Residence residence_;
+  const std::uint64_t memory_bytes_;
   Image image_;
   Table table_ = Table::state;
+  Revision compacted_ = mvcc::never_compacted;
+  std::uint64_t peak_bytes_ = 0;
+  bool has_given_up_ = false;
 };
+
+/// Compacted records stay in the engine for the flight recorder, unless they would take the start beyond its memory.
+StorageResult<std::optional<Image>> load_within(port::Engine& engine, const Limits& limits,
+                                                const mvcc::Residence& residence, port::Logger* logger) {
+  const Memory memory(limits);
+  // A full store is a little larger than kept_max(), and keeps its trace too.
+  std::optional<ImageLoader> loader(std::in_place, residence, memory.kept_max() + 2 * memory.reserve());
+  StorageResult<std::optional<Image>> image = loader->load(engine);
+  if (!image || !loader->has_given_up()) return image;
+  const Revision compacted = loader->compacted();
+  loader.reset();
+  const StorageResult<std::uint64_t> erased = erase_compacted(engine, compacted, memory.usable() / 4);
+  if (!erased) return erased.error();
+  if (logger != nullptr && erased.value() > 0) {
+    logger->log({{LogLevel::warn,
+                  "erased compacted records to start within the memory limit; the trace before that compaction is lost",
+                  {{"records", erased.value()}, {"memory-limit", limits.memory_bytes_max}}}});
+  }
+  return ImageLoader(residence).load(engine);
+}
 
 /// Tells how much memory the records need, before a load that the kernel may end. It is an upper bound: each record
 /// counts as a key of its own, and compacted ones count until they are erased.
@@ -262,7 +308,7 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
   if (!engine) return engine.error();
   if (const auto status = logger ? MemoryForecast(limits).log(*engine.value(), *logger) : Done{}; !status)
     return status.error();
-  StorageResult<std::optional<Image>> image = ImageLoader(residence).load(*engine.value());
+  StorageResult<std::optional<Image>> image = load_within(*engine.value(), limits, residence, logger);
   if (!image) return image.error();
   const auto applied = [&image] { return image.value() ? image.value()->applied : raft::Mark{}; };
   StorageResult<ReadLog> log = read_log(files, segments.value(), applied(), limits);

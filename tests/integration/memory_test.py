@@ -195,6 +195,22 @@ class Limited(unittest.TestCase):
         self.server.kill()
         self.server.start()
 
+    def test_deleted_keys_that_the_recorder_keeps_do_not_prevent_a_restart(self):
+        # They were written under a higher limit. With their tombstones, they need more than this one.
+        self.server = self.enterContext(Server(METASTORE, ["--trace-size=8589934592", "--unsafe-no-fsync"]))
+        for key in "last", "stays":
+            self.call("kv/put", key=b64(key))
+        for batch in range(LIMIT * 6 // 10 // 1_000_000):
+            puts = (field(1, b"/%05d/%03d" % (batch, i) + bytes(10_000)) + field(2, b"small") for i in range(100))
+            self.assertTrue(self.calls(1, 1, b"KV/Txn", b"".join(field(2, field(2, put)) for put in puts)))
+        self.make_room()
+        self.call("kv/put", key=b64("later"))
+        self.server.terminate()
+        self.limit(self.server).start()
+        self.assertIn("erased compacted records", self.server.log())
+        self.assertEqual(HttpClient(self, self.server.endpoint).keys(""), ["later", "stays"])
+        self.server.terminate()
+
     def start_three(self, *arguments):
         """Returns the member with the limit."""
         cluster = Cluster(METASTORE, arguments=["--quota-backend-bytes=-1", *arguments])
