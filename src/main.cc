@@ -246,7 +246,9 @@ class Server {
     const port::StorageStatus status =
         data == nullptr && configuration_.trace_dir.empty()
             ? port::StorageError{"--engine=memory records only with --trace-dir"}
-            : recorder_.start(*member_, data, configuration_.trace_dir, configuration_.trace_bytes);
+            : recorder_.start(
+                  *member_, data, configuration_.trace_dir,
+                  configuration_.trace_follows_disk ? std::nullopt : std::optional(configuration_.trace_bytes));
     if (status) return Done{};
     if (!configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message;
     logger_.log({{directory_ == nullptr ? LogLevel::info : LogLevel::warn,

@@ -30,13 +30,15 @@ constexpr std::string_view retired_numbers[] = {"txn_keys_read_", "keeps_erases_
 /// An input for read_value().
 class BlockReader : public Decoder {
  public:
-  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction, const mvcc::Store* store = nullptr)
+  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction, const mvcc::Store* store = nullptr,
+              port::RecordSource* disk = nullptr)
       : Decoder(block.fields),
         payloads_(block.payloads),
         is_anchor_(block.kind == BlockKind::anchor),
         log_(log),
         redaction_(redaction),
-        store_(store) {}
+        store_(store),
+        disk_(disk) {}
 
   Turn turn() {
     now_ = now_ + Duration::nanoseconds(i64());
@@ -101,6 +103,9 @@ class BlockReader : public Decoder {
     if constexpr (requires { redaction_->apply(value); }) {
       if (redaction_ != nullptr) redaction_->apply(value);
     }
+    if constexpr (std::is_same_v<T, mvcc::Values>) {
+      if (value.residence().has_disk) return fill_cache(value);
+    }
     Fields::complete(value);
   }
 
@@ -112,6 +117,29 @@ class BlockReader : public Decoder {
   template <typename T>
   static void read_into(BlockReader& reader, void* field) {
     read_value(reader, *static_cast<T*>(field));
+  }
+
+  /// All large values are missing at first. This fetches those that the member had in memory.
+  void fill_cache(mvcc::Values& values) {
+    Fields::visit(values, [&](std::string_view, mvcc::RevisionPair& watermark, auto& lent_field) {
+      const mvcc::RevisionPair saved = std::exchange(watermark, {mvcc::unpinned});
+      const auto lent = std::exchange(lent_field, {});
+      std::vector<mvcc::Record> records = values.below_watermark(UINT64_MAX, UINT64_MAX);
+      std::erase_if(records,
+                    [&](mvcc::Record one) { return one.revision() < saved && !lent.contains(one.revision()); });
+      const auto messages = recall_messages(values, records, disk_);
+      if (!messages) return fail_with(messages.error().message);
+      if (!messages.value()) return fail_with("its values were erased");
+      const auto lend = [&](bool is_cached) {
+        for (std::size_t i = 0; i < records.size(); ++i) {
+          if ((records[i].revision() >= saved) == is_cached) values.lend(records[i], (*messages.value())[i]);
+        }
+      };
+      lend(true);
+      values.cache_lent();
+      watermark = saved;
+      lend(false);
+    });
   }
 
   /// Released builds had the fields of these classes in the hub itself.
@@ -167,10 +195,10 @@ class BlockReader : public Decoder {
     index_ = index_.plus(static_cast<std::uint64_t>(payloads_.i64()));
     const std::uint64_t offset = payloads_.u64();
     const std::uint64_t size = payloads_.u64();
-    const auto entry = log_.find({index_, term});
-    if (entry != log_.end() && offset <= entry->second.size() && size <= entry->second.size() - offset)
-      return entry->second.slice(offset, size);
-    fail_with("the log lacks entry " + std::to_string(index_.value()) + " of term " + std::to_string(term.value()));
+    const Result<Bytes, std::string> data = log_.find(index_, term);
+    if (data && offset <= data.value().size() && size <= data.value().size() - offset)
+      return data.value().slice(offset, size);
+    fail_with(data ? "entry " + std::to_string(index_.value()) + " of the log is too short" : data.error());
     return {};
   }
   /// All values of a block share them.
@@ -192,6 +220,7 @@ class BlockReader : public Decoder {
   const LogEntries& log_;
   Redaction* const redaction_;
   const mvcc::Store* const store_;  ///< Has the records of an anchor.
+  port::RecordSource* const disk_;
   Instant now_;
   LogIndex index_;
   Bytes address_;
@@ -202,12 +231,14 @@ class BlockReader : public Decoder {
 };
 
 /// The records of an anchor must be large or small as they were in its member.
-std::uint64_t small_value_bytes_of(const Block& anchor) {
+mvcc::Residence residence_of(const Block& anchor, bool has_disk) {
   const LogEntries none;
   BlockReader in(anchor, none, nullptr);
   Config config;
   read_value(in, config);
-  return config.limits.small_value_bytes;
+  // The rows of a redacted trace lack the values that were written after the anchor.
+  has_disk = has_disk && !config.is_redacted;
+  return {.small_value_bytes = config.limits.small_value_bytes, .has_disk = has_disk, .keeps_copies = !has_disk};
 }
 
 }  // namespace
@@ -223,17 +254,43 @@ Status<std::string> read_turns(const Block& block, const LogEntries& log, Redact
   return Done{};
 }
 
-void recall_values(const Replica& replica, Turn& turn) {
+port::StorageResult<std::optional<std::vector<Bytes>>> recall_messages(const mvcc::Values& values,
+                                                                       std::span<const mvcc::Record> records,
+                                                                       port::RecordSource* disk) {
+  std::vector<Bytes> messages;
+  std::vector<port::RecordRead> reads;
+  for (const mvcc::Record record : records) {
+    const bool is_known = !record.is_missing() || values.residence().keeps_copies;
+    // Nothing reads these bytes before the fetch has filled them.
+    messages.push_back(is_known ? Bytes::copy_of(values.recall(record)) : Bytes::build(record.size(), [&](char* out) {
+      reads.push_back({{record.revision(), record.digest()}, out});
+    }));
+  }
+  const port::StorageStatus status = reads.empty() ? Done{} : disk->fetch(reads, port::RecordSource::Lane::bulk);
+  if (!status) return status.error();
+  return std::ranges::all_of(reads, &port::RecordRead::is_found) ? std::optional(std::move(messages)) : std::nullopt;
+}
+
+port::StorageResult<bool> recall_values(const Replica& replica, Turn& turn, port::RecordSource* disk) {
   const mvcc::Values& values = replica.store().values();
+  std::vector<mvcc::Record> records;
+  std::vector<Bytes*> places;
   for (Input& input : turn.inputs) {
     auto* fetched = get_if<Fetched>(&input.event);
     const mvcc::Fetch* fetch = fetched != nullptr ? replica.holds().find(fetched->id) : nullptr;
     for (std::size_t i = 0; fetch != nullptr && i < std::min(fetch->records.size(), fetched->messages.size()); ++i) {
       // The replica does not look at the message of a record that it has freed.
       const mvcc::Record record = values.find(fetch->records[i].revision);
-      if (record && !fetched->messages[i].empty()) fetched->messages[i] = Bytes::copy_of(values.recall(record));
+      if (!record || fetched->messages[i].empty()) continue;
+      records.push_back(record);
+      places.push_back(&fetched->messages[i]);
     }
   }
+  const auto messages = recall_messages(values, records, disk);
+  if (!messages) return messages.error();
+  if (!messages.value()) return false;
+  for (std::size_t i = 0; i < places.size(); ++i) *places[i] = (*messages.value())[i];
+  return true;
 }
 
 port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& visitor) {
@@ -245,21 +302,31 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
   return Done{};
 }
 
-AnchorLoader::AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction)
+AnchorLoader::AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction,
+                           port::RecordSource* disk)
     : head_(head),
       anchor_(anchor),
       log_(log),
       redaction_(redaction),
-      image_(Image::Source::checkpoint, {.small_value_bytes = small_value_bytes_of(anchor), .keeps_copies = true}),
-      records_(image_.applier->store()) {}
+      disk_(disk),
+      image_(Image::Source::checkpoint, residence_of(anchor, disk != nullptr)),
+      records_(image_.applier->store()) {
+  records_.expect_compaction(head.compacted);
+}
 
 port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
   const auto revision = decode_revision(key);
   has_all_ = revision.has_value() && revision->main > head_.revision;
   if (has_all_) return Done{};
+  ++rows_;
   const Bytes redacted = redaction_ != nullptr ? redaction_->in_record(value) : Bytes();
   if (redaction_ != nullptr) value = redacted.view();
-  if (revision.has_value() && !value.empty() && records_.add(*revision, value[0] == 1, value.substr(1))) return Done{};
+  if (revision.has_value() && !value.empty()) {
+    const std::optional<Outline> outline = decode_outline(value);
+    if (outline ? records_.add(*revision, outline->message, outline->digest)
+                : records_.add(*revision, value[0] == 1, value.substr(1)))
+      return Done{};
+  }
   return port::StorageError{"a row is not a valid record"};
 }
 
@@ -270,11 +337,11 @@ Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
       (store.hash() != head_.store_hash && !has_other_values)) {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
-  BlockReader in(anchor_, log_, redaction_, &store);
+  BlockReader in(anchor_, log_, redaction_, &store, disk_);
   Config config;
   read_value(in, config);
   if (!in.ok()) return in.failure();
-  config.keeps_copies = true;
+  config.keeps_copies = store.values().residence().keeps_copies;
   auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);
   read_value(in, *replica);
   if (!in.ok() || !in.at_end()) return in.failure();

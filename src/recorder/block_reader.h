@@ -2,21 +2,17 @@
 #ifndef METASTORE_RECORDER_BLOCK_READER_H_
 #define METASTORE_RECORDER_BLOCK_READER_H_
 
-#include <absl/container/btree_map.h>
-
 #include <memory>
 #include <vector>
 
 #include "core/host/port/engine.h"
 #include "core/replica/replica.h"
 #include "recorder/format.h"
+#include "recorder/log_entries.h"
 
 namespace metastore::recorder {
 
 class Redaction;
-
-/// The data of all entries that a member's log has held, replaced ones too.
-using LogEntries = absl::btree_map<std::pair<LogIndex, Term>, Bytes>;
 
 struct Turn {
   std::vector<Input> inputs;
@@ -28,8 +24,15 @@ struct Turn {
 Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
                                std::deque<Turn>& turns);
 
-/// A trace does not have the messages of fetches. This takes them from the replica that is about to step the turn.
-void recall_values(const Replica& replica, Turn& turn);
+/// The messages of these records. Missing values come from `disk`, unless the store keeps copies. Only then may `disk`
+/// be null. None if it no longer has one of them.
+port::StorageResult<std::optional<std::vector<Bytes>>> recall_messages(const mvcc::Values& values,
+                                                                       std::span<const mvcc::Record> records,
+                                                                       port::RecordSource* disk);
+
+/// A trace does not have the messages of fetches. This recalls them for the replica that is about to step the turn.
+/// Returns false if `disk` no longer has one of them.
+port::StorageResult<bool> recall_values(const Replica& replica, Turn& turn, port::RecordSource* disk);
 
 /// Passes the records of `store` to `visitor`, as an engine would.
 port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& visitor);
@@ -37,10 +40,15 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
 /// Takes the rows of Table::records first. Those that are newer than the anchor or compacted there do not matter.
 class AnchorLoader final : public port::RowVisitor {
  public:
-  /// `anchor` and `log` must outlive it.
-  AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr);
+  /// `anchor` and `log` must outlive it. With `disk`, the replica has only the values that the member had in memory.
+  /// Without it, or if the trace is redacted, it keeps copies of the others.
+  AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr,
+               port::RecordSource* disk = nullptr);
   port::StorageStatus row(BytesView key, BytesView value) override;
   bool wants_more() const override { return !has_all_; }
+  bool wants_outlines() const override { return image_.applier->store().values().residence().has_disk; }
+  /// How many of the anchor's rows it has taken.
+  std::uint64_t rows() const { return rows_; }
   /// Errors: why the anchor cannot be used, as part of a sentence.
   Result<std::unique_ptr<Replica>, std::string> load();
 
@@ -49,8 +57,10 @@ class AnchorLoader final : public port::RowVisitor {
   const Block& anchor_;
   const LogEntries& log_;
   Redaction* const redaction_;
+  port::RecordSource* const disk_;
   Image image_;
   mvcc::Restoration records_;
+  std::uint64_t rows_ = 0;
   bool has_all_ = false;
 };
 

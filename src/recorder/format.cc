@@ -1,5 +1,6 @@
 #include "recorder/format.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -86,7 +87,7 @@ port::StorageStatus FileWriter::append(const Block& block) {
   return before / synced_bytes == size_ / synced_bytes ? Done{} : file_->sync();
 }
 
-port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name) {
+port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name, std::uint64_t size_max) {
   auto file = files.open(name, port::OpenMode::read);
   if (!file) return file.error();
   const auto size = file.value()->size();
@@ -94,7 +95,7 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
   FileReader reader;
   reader.file_ = std::move(file).value();
   reader.name_ = std::move(name);
-  reader.size_ = size.value();
+  reader.size_ = std::min(size.value(), size_max);
   std::string first_line;
   if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
   if (first_line == signature || first_line == former_signature) return reader;
@@ -107,7 +108,8 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
 }
 
 port::StorageStatus FileReader::read(std::string& bytes, std::uint64_t size) {
-  if (size > size_ - offset_) return damage("the file is truncated, or a size is wrong");
+  if (size > size_ - offset_)
+    return damage("the file is truncated, or a size is wrong", port::StorageError::Kind::too_early);
   bytes.resize(size);
   if (const auto got = file_->read_at(offset_, bytes); !got) return got.error();
   offset_ += size;
@@ -138,8 +140,8 @@ port::StorageResult<Head> FileReader::next_head() {
   return head;
 }
 
-port::StorageError FileReader::damage(std::string_view what) const {
-  return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what)};
+port::StorageError FileReader::damage(std::string_view what, port::StorageError::Kind kind) const {
+  return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what), kind};
 }
 
 }  // namespace metastore::recorder

@@ -20,6 +20,8 @@ inline constexpr std::string_view engine_link_suffix = ".mdb.trace";
 inline constexpr std::string_view rows_suffix = ".rows";
 inline constexpr std::string_view engine_directory = "member/db";
 inline constexpr std::string_view engine_file = "data.mdb";
+/// A turn is handed to the disk after this time at the latest. So a killed process loses about that much.
+inline constexpr Duration block_age_max = Duration::milliseconds(250);
 
 /// 16 hexadecimal digits and the suffix.
 std::string numbered_name(std::uint64_t number, std::string_view suffix);
@@ -84,12 +86,16 @@ class FileWriter {
 
 class FileReader {
  public:
-  static port::StorageResult<FileReader> open(port::Files& files, std::string name);
-  /// None at the end of the file. Errors name the file and the offset.
+  /// Reads no more than `size_max` bytes of the file.
+  static port::StorageResult<FileReader> open(port::Files& files, std::string name,
+                                              std::uint64_t size_max = UINT64_MAX);
+  /// None at the end of the file. Errors name the file and the offset. A cut block is of the kind `too_early`.
   port::StorageResult<std::optional<Block>> next();
   port::StorageResult<Head> next_head();
   /// An error about the block that was read last.
-  port::StorageError damage(std::string_view what) const;
+  port::StorageError damage(std::string_view what, port::StorageError::Kind kind = {}) const;
+  /// Where the block that was read last ends.
+  std::uint64_t offset() const { return offset_; }
 
  private:
   port::StorageStatus read(std::string& bytes, std::uint64_t size);

@@ -1,5 +1,7 @@
 #include "recorder/playback_posix.h"
 
+#include <chrono>
+#include <thread>
 #include <utility>
 
 namespace metastore::recorder {
@@ -12,20 +14,41 @@ std::string other_build(const Head& head) {
 }  // namespace
 
 port::StorageResult<std::unique_ptr<Playback>> Playback::open(const std::string& path, Redaction* redaction) {
-  auto directory = TraceDirectory::open(path);
+  return open(path, TraceDirectory::User::tool, redaction);
+}
+
+port::StorageResult<std::unique_ptr<Playback>> Playback::observe(const std::string& path) {
+  return open(path, TraceDirectory::User::observer, nullptr);
+}
+
+port::StorageResult<std::unique_ptr<Playback>> Playback::open(const std::string& path, TraceDirectory::User user,
+                                                              Redaction* redaction) {
+  auto directory = TraceDirectory::open(path, user);
   if (!directory) return directory.error();
+  const bool is_live = directory.value().is_live();
+  // What has happened until now is then in the files.
+  if (is_live) std::this_thread::sleep_for(std::chrono::milliseconds(2 * block_age_max.milliseconds()));
   const auto numbers = directory.value().numbers();
   if (!numbers) return numbers.error();
   auto playback = std::make_unique<Playback>();
   playback->directory_ = std::move(directory).value();
+  if (user == TraceDirectory::User::observer) playback->values_.emplace(playback->directory_);
   playback->redaction_ = redaction;
   playback->numbers_ = numbers.value();
+  if (is_live && !numbers.value().empty()) {
+    // Turns refer only to entries that are in the log already. So their end is fixed before the log is read.
+    const auto last =
+        playback->directory_.files().open(numbered_name(numbers.value().back(), turns_suffix), port::OpenMode::read);
+    const port::StorageResult<std::uint64_t> size = last ? last.value()->size() : last.error();
+    if (!size) return size.error();
+    playback->last_file_bytes_ = size.value();
+  }
   for (const std::string& damage : playback->directory_.read_log(playback->log_))
     playback->log_damage_ += "; " + damage;
   return playback;
 }
 
-Playback::Found Playback::next() {
+void Playback::find_more() {
   while (turns_.empty() && findings_.empty()) {
     if (const auto anchor = std::exchange(unloaded_, std::nullopt)) {
       load(anchor->first, anchor->second);
@@ -34,10 +57,20 @@ Playback::Found Playback::next() {
     } else if (opened_ < numbers_.size()) {
       open_file();
     } else {
-      end_run();
+      end_run(directory_.is_live() ? Found::running : Found::cut);
       findings_.emplace_back(Found::end, "");
     }
   }
+  if (turns_.empty() || replica_ == nullptr) return;
+  const port::StorageResult<bool> has_values = recall_values(*replica_, turns_.front(), disk());
+  if (has_values && has_values.value()) return;
+  turns_.clear();
+  if (!has_values) return fail(has_values.error());
+  give_up(Found::skipped, "the rest of " + file_name() + ": a value that it needs was compacted and erased");
+}
+
+Playback::Found Playback::next() {
+  find_more();
   if (turns_.empty()) {
     const Found found = findings_.front().first;
     text_ = std::move(findings_.front().second);
@@ -46,7 +79,6 @@ Playback::Found Playback::next() {
   }
   turn_ = std::move(turns_.front());
   turns_.pop_front();
-  if (replica_ != nullptr) recall_values(*replica_, turn_);
   now_ = turn_.inputs.front().now;
   events_ += turn_.inputs.size();
   ++run_turns_;
@@ -72,15 +104,16 @@ void Playback::read_block() {
 }
 
 void Playback::open_file() {
-  const std::string name = numbered_name(numbers_[opened_++], turns_suffix);
-  auto file = FileReader::open(directory_.files(), name);
+  ++opened_;
+  const std::string name = file_name();
+  auto file = FileReader::open(directory_.files(), name, opened_ == numbers_.size() ? last_file_bytes_ : UINT64_MAX);
   if (!file) return fail(file.error());
   const auto head = file.value().next_head();
   if (!head) return fail(head.error());
   auto anchor = file.value().next();
   if (!anchor) return fail(anchor.error());
-  if (!anchor.value()) return fail(file.value().damage("the file is truncated"));
-  if (!head.value().continues) end_run();
+  if (!anchor.value()) return fail(file.value().damage("the file is truncated", port::StorageError::Kind::too_early));
+  if (!head.value().continues) end_run(Found::cut);
   if (is_running_ && (head.value().incarnation != head_.incarnation || head.value().turns != run_turns_)) {
     fail({"the file before " + name + " is truncated or missing"});
   }
@@ -93,17 +126,18 @@ void Playback::open_file() {
 }
 
 void Playback::load(const Head& head, const Block& anchor) {
-  const std::uint64_t number = numbers_[opened_ - 1];
-  AnchorLoader loader(head, anchor, log_, redaction_);
-  // An empty store needs no file, and a member without an engine has none.
-  const port::StorageStatus status = head.revision > Revision(1) ? directory_.read_records(number, loader) : Done{};
-  if (!status) return fail(status.error());
-  auto loaded = loader.load();
-  if (!loaded) {
-    findings_.emplace_back(
-        Found::skipped, numbered_name(number, turns_suffix) + ": " + loaded.error() + log_damage_ + other_build(head));
-    return file_.reset();
+  Result<std::unique_ptr<Replica>, std::string> loaded = std::string();
+  // If a running member erases records during the pass, they may not fit together. It then has fewer in the next pass.
+  for (std::uint64_t rows = UINT64_MAX; !loaded;) {
+    AnchorLoader loader(head, anchor, log_, redaction_, disk());
+    // An empty store needs no file, and a member without an engine has none.
+    const port::StorageStatus status =
+        head.revision > Revision(1) ? directory_.read_records(numbers_[opened_ - 1], loader) : Done{};
+    if (!status) return fail(status.error());
+    loaded = loader.load();
+    if (!directory_.is_live() || std::exchange(rows, loader.rows()) == loader.rows()) break;
   }
+  if (!loaded) return give_up(Found::skipped, file_name() + ": " + loaded.error() + log_damage_ + other_build(head));
   replica_ = std::move(loaded).value();
   head_ = head;
   now_ = head.now;
@@ -113,14 +147,22 @@ void Playback::load(const Head& head, const Block& anchor) {
   findings_.emplace_back(Found::anchor, "");
 }
 
-void Playback::end_run() {
-  if (std::exchange(is_running_, false) && !ends_with_note_) findings_.emplace_back(Found::cut, "");
+void Playback::end_run(Found without_note) {
+  if (std::exchange(is_running_, false) && !ends_with_note_) findings_.emplace_back(without_note, "");
+}
+
+void Playback::give_up(Found found, std::string text) {
+  findings_.emplace_back(found, std::move(text));
+  is_running_ = false;
+  file_.reset();
 }
 
 void Playback::fail(const port::StorageError& damage) {
-  findings_.emplace_back(Found::damage, damage.message);
-  is_running_ = false;
-  file_.reset();
+  if (!directory_.is_live()) return give_up(Found::damage, damage.message);
+  // The member was in the middle of a write.
+  if (opened_ == numbers_.size() && damage.kind == port::StorageError::Kind::too_early) return file_.reset();
+  if (directory_.files().exists(file_name())) return give_up(Found::damage, damage.message);
+  give_up(Found::skipped, file_name() + ": the member has removed it meanwhile");
 }
 
 std::string Playback::progress() const {

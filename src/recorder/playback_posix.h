@@ -8,6 +8,7 @@
 #include <string>
 
 #include "recorder/block_reader.h"
+#include "recorder/recorded_values_posix.h"
 #include "recorder/trace_directory_posix.h"
 
 namespace metastore::recorder {
@@ -19,13 +20,16 @@ class Playback {
     turn,
     note,     ///< The member wrote text(): why it stopped, or kept the trace.
     cut,      ///< The turns of this replica end without a note.
-    skipped,  ///< An anchor cannot be used, for the reason in text().
+    running,  ///< The turns of this replica end here, because its member has not written more yet.
+    skipped,  ///< An anchor or the rest of its turns cannot be used, for the reason in text().
     damage,   ///< text() names it.
     end,
   };
 
   /// `redaction` may be null.
   static port::StorageResult<std::unique_ptr<Playback>> open(const std::string& path, Redaction* redaction = nullptr);
+  /// The member may be running. Large values stay on disk as they did in the member, so the store cannot recall them.
+  static port::StorageResult<std::unique_ptr<Playback>> observe(const std::string& path);
   Found next();
   /// Steps the whole turn.
   Effects step();
@@ -34,6 +38,8 @@ class Playback {
   /// Valid after the first anchor, until next() finds the next one.
   std::unique_ptr<Replica>& replica() { return replica_; }
   const Head& head() const { return head_; }
+  /// For recall_messages(). Null unless the trace is observed.
+  port::RecordSource* disk() { return values_ ? &*values_ : nullptr; }
   const Turn& turn() const { return turn_; }
   /// The number of the turn's first input. Inputs are numbered from 1 through the whole trace.
   std::uint64_t first_event() const { return events_ - turn_.inputs.size() + 1; }
@@ -45,17 +51,26 @@ class Playback {
   std::string progress() const;
 
  private:
+  static port::StorageResult<std::unique_ptr<Playback>> open(const std::string& path, TraceDirectory::User user,
+                                                             Redaction* redaction);
+  void find_more();
+  /// Of the file that was opened last.
+  std::string file_name() const { return numbered_name(numbers_[opened_ - 1], turns_suffix); }
   void read_block();
   void open_file();
   void load(const Head& head, const Block& anchor);
-  void end_run();
+  void end_run(Found without_note);
+  /// Goes on with the next usable anchor.
+  void give_up(Found found, std::string text);
   void fail(const port::StorageError& damage);
 
   TraceDirectory directory_;
+  std::optional<RecordedValues> values_;
   Redaction* redaction_ = nullptr;
   LogEntries log_;
   std::string log_damage_;  ///< It matters only if an entry is missing.
   std::vector<std::uint64_t> numbers_;
+  std::uint64_t last_file_bytes_ = UINT64_MAX;  ///< Of a running member, when its log was indexed.
   std::size_t opened_ = 0;
   std::optional<FileReader> file_;
   std::optional<std::pair<Head, Block>> unloaded_;  ///< Waits until the caller knows that the last run has ended.

@@ -8,10 +8,9 @@
 namespace metastore::recorder {
 namespace {
 
-/// A block ends at this size or age. So a killed process loses about that much. With smaller blocks, the worker would
-/// take a CPU from one turn in a hundred, which shows in the p99.
+/// A block ends at this size, or at block_age_max. With smaller blocks, the worker would take a CPU from one turn in a
+/// hundred, which shows in the p99.
 constexpr std::uint64_t block_bytes_max = 1 << 20;
-constexpr Duration block_age_max = Duration::milliseconds(250);
 constexpr std::uint64_t unwritten_bytes_max = 16 << 20;
 /// What an entry takes in the log, besides its data.
 constexpr std::uint64_t entry_frame_bytes = 40;
@@ -21,6 +20,11 @@ constexpr Duration overflow_pause = Duration::seconds(1);
 /// The recorder leaves room for so many segments of the log. The member may write them before the next look at the
 /// disk.
 constexpr std::uint64_t spared_segments = 4;
+/// Erases fill the ring when there is one for so many bytes of the memory limit. They then take about a 64th of the
+/// memory, and a start that frees their records again takes about three eighths.
+constexpr std::uint64_t memory_bytes_an_erase = 256;
+/// A small record counts as so many bytes, because erases leave the engine's pages partly empty.
+constexpr std::uint64_t erase_weight_min = 320;
 
 }  // namespace
 
@@ -92,8 +96,8 @@ void Recorder::keep_records(Effects& effects) {
                                                                       : oldest_compaction_;
     // After a start, dbSize promises that Defragment gives back what earlier runs have compacted.
     const bool gives_back = effects.defragment && store.freed_bytes() >= storage::reclaimable_bytes_min;
-    // Erases that fill the ring take no more than a 64th of the memory. A start must load them too.
-    erases_.weigh_by(std::max<std::uint64_t>(16, bytes_max_ / (replica_.config().limits.memory_bytes_max / 64)));
+    const std::uint64_t erases_max = replica_.config().limits.memory_bytes_max / memory_bytes_an_erase;
+    erases_.weigh_each_by(std::max(erase_weight_min, bytes_max_ / std::max<std::uint64_t>(erases_max, 1)));
     erases_.exchange(*effects.checkpoint, store, gives_back ? std::max(unneeded, former_compaction_) : unneeded,
                      gives_back);
     // A replay needs only its first anchor.

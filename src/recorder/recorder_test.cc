@@ -3,11 +3,13 @@
 #include <doctest/doctest.h>
 
 #include "core/replica/driver_test.h"
+#include "core/replica/snapshots/state_rows.h"
 #include "recorder/block_reader.h"
 #include "recorder/digest.h"
 #include "recorder/redaction.h"
 #include "sim/world/loop_sim.h"
 #include "storage/files_memory.h"
+#include "storage/wal_record.h"
 
 namespace metastore::recorder {
 namespace {
@@ -126,6 +128,59 @@ TEST_CASE("the recorder stops before the disk is full, and begins again when the
   CHECK(member.recorder.counts().replayable == Duration());
   CHECK(files_with(2'000 << 20) == 1);
   CHECK(member.recorder.counts().replayable > Duration());
+}
+
+TEST_CASE("the default size is a twentieth of the disk, from 512 MiB to 8 GiB") {
+  CHECK(default_ring_bytes(1'000'000'000) == 512 << 20);
+  CHECK(default_ring_bytes(100'000'000'000) == 5'000'000'000);
+  CHECK(default_ring_bytes(1'000'000'000'000) == std::uint64_t{8} << 30);
+}
+
+TEST_CASE("waiting erases take a few bytes each, and return in their order and in slices") {
+  RowWriter writer;
+  for (std::int64_t i = 0; i < 50'000; ++i)
+    writer.erase(Table::records, NumberKey(mvcc::RevisionPair{Revision(i * 7'919 % 200'000), i % 3}).view());
+  const Bytes rows = writer.take();
+  const mvcc::Store store;
+  WaitingErases erases;
+  erases.weigh_each_by(2);
+  Checkpoint first{{}, rows, rows.size()};
+  erases.exchange(first, store, Revision(-2));
+  CHECK(first.rows.empty());
+  CHECK(erases.weight() == 100'000);
+  CHECK(erases.held_bytes() < rows.size() / 4);
+  std::string returned;
+  while (erases.weight() > 0) {
+    Checkpoint later;
+    erases.exchange(later, store, store.freed_revision());
+    CHECK(later.erases_bytes < rows.size() / 2);
+    returned += later.rows.view();
+  }
+  CHECK((returned == rows.view()));
+  CHECK(erases.held_bytes() == 0);
+}
+
+TEST_CASE("an entry is found by its index and term, also after it was replaced or written again") {
+  const auto data = [](std::uint64_t index, std::uint64_t term) {
+    return Bytes::copy_of(std::to_string(index) + std::string(400'000, 'd') + std::to_string(term));
+  };
+  const std::pair<std::uint64_t, std::uint64_t> written[] = {{3, 1}, {4, 1}, {2, 2}, {3, 2}, {2, 1}, {3, 1},
+                                                             {4, 1}, {5, 1}, {6, 1}, {7, 1}, {8, 1}, {9, 1}};
+  storage::MemoryFiles files;
+  storage::FrameBuffer frames(0);
+  for (const auto& [index, term] : written) {
+    const raft::Entry entry{.term = Term(term), .index = LogIndex(index), .data = data(index, term)};
+    frames.add(entry);
+    for (const BytesView part : frames.parts()) files.contents["log"] += part;
+    frames.clear();
+  }
+  LogEntries log;
+  CHECK(log.index(files, {"log"}).empty());
+  for (const auto& [index, term] : written) CHECK((log.find(LogIndex(index), Term(term)).value() == data(index, term)));
+  CHECK(log.find(LogIndex(4), Term(2)).error() == "the log lacks entry 4 of term 2");
+  LogEntries damaged;
+  files.contents["log"][500'000] = 'x';
+  CHECK(damaged.index(files, {"log"}).size() == 1);
 }
 
 TEST_CASE("a flipped bit is found in every byte of a file") {

@@ -4,6 +4,7 @@
 #ifndef METASTORE_RECORDER_RING_H_
 #define METASTORE_RECORDER_RING_H_
 
+#include <algorithm>
 #include <deque>
 #include <map>
 
@@ -15,6 +16,12 @@ namespace metastore::recorder {
 
 /// A full ring has about so many files.
 inline constexpr std::uint64_t ring_files = 8;
+
+/// The default of --trace-size. A twentieth of 100 GB holds more than two compactions of a large Kubernetes cluster.
+/// Beyond 8 GiB, a start, a replay and the copy after a crash would take minutes.
+constexpr std::uint64_t default_ring_bytes(std::uint64_t disk_bytes) {
+  return std::clamp(disk_bytes / 20, std::uint64_t{512} << 20, std::uint64_t{8} << 30);
+}
 
 class Ring {
  public:

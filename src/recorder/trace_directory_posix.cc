@@ -9,7 +9,6 @@
 
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/engine_lmdb.h"
-#include "storage/wal_record.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::recorder {
@@ -49,6 +48,19 @@ StorageStatus copy_file(const PosixFiles& from, const std::string& name, const P
   return status_of(error, "copy " + from.full_path(name));
 }
 
+/// Only the last two files can still change. Hard links to the others spare a failed member the copy of gigabytes.
+StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>& names, const PosixFiles& to,
+                         bool may_link) {
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    // A link fails if the copy is on another file system.
+    if (may_link && i + 2 < names.size() &&
+        ::link(from.full_path(names[i]).c_str(), to.full_path(names[i]).c_str()) == 0)
+      continue;
+    if (const auto status = copy_file(from, names[i], to); !status) return status;
+  }
+  return Done{};
+}
+
 StorageStatus read_rows_file(port::Files& files, const std::string& name, port::RowVisitor& visitor) {
   auto file = FileReader::open(files, name);
   if (!file) return file.error();
@@ -63,36 +75,6 @@ StorageStatus read_rows_file(port::Files& files, const std::string& name, port::
     }
   }
   return Done{};
-}
-
-struct Segment {
-  std::string name;
-  std::uint32_t first_crc = 0;
-  std::uint32_t last_crc = 0;
-  std::size_t end = 0;
-};
-
-StorageResult<Segment> read_segment(port::Files& files, const std::string& name, LogEntries& entries) {
-  const auto file = files.open(name, port::OpenMode::read);
-  const StorageResult<std::uint64_t> size = file ? file.value()->size() : file.error();
-  if (!size) return size.error();
-  file.value()->drop_cached_pages();
-  std::string bytes(size.value(), '\0');
-  if (const auto got = file.value()->read_at(0, bytes); !got) return got.error();
-  Segment segment{name};
-  for (BytesView rest = bytes; rest.find_first_not_of('\0') != BytesView::npos;) {
-    const auto frame = storage::decode_frame(rest);
-    if (!frame || (segment.end > 0 && !storage::follows(frame.value(), segment.last_crc))) {
-      return StorageError{name + " is damaged at offset " + std::to_string(segment.end)};
-    }
-    if (segment.end == 0) segment.first_crc = frame.value().crc;
-    segment.last_crc = frame.value().crc;
-    segment.end += frame.value().size;
-    rest.remove_prefix(frame.value().size);
-    if (frame.value().type != storage::RecordType::entry) continue;
-    if (auto entry = storage::decode_entry(frame.value().data)) entries[{entry->index, entry->term}] = entry->data;
-  }
-  return segment;
 }
 
 }  // namespace
@@ -151,12 +133,14 @@ StorageStatus NewDirectory::complete() {
 
 StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) {
   const std::string within = storage::path_in(path, default_trace_directory);
-  if (user == User::tool && ::access(within.c_str(), F_OK) == 0) path = within;
-  if (user == User::tool && PosixFiles::is_locked(path + "/lock")) {
-    return StorageError{"a member is writing " + path + "; stop it, or send it SIGUSR1 to get a copy"};
-  }
+  const bool is_tool = user == User::tool || user == User::observer;
+  if (is_tool && ::access(within.c_str(), F_OK) == 0) path = within;
   TraceDirectory trace;
   trace.user_ = user;
+  trace.is_live_ = is_tool && PosixFiles::is_locked(path + "/lock");
+  if (user == User::tool && trace.is_live_) {
+    return StorageError{"a member is writing " + path + "; stop it, or send it SIGUSR1 to get a copy"};
+  }
   std::ifstream sources(storage::path_in(path, sources_name));
   std::string directory = path;
   for (auto* place : {&trace.files_, &trace.log_, &trace.engine_}) {
@@ -167,7 +151,7 @@ StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) 
   }
   const auto numbers = trace.numbers();
   if (!numbers) return numbers.error();
-  if (user == User::tool && numbers.value().empty()) return StorageError{path + " holds no trace"};
+  if (is_tool && numbers.value().empty()) return StorageError{path + " holds no trace"};
   return trace;
 }
 
@@ -200,18 +184,7 @@ StorageResult<std::vector<std::string>> TraceDirectory::segment_files() const {
 std::vector<std::string> TraceDirectory::read_log(LogEntries& entries) const {
   const auto names = segment_files();
   if (!names) return {names.error().message};
-  std::vector<std::string> damage;
-  std::optional<Segment> previous;
-  for (const std::string& name : names.value()) {
-    const auto segment = read_segment(*log_, name, entries);
-    if (!segment) damage.push_back(segment.error().message);
-    // A cut between two records shows only in the chain of checksums.
-    if (segment && previous && previous->last_crc != segment.value().first_crc) {
-      damage.push_back("records are missing in " + previous->name + " at offset " + std::to_string(previous->end));
-    }
-    previous = segment ? std::optional(segment.value()) : std::nullopt;
-  }
-  return damage;
+  return entries.index(*log_, names.value());
 }
 
 StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files() const {
@@ -234,6 +207,7 @@ StorageStatus TraceDirectory::read_records(std::uint64_t number, port::RowVisito
   if (found == names.value().end()) return StorageError{"the records are missing in " + engine_->full_path("")};
   if (found->second.ends_with(rows_suffix)) return read_rows_file(*engine_, found->second, visitor);
   const std::string path = engine_->full_path(found->second);
+  if (user_ == User::observer) return engine_reader_->read(path, visitor);
   if (const auto checked = user_ == User::member ? Done{} : storage::check_in_child(path); !checked) return checked;
   return storage::read_table(path, Table::records, visitor);
 }
@@ -241,15 +215,13 @@ StorageStatus TraceDirectory::read_records(std::uint64_t number, port::RowVisito
 StorageStatus TraceDirectory::copy_turns(PosixFiles& to) const {
   const auto turns = numbers();
   if (!turns) return turns.error();
-  for (const std::uint64_t number : turns.value()) {
-    if (const auto status = copy_file(*files_, numbered_name(number, turns_suffix), to); !status) return status;
-  }
+  std::vector<std::string> names;
+  for (const std::uint64_t number : turns.value()) names.push_back(numbered_name(number, turns_suffix));
   const auto segments = segment_files();
   if (!segments) return segments.error();
-  for (const std::string& name : segments.value()) {
-    if (const auto status = copy_file(*log_, name, to); !status) return status;
-  }
-  return Done{};
+  const bool may_link = user_ != User::tool;
+  const StorageStatus status = copy_files(*files_, names, to, may_link);
+  return status ? copy_files(*log_, segments.value(), to, may_link) : status;
 }
 
 StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {

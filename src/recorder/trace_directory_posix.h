@@ -10,6 +10,7 @@
 
 #include "core/host/port/engine.h"
 #include "recorder/block_reader.h"
+#include "recorder/engine_reader_lmdb.h"
 #include "storage/posix/files_posix.h"
 
 namespace metastore::recorder {
@@ -50,6 +51,7 @@ class TraceDirectory {
  public:
   enum class User : std::uint8_t {
     tool,            ///< The member must be stopped.
+    observer,        ///< The member may be running.
     member,          ///< It has checked its engine's file at its start.
     failing_member,  ///< That file may be damaged.
   };
@@ -57,10 +59,16 @@ class TraceDirectory {
   static port::StorageResult<TraceDirectory> open(std::string path, User user = User::tool);
 
   port::Files& files() const { return *files_; }
+  storage::PosixFiles& engine_files() const { return *engine_; }
+  EngineReader& engine_reader() const { return *engine_reader_; }
+  /// Whether a member was writing it when an observer opened it.
+  bool is_live() const { return is_live_; }
   /// Of the files of turns, rising.
   port::StorageResult<std::vector<std::uint64_t>> numbers() const;
   /// Reads each segment up to its first damage. Returns the damage that it found.
   std::vector<std::string> read_log(LogEntries& entries) const;
+  /// The names of the files of records, by the last number that each serves.
+  port::StorageResult<std::map<std::uint64_t, std::string>> record_files() const;
   /// The records for the anchor of the file `number`.
   port::StorageStatus read_records(std::uint64_t number, port::RowVisitor& visitor) const;
 
@@ -69,11 +77,11 @@ class TraceDirectory {
   port::StorageStatus copy_records(storage::PosixFiles& to) const;
 
  private:
-  /// File names by the last number that each serves.
-  port::StorageResult<std::map<std::uint64_t, std::string>> record_files() const;
   port::StorageResult<std::vector<std::string>> segment_files() const;
 
   User user_ = User::tool;
+  bool is_live_ = false;
+  std::unique_ptr<EngineReader> engine_reader_ = std::make_unique<EngineReader>();
   std::unique_ptr<storage::PosixFiles> files_;
   std::unique_ptr<storage::PosixFiles> log_;
   std::unique_ptr<storage::PosixFiles> engine_;

@@ -19,9 +19,9 @@ class WaitingErases {
   /// A snapshot replaces the store and the engine's file.
   void clear() { *this = {}; }
 
-  /// What the waiting costs: the size of the records, or a multiple of the memory of their erases if that is more.
+  /// What the waiting costs: the size of the records, or a fixed weight for each if that is more.
   std::uint64_t weight() const { return weight_; }
-  void weigh_by(std::uint64_t multiple) { multiple_ = multiple; }
+  void weigh_each_by(std::uint64_t weight) { weight_each_ = weight; }
   std::uint64_t held_bytes() const { return held_bytes_; }
   /// Anchors from before this compaction may have lost records.
   Revision released() const { return released_; }
@@ -29,13 +29,15 @@ class WaitingErases {
  private:
   struct Batch {
     Revision compacted;
-    std::string rows;
+    std::string revisions = {};  ///< Each as its difference from the one before it. That takes a fifth of its row.
     std::uint64_t weight = 0;
   };
 
+  void take(BytesView erases, const mvcc::Store& store);
+
   std::deque<Batch> batches_;
   std::uint64_t weight_ = 0;
-  std::uint64_t multiple_ = 16;
+  std::uint64_t weight_each_ = 0;
   std::uint64_t held_bytes_ = 0;
   std::uint64_t freed_bytes_ = 0;  ///< Of the store, at the last batch.
   Revision released_ = mvcc::never_compacted;

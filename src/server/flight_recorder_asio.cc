@@ -32,19 +32,36 @@ void break_connections() {
   }
 }
 
+/// The ring, the log and the engine may be on different file systems. The smallest one decides.
+port::StorageResult<std::uint64_t> default_size(const storage::PosixFiles& ring, const storage::PosixFiles* data) {
+  std::vector<std::string> paths = {ring.full_path("")};
+  if (data != nullptr)
+    paths.insert(paths.end(), {data->full_path(storage::wal_directory), data->full_path(recorder::engine_directory)});
+  std::uint64_t disk_bytes = UINT64_MAX;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    disk_bytes = std::min<std::uint64_t>(disk_bytes, std::filesystem::space(path, error).capacity);
+    if (error) return port::StorageError{"cannot measure the disk of " + path + ": " + error.message()};
+  }
+  return recorder::default_ring_bytes(disk_bytes);
+}
+
 }  // namespace
 
 port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles* directory, std::string path,
-                                          std::uint64_t bytes_max) {
+                                          std::optional<std::uint64_t> size) {
   port::Files& data = directory != nullptr ? *directory : static_cast<port::Files&>(no_data_);
   if (path.empty()) path = directory->full_path(recorder::default_trace_directory);
   std::error_code error;
   // Links may be left even if the ring is gone.
-  if (bytes_max == 0 && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open(0);
+  if (size == 0U && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open(0);
   auto files = storage::PosixFiles::open_exclusively(std::filesystem::absolute(path, error));
   if (!files) return files.error();
   files_ = std::move(files).value();
-  if (bytes_max == 0) return recorder::Ring(*files_, data, 0).open(0);
+  if (size == 0U) return recorder::Ring(*files_, data, 0).open(0);
+  const port::StorageResult<std::uint64_t> wanted = size ? *size : default_size(*files_, directory);
+  if (!wanted) return wanted.error();
+  const std::uint64_t bytes_max = wanted.value();
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
     const bool is_interrupted_copy = name.starts_with("kept-") && name.find(".partial-") != std::string::npos;

@@ -2,7 +2,9 @@
 
 Usage: explain_test.py METASTORE SIMULATOR LOAD_CLIENT"""
 
+import concurrent.futures
 import http.client
+import itertools
 import json
 import os
 import re
@@ -11,6 +13,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -173,6 +176,7 @@ class OneMember(Case):
         address, answer = self.ask_without_reading(server, "kv/range", {"key": b64("k"), "range_end": b64("l")})
         time.sleep(0.5)
         answer.read()
+        slowest = json.loads(self.http.request("GET", "/accounting/top")[1])["slowest"]
         server.terminate()
         write, = (fact for fact in explain(self.trace, "--slower-than", "100ms") if fact.get("method") == "txn")
         # On a busy machine, the member may not run for a part of the time.
@@ -183,6 +187,74 @@ class OneMember(Case):
         self.assertGreater(read["client_us"], 0)
         self.assertEqual(read["disk_us"] + read["quorum_us"], 0)
         self.assertEqual(explain(self.trace, "--slower-than", "3600s"), [])
+        self.assertEqual(list(read["waits_us"]), list(slowest[0]["waits_us"]))
+        self.assertGreaterEqual(read["waits_us"]["answer"], read["client_us"])
+        self.assertEqual(write["waits_us"]["disk"], write["disk_us"])
+        self.assertIn(re.search(r"\((\w+) ", read["text"])[1], read["waits_us"])
+
+    def test_a_large_delete_takes_a_few_lines(self):
+        server = self.start("--max-txn-ops=500")
+        revision = self.http.put_all([f"app/{number:03}" for number in range(500)], "v")
+        _, stream = self.watch(server, "app/1", range_end=b64("app/2"))
+        self.http.call("kv/deleterange", key=b64("app/"), range_end=b64("app0"))
+        stream.readline()
+        server.terminate()
+        self.assertEqual(len(explain(self.trace, "--key", "app/", "--prefix")), 1000)
+        lines = run(SIMULATOR, "explain", self.trace, "--key", "app/", "--prefix").splitlines()
+        summary, sent, end = lines[500:503]
+        self.assertIn(f"revision {revision + 1}: delete 500 keys, from app/000 to app/499, in a delete of ", summary)
+        self.assertRegex(sent, "sent after .* to watcher .*: 100 events$")
+        self.assertEqual(end, "")
+        self.assertIn(": delete app/007, ", run(SIMULATOR, "explain", self.trace, "--key", "app/007"))
+
+    def test_a_running_member_is_explained_while_it_writes_and_compacts(self):
+        server = self.start("--trace-size=4000000", "--limits=wal_segment_bytes=262144", "--value-cache-bytes=50000",
+                            "--unsafe-no-fsync")
+        self.http.put_all(["k"], "old" * 1000)
+        is_over = threading.Event()
+
+        def churn():
+            for number in itertools.takewhile(lambda _: not is_over.wait(0.01), itertools.count()):
+                revision = self.http.put_all([f"pods/{number}"], "v" * 20_000)
+                self.http.call("kv/deleterange", key=b64(f"pods/{number - 10}"))
+                self.http.keys("pods/")
+                if number % 10 == 9:
+                    self.http.call("kv/compaction", revision=revision)
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            churning = pool.submit(churn)
+            try:
+                wait_until(lambda: not Path(self.trace, f"member/trace/{1:016x}.trace").exists())
+                self.assertEqual(picked(explain(self.trace, "--key", "k")[:1], "kind", "value"),
+                                 [("older", "old" * 1000)])
+                self.http.call("kv/deleterange", key=b64("k"))
+                is_over.set()
+                wait_until(lambda: ": delete k, " in run(SIMULATOR, "explain", self.trace, "--key", "k"))
+            finally:
+                is_over.set()
+            churning.result()
+        self.assertRegex(run(SIMULATOR, "explain", self.trace, "--elections"), "and then runs on\n$")
+        server.signal(signal.SIGUSR1)
+        wait_until(lambda: "kept the trace" in server.log())
+        self.assertEqual(explain(f"{self.trace}/member/trace/kept-signal", "--key", "k")[-1]["kind"], "delete")
+
+    def test_large_values_stay_on_disk(self):
+        server = self.start("--limits=wal_segment_bytes=4194304", "--value-cache-bytes=2000000", "--unsafe-no-fsync",
+                            "--memory-limit=128MiB")
+        for first_key in 0, 40:
+            run(LOAD_CLIENT, server.endpoint, "put", "requests=40", "keys=40", f"first_key={first_key}",
+                "value=1000000", "in_flight=2")
+            self.http.call("maintenance/hashkv")
+            server.terminate()
+            # The second run has the values of the first one in its anchor.
+            if first_key == 0:
+                server.start()
+        with subprocess.Popen([SIMULATOR, "explain", self.trace, "--key", "/bench/", "--prefix"],
+                              stdout=subprocess.PIPE, text=True) as process:
+            self.assertEqual(process.stdout.read().count(": put /bench/"), 80)
+            _, status, usage = os.wait4(process.pid, 0)
+        self.assertEqual(status, 0)
+        self.assertLess(usage.ru_maxrss * 1024, 70_000_000)
 
     def test_an_anchor_keeps_addresses_and_redaction_replaces_them(self):
         server = self.start("--trace-size=1000000", "--limits=wal_segment_bytes=65536")

@@ -145,6 +145,29 @@ class OneMember(unittest.TestCase):
         server.start().terminate()
         self.assertEqual(list(self.folder.rglob("*.trace")), [])
 
+    def test_the_default_size_follows_the_disk(self):
+        server = self.start()
+        line, = (json.loads(line) for line in server.log().splitlines() if "the flight recorder is on" in line)
+        twentieth = shutil.disk_usage(server.data_directory).total // 20
+        self.assertEqual(line["trace-size"], min(max(twentieth, 512 << 20), 8 << 30))
+
+    def test_a_small_member_keeps_the_trace_across_a_compaction_of_many_records(self):
+        server = self.start("--memory-limit=128MiB", "--unsafe-no-fsync", "--max-txn-ops=1000")
+        keys = [str(number) for number in range(1_000)]
+        self.http.put_all(keys)
+        server.terminate()
+        server.start()
+        for _ in range(120):
+            self.http.put_all(keys)
+        self.compact()
+        # Each checkpoint may release erases.
+        for _ in range(3):
+            ctl(server, "snapshot", "save", str(self.folder / "backup"))
+            self.http.put_all(["later"])
+        server.terminate()
+        server.start().terminate()
+        self.assertEqual(replay(server.data_directory, "--no-oracles").count("anchor of m1"), 3)
+
     def test_anchors_do_not_wait_for_a_moment_without_lists(self):
         server = self.start("--trace-size=4194304", "--limits=stream_credit_bytes=65536")
         for number in range(10):

@@ -471,6 +471,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
       .wal_dir = flags.wal_dir,
       .trace_dir = flags.trace_dir,
       .trace_bytes = flags.trace_size,
+      .trace_follows_disk = !flags.given.contains("trace-size"),
       .keeps_state = flags.engine == "lmdb",
       .reuses_port = flags.socket_reuse_port,
       .locks_memory = flags.memory_mlock,

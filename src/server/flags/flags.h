@@ -224,7 +224,8 @@ using FlagDuration = Duration;
     "Bytes of large values that stay in memory; older ones are read from disk. 0: 32 MiB, if there is room.")        \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
     "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
-  X(FlagNumber, trace_size, "trace-size", "536870912", "Bytes that the flight recorder keeps; 0 turns it off.")      \
+  X(FlagNumber, trace_size, "trace-size", "536870912",                                                               \
+    "Bytes that the flight recorder keeps; 0 turns it off. The default grows to 1/20 of the disk, up to 8 GiB.")     \
   X(FlagBoolean, help_limits, "help-limits", "false", "Print the limits with their units and reasons, and exit.")
 
 #define METASTORE_FLAGS(X) METASTORE_ETCD_FLAGS(X) METASTORE_OWN_FLAGS(X)

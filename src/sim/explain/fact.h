@@ -23,12 +23,12 @@ class JsonFields {
   /// As user and address, where they are known.
   JsonFields& client(std::string_view user, const auth::Caller& caller);
   JsonFields& list(std::string_view name, const std::vector<std::string>& objects);
+  /// `value` is JSON already.
+  JsonFields& json(std::string_view name, std::string_view value);
   JsonFields& add(const JsonFields& others);
   std::string object() const { return "{" + members_ + "}"; }
 
  private:
-  JsonFields& json(std::string_view name, std::string_view value);
-
   std::string members_;
 };
 

@@ -2,11 +2,15 @@
 
 #include <algorithm>
 
+#include "recorder/block_reader.h"
 #include "sim/recordings/texts.h"
 #include "sim/recordings/turn_text.h"
 
 namespace metastore::sim {
 namespace {
+
+/// A command that deletes more of the keys is summed up.
+constexpr std::size_t listed_deletes_max = 10;
 
 /// Adds how the command came to change the key. `changes`: all that it made.
 void add_cause(Fact& fact, const kv::Command& command, std::size_t changes) {
@@ -49,47 +53,82 @@ void KeyQuestion::see(const Scene& scene) {
     recording.stretch = {before, before, scene.at.wall, scene.name};
   recording.stretch.last = revision;
   const mvcc::Record older = is_first && keys_.is_single() ? store.get(keys_.key, Revision(revision)) : mvcc::Record();
-  if (older && window_.contains(scene.at.wall)) {
-    facts_.push_back({scene.at.wall, scene.name, "older",
-                      "the recording begins with " + shown(older.key()) + "=" +
-                          shown(store.values().recall_value(older), 64) + " of revision " +
-                          std::to_string(older.mod_revision().value())});
-    facts_.back()
-        .fields.number("revision", older.mod_revision().value())
-        .text("value", store.values().recall_value(older));
-  }
+  if (older && window_.contains(scene.at.wall)) add_older(scene, older);
   for (const Dialogue::Applied& one : applied) on_applied(scene, one);
   for (const Dialogue::Line& line : scene.dialogue->lines()) {
     if (line.watch != nullptr && line.kind != Dialogue::Line::Kind::asked) on_watch(scene, line);
   }
 }
 
-void KeyQuestion::on_applied(const Scene& scene, const Dialogue::Applied& applied) {
+void KeyQuestion::add_older(const Scene& scene, mvcc::Record older) {
+  const std::int64_t revision = older.mod_revision().value();
+  Fact& fact =
+      facts_.emplace_back(Fact{scene.at.wall, scene.name, "older", "the recording begins with " + shown(older.key())});
+  fact.fields.number("revision", revision);
+  const auto messages = recorder::recall_messages(scene.replica->store().values(), {&older, 1}, scene.disk);
+  if (messages && messages.value()) {
+    mvcc::RecordFields record;
+    ASSERT(mvcc::parse(messages.value()->front().view(), record));
+    fact.text += "=" + shown(record.value, 64);
+    fact.fields.text("value", record.value);
+  } else {
+    fact.text += " (" + (messages ? "its value was erased" : visible(messages.error().message)) + ")";
+  }
+  fact.text += " of revision " + std::to_string(revision);
+}
+
+KeyQuestion::Change* KeyQuestion::add_change(const Scene& scene, const Dialogue::Applied& applied,
+                                             const kv::Command& command, BytesView key, bool is_delete) {
   const std::int64_t revision = applied.command->revision.value();
-  std::optional<kv::Command> command;
-  for (const Trail::Change& made : applied.command->changes) {
+  const auto [place, is_new] = changes_.try_emplace({revision, std::string(key)});
+  Change& change = place->second;
+  change.author.learn(scene, applied, command);
+  // Its time is that of the first member that applies it.
+  if (!is_new) return nullptr;
+  change.is_delete = is_delete;
+  change.has_author = command.caller.kind != auth::Caller::Kind::member;
+  change.fact = {scene.at.wall, scene.name, is_delete ? "delete" : "put", ""};
+  if (!window_.contains(scene.at.wall)) return nullptr;
+  change.fact.text = "revision " + std::to_string(revision) + ": ";
+  change.fact.fields.number("revision", revision);
+  return &change;
+}
+
+void KeyQuestion::on_applied(const Scene& scene, const Dialogue::Applied& applied) {
+  const auto& changes = applied.command->changes;
+  std::vector<std::pair<const Trail::Change*, mvcc::RecordFields>> asked;
+  std::vector<std::string> deleted;
+  for (const Trail::Change& made : changes) {
     mvcc::RecordFields record;
     ASSERT(mvcc::parse(made.record.view(), record));
     if (!keys_.contains(record.key)) continue;
-    if (!command) command = kv::decode_command(applied.command->entry.data.view());
-    ASSERT(command.has_value());
-    const auto [place, is_new] = changes_.try_emplace({revision, std::string(record.key)});
-    Change& change = place->second;
-    change.author.learn(scene, applied, *command);
-    // Its time is that of the first member that applies it.
-    if (!is_new) continue;
-    change.is_delete = made.is_delete;
-    change.has_author = command->caller.kind != auth::Caller::Kind::member;
-    Fact& fact = change.fact = {scene.at.wall, scene.name, made.is_delete ? "delete" : "put", ""};
-    if (!window_.contains(fact.at)) continue;
-    fact.text = "revision " + std::to_string(revision) + ": " + change_text(made);
-    fact.fields.number("revision", revision).text("key", record.key);
-    if (!made.is_delete) fact.fields.text("value", record.value);
+    asked.emplace_back(&made, record);
+    if (made.is_delete && is_brief_) deleted.emplace_back(record.key);
+  }
+  if (asked.empty()) return;
+  const std::optional<kv::Command> command = kv::decode_command(applied.command->entry.data.view());
+  ASSERT(command.has_value());
+  const bool sums_up = deleted.size() > listed_deletes_max;
+  if (Change* const change = sums_up ? add_change(scene, applied, *command, "", true) : nullptr) {
+    change->fact.text += "delete " + count_text(deleted.size(), "key") + ", from " + shown(std::ranges::min(deleted)) +
+                         " to " + shown(std::ranges::max(deleted));
+    add_cause(change->fact, *command, changes.size());
+    change->keys = std::move(deleted);
+  }
+  for (const auto& [made, record] : asked) {
+    if (sums_up && made->is_delete) continue;
+    Change* const change = add_change(scene, applied, *command, record.key, made->is_delete);
+    if (change == nullptr) continue;
+    change->keys.emplace_back(record.key);
+    Fact& fact = change->fact;
+    fact.text += change_text(*made);
+    fact.fields.text("key", record.key);
+    if (!made->is_delete && !is_brief_) fact.fields.text("value", record.value);
     if (record.lease != LeaseId()) {
       fact.text += " with lease " + lease_text(record.lease.value());
       fact.fields.text("lease", lease_text(record.lease.value()));
     }
-    add_cause(fact, *command, applied.command->changes.size());
+    add_cause(fact, *command, changes.size());
   }
 }
 
@@ -103,10 +142,14 @@ void KeyQuestion::on_watch(const Scene& scene, const Dialogue::Line& line) {
   const WatchReport report = WatchReport::of(line.message.view());
   for (const WatchReport::Event& event : report.events) {
     watchers_[place].sent_revision = event.revision;
-    const auto found = changes_.find({event.revision, std::string(event.key)});
+    if (!keys_.contains(event.key)) continue;
+    auto found = event.is_delete ? changes_.find({event.revision, ""}) : changes_.end();
+    if (found == changes_.end()) found = changes_.find({event.revision, std::string(event.key)});
     if (found == changes_.end() || !window_.contains(found->second.fact.at)) continue;
-    found->second.sent_to.insert(place);
     Fact& change = found->second.fact;
+    Sent& sent = found->second.sent_to.try_emplace(place, Sent{change.details.size()}).first->second;
+    // A summary has one line for a watcher, with the time of its first event.
+    if (++sent.events > 1 && found->first.second.empty()) continue;
     const Duration delay = scene.at.wall - change.at;
     change.details.push_back({scene.at.wall, scene.name, "sent",
                               "sent after " + span_text(delay) + " to " + watchers_[place].text,
@@ -131,13 +174,20 @@ void KeyQuestion::add_unsent() {
     for (auto next = changes_.lower_bound({watcher.first_revision, ""});
          next != changes_.end() && next->first.first <= watcher.last_revision; ++next) {
       Change& change = next->second;
-      const bool is_wanted = watcher.request.range().contains(next->first.second) &&
-                             !(change.is_delete ? watcher.request.no_delete : watcher.request.no_put);
-      if (!is_wanted || !window_.contains(change.fact.at) || change.sent_to.contains(place)) continue;
+      if (change.is_delete ? watcher.request.no_delete : watcher.request.no_put) continue;
+      const auto wanted = static_cast<std::size_t>(std::ranges::count_if(
+          change.keys, [&](const std::string& key) { return watcher.request.range().contains(key); }));
+      const auto sent = change.sent_to.find(place);
+      const std::size_t events = sent == change.sent_to.end() ? 0 : sent->second.events;
+      const bool is_summary = next->first.second.empty();
+      if (is_summary && events > 0) change.fact.details[sent->second.detail].text += ": " + count_text(events, "event");
+      if (events >= wanted) continue;
       Fact& unsent = change.fact.details.emplace_back(watcher.unsent);
-      if (watcher.sent_revision <= next->first.first) continue;
-      unsent.kind = "skipped";
-      unsent.text = "NOT sent to " + watcher.text + ", although it was sent later events";
+      if (watcher.sent_revision > next->first.first) {
+        unsent.kind = "skipped";
+        unsent.text = "NOT sent to " + watcher.text + ", although it was sent later events";
+      }
+      if (is_summary) unsent.text = count_text(wanted - events, "event") + " " + unsent.text;
     }
   }
 }

@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 
+#include "core/host/port/engine.h"
 #include "sim/recordings/dialogue.h"
 
 namespace metastore::sim {
@@ -28,6 +29,7 @@ struct Scene {
   /// Not at an end.
   const Replica* replica = nullptr;
   const Dialogue* dialogue = nullptr;
+  port::RecordSource* disk = nullptr;  ///< Has the replica's missing values, unless that keeps copies.
   /// Of a turn.
   std::span<const Input> inputs = {};
   const Effects* effects = nullptr;

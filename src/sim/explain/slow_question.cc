@@ -3,9 +3,40 @@
 #include <algorithm>
 
 #include "core/kv/origin.h"
+#include "core/kv/request.h"
 #include "sim/recordings/texts.h"
 
 namespace metastore::sim {
+namespace {
+
+struct StageNames {
+  std::string_view name;   ///< As in `top` (core/host/port/waits.h).
+  std::string_view cause;  ///< Follows its time in the text.
+  std::string_view field;  ///< Of the JSON, whose released fields divide the time in another way.
+};
+/// In the order of SlowQuestion::Stage.
+constexpr StageNames stage_names[] = {{"queue", "", "apply"},
+                                      {"queue", " while the member did not run", "frozen"},
+                                      {"leader", "", "quorum"},
+                                      {"leader", " for an election", "election"},
+                                      {"disk", "", "disk"},
+                                      {"quorum", "", "quorum"},
+                                      {"apply", "", "apply"},
+                                      {"answer", "", "apply"},
+                                      {"answer", " for Defragment", "disk"},
+                                      {"answer", " for its client", "client"},
+                                      {"answer", " for the password", "password"}};
+
+/// The sum of the stages that have this name.
+Duration time_under(std::span<const Duration> spent, std::string_view StageNames::* column, std::string_view name) {
+  Duration sum;
+  for (std::size_t i = 0; i < spent.size(); ++i) {
+    if (stage_names[i].*column == name) sum = sum + spent[i];
+  }
+  return sum;
+}
+
+}  // namespace
 
 void SlowQuestion::Wait::enter(Stage next, const Clock& clock) {
   if (clock.now > since.now) {
@@ -14,7 +45,8 @@ void SlowQuestion::Wait::enter(Stage next, const Clock& clock) {
       sum = sum + span;
     };
     const Duration frozen = clock.frozen - since.frozen;
-    const Duration leaderless = stage == Stage::quorum ? clock.leaderless - since.leaderless : Duration();
+    const bool needs_leader = stage == Stage::quorum || stage == Stage::forwarded;
+    const Duration leaderless = needs_leader ? clock.leaderless - since.leaderless : Duration();
     add(Stage::frozen, frozen);
     add(Stage::election, leaderless);
     add(stage, clock.now - since.now - frozen - leaderless);
@@ -52,6 +84,16 @@ void SlowQuestion::see(const Scene& scene) {
   recording.committed = raft.commit_index();
 }
 
+SlowQuestion::Stage SlowQuestion::first_stage(const Dialogue::Call& call, bool is_leader) {
+  const kv::Method method = call.method;
+  if (method == kv::Method::defragment) return Stage::defragment;
+  const bool needs_peers = (method >= kv::Method::member_add && method <= kv::Method::member_promote) ||
+                           method == kv::Method::move_leader ||
+                           (method == kv::Method::lease_time_to_live && !is_leader);
+  if (needs_peers) return Stage::quorum;
+  return kv::consistency_of(method, call.request.view()) == kv::Consistency::proposed ? Stage::queue : Stage::answer;
+}
+
 void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
   using enum Dialogue::Line::Kind;
   Clock& clock = recording.clock;
@@ -66,12 +108,10 @@ void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
   const bool is_leader = scene.replica->progress().is_leader;
   for (const Dialogue::Line& line : scene.dialogue->lines()) {
     if (line.kind != asked || line.call->is_stream()) continue;
-    const kv::Method method = line.call->method;
-    const bool needs_peers = (method >= kv::Method::member_add && method <= kv::Method::member_promote) ||
-                             method == kv::Method::move_leader ||
-                             (method == kv::Method::lease_time_to_live && !is_leader);
-    const Stage stage = method == kv::Method::defragment ? Stage::disk : needs_peers ? Stage::quorum : Stage::apply;
-    recording.waits.emplace(line.call->id, Wait{*line.call, clock, stage});
+    recording.waits.emplace(line.call->id, Wait{*line.call, clock, first_stage(*line.call, is_leader)});
+    // A single member confirms a read in the turn in which it arrives.
+    if (kv::consistency_of(line.call->method, line.call->request.view()) == kv::Consistency::linearizable)
+      recording.unconfirmed.insert(line.call->id);
   }
   for (const Input& input : scene.inputs) {
     const auto* canceled = get_if<RequestCanceled>(&input.event);
@@ -95,9 +135,17 @@ void SlowQuestion::follow_reads(const Scene& scene, Recording& recording) {
     if (Wait* const wait = recording.find(id)) wait->enter(stage, recording.clock);
   };
   const Calls& calls = scene.replica->calls();
-  for (const RequestId id : std::exchange(recording.unconfirmed, {})) enter(id, Stage::apply);
+  for (const RequestId id : std::exchange(recording.unconfirmed, {})) {
+    enter(id, Stage::apply);
+    recording.confirmed[id] = calls.reads.confirmed();
+  }
   calls.reads.visit_unconfirmed([&](const Read& read) {
     if (const auto id = calls.waiting.find(read.key)) recording.unconfirmed.insert(*id);
+  });
+  std::erase_if(recording.confirmed, [&](const auto& read) {
+    const bool is_ready = read.second <= calls.reads.taken();
+    if (is_ready) enter(read.first, Stage::answer);
+    return is_ready || recording.unconfirmed.contains(read.first);
   });
   for (const RequestId id : recording.unconfirmed) enter(id, Stage::quorum);
   // The entry that issues the token counts too.
@@ -122,7 +170,7 @@ void SlowQuestion::follow_log(const Scene& scene, Recording& recording) {
     Wait* const wait = recording.find(id);
     if (wait == nullptr) continue;
     // A leader appends it at once, unless it is a large transaction that waits for its turn.
-    wait->enter(raft.accepts_proposals() ? Stage::apply : Stage::quorum, recording.clock);
+    wait->enter(raft.accepts_proposals() ? Stage::queue : Stage::forwarded, recording.clock);
     if (raft.accepts_proposals()) wait->likely_entry = raft.last_index();
   }
   for (const Dialogue::Applied& applied : scene.dialogue->applied()) {
@@ -131,7 +179,7 @@ void SlowQuestion::follow_log(const Scene& scene, Recording& recording) {
     if (wait == nullptr || entry == entries.end()) continue;
     // Another leader has replaced the entry that this member appended for it.
     if (wait->likely_entry != LogIndex() && kv::origin_of(applied.command->entry.data.view()))
-      wait->stage = Stage::quorum;
+      wait->stage = Stage::forwarded;
     wait->follow(entry->second);
   }
   entries.erase(entries.begin(), entries.upper_bound(scene.replica->progress().applied));
@@ -156,7 +204,7 @@ void SlowQuestion::follow_answers(const Scene& scene, Recording& recording) {
     const bool lacks_credit =
         scene.effects->wake_at > scene.at.now ||
         wait.undrained_bytes + grant_bytes(limits) > scene.replica->calls().scheduler.window_bytes();
-    wait.enter(lacks_credit ? Stage::client : Stage::apply, recording.clock);
+    wait.enter(lacks_credit ? Stage::client : Stage::answer, recording.clock);
   }
 }
 
@@ -177,19 +225,25 @@ void SlowQuestion::add_if_slow(const Scene& scene, Recording& recording, Wait& w
     entry != recording.entries.end() ? wait.follow(entry->second) : void(wait.stage = Stage::quorum);
   }
   wait.enter(Stage::apply, recording.clock);
-  constexpr std::string_view names[] = {"disk", "quorum", "apply", "client", "password", "election", "frozen"};
   const std::string request = request_text(call.method, call.request.view(), brief);
   Fact fact{call.began.wall, scene.name, "request", span_text(took) + " ("};
   fact.fields.text("method", kv::name(call.method)).text("request", request).client(call.user, call.caller);
   fact.fields.text("outcome", outcome).span("duration", took);
-  std::multimap<Duration, std::string_view, std::greater<>> longest_first;
-  for (std::size_t i = 0; i < wait.spent.size(); ++i) {
-    fact.fields.span(names[i], wait.spent[i]);
-    if (wait.spent[i] > took / 100) longest_first.emplace(wait.spent[i], names[i]);
+  JsonFields waits;
+  for (const std::string_view name : {"queue", "leader", "disk", "quorum", "apply", "answer"})
+    waits.number(name, time_under(wait.spent, &StageNames::name, name).microseconds());
+  fact.fields.json("waits_us", waits.object());
+  for (const std::string_view field : {"disk", "quorum", "apply", "client", "password", "election", "frozen"})
+    fact.fields.span(field, time_under(wait.spent, &StageNames::field, field));
+  static_assert(std::size(stage_names) == stages);
+  std::multimap<Duration, StageNames, std::greater<>> longest_first;
+  for (std::size_t i = 0; i < stages; ++i) {
+    if (wait.spent[i] > took / 100) longest_first.emplace(wait.spent[i], stage_names[i]);
   }
-  for (const auto& [spent, name] : longest_first) {
-    fact.text += (fact.text.ends_with('(') ? "" : ", ") + std::string(name) + " " + span_text(spent);
-    if (name == "quorum" && wait.has_outrun_disk) fact.text += " while its own disk was not done either";
+  for (const auto& [spent, stage] : longest_first) {
+    fact.text.append(fact.text.ends_with('(') ? "" : ", ").append(stage.name).append(" " + span_text(spent));
+    fact.text += stage.cause;
+    if (stage.name == "quorum" && wait.has_outrun_disk) fact.text += " while its own disk was not done either";
   }
   fact.text += "): " + request + ", by " + client_text(call) + (outcome == "ok" ? "" : "; " + outcome);
   facts_.push_back(std::move(fact));

@@ -20,7 +20,21 @@ class SlowQuestion {
   std::vector<Fact> answer();
 
  private:
-  enum class Stage : std::uint8_t { disk, quorum, apply, client, password, election, frozen };
+  /// A trace tells more stages apart than `top` does. Each is printed under the name that `top` has for it.
+  enum class Stage : std::uint8_t {
+    queue,
+    frozen,
+    forwarded,
+    election,
+    disk,
+    quorum,
+    apply,
+    answer,
+    defragment,
+    client,
+    password
+  };
+  static constexpr std::size_t stages = static_cast<std::size_t>(Stage::password) + 1;
   /// A member's time, and how much of it has passed without a leader, or without running.
   struct Clock {
     Instant now;
@@ -40,7 +54,7 @@ class SlowQuestion {
     Dialogue::Call call;
     Clock since;
     Stage stage = Stage::apply;
-    std::array<Duration, 7> spent = {};
+    std::array<Duration, stages> spent = {};
     LogIndex likely_entry = {};  ///< On the leader: the last one of the write that has this call's.
     std::uint64_t undrained_bytes = 0;
     bool has_outrun_disk = false;  ///< Its entry was committed before this member's own write was done.
@@ -55,9 +69,11 @@ class SlowQuestion {
     LogIndex durable;
     LogIndex committed;
     std::set<RequestId> unconfirmed;
-    std::set<RequestId> sending;  ///< Large answers under way.
+    std::map<RequestId, std::uint64_t> confirmed;  ///< Reads that wait for entries, with the contexts of their rounds.
+    std::set<RequestId> sending;                   ///< Large answers under way.
   };
 
+  static Stage first_stage(const Dialogue::Call& call, bool is_leader);
   void see_turn(const Scene& scene, Recording& recording);
   static void follow_log(const Scene& scene, Recording& recording);
   static void follow_reads(const Scene& scene, Recording& recording);

@@ -108,7 +108,8 @@ std::vector<Fact> answer(const Asked& asked, Window window, Hearing& hearing) {
     const WatchQuestion::Subject subject{asked.keys("--key"), asked.value("--client"), asked.keys("--watch")};
     return hearing.ask<WatchQuestion>({WatchQuestion(subject, window)});
   }
-  if (asked.has("--key")) return hearing.ask<KeyQuestion>({KeyQuestion(*asked.keys("--key"), window)});
+  if (asked.has("--key"))
+    return hearing.ask<KeyQuestion>({KeyQuestion(*asked.keys("--key"), window, !asked.has("--json"))});
   if (const auto limit = parse_duration(asked.value("--slower-than")))
     return hearing.ask<SlowQuestion>({SlowQuestion(*limit, asked.value("--client"), window)});
   std::vector<LeaseQuestion> questions;
@@ -152,7 +153,9 @@ int explain_traces(const Options& options) {
     std::fprintf(stderr, "%s\n", mistake.c_str());
     return 2;
   }
-  std::optional<SideBySide> traces = SideBySide::open(options, nullptr);
+  Options observing = options;
+  observing.observes = true;
+  std::optional<SideBySide> traces = SideBySide::open(observing, nullptr);
   if (!traces) return 2;
   Scenes scenes(*traces);
   const std::optional<Window> window = scenes.window(options);

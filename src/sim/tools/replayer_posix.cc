@@ -25,7 +25,7 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
 }
 
 std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out) {
-  auto playback = recorder::Playback::open(path);
+  auto playback = options.observes ? recorder::Playback::observe(path) : recorder::Playback::open(path);
   if (!playback) {
     std::fprintf(stderr, "%s\n", playback.error().message.c_str());
     return nullptr;

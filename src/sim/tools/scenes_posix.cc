@@ -61,6 +61,9 @@ void Scenes::take(SideBySide::Track& track) {
   Run& run = runs_[track.number - 1];
   const std::string& text = playback.text();
   if (track.found == cut) return end_run(run, Scene::Ending::cut, "is killed, or its trace has a gap");
+  if (track.found == running) return end_run(run, Scene::Ending::unrecorded, "runs on");
+  if (track.found == skipped)
+    return end_run(run, Scene::Ending::unrecorded, "has a gap in its trace: " + visible(text));
   if (track.found == damage) return end_run(run, Scene::Ending::unrecorded, "has a damaged trace: " + visible(text));
   if (track.found == note && text == "stop") return end_run(run, Scene::Ending::stopped, "stops");
   if (track.found == note && (text == "assertion" || text == "crash" || text == "error"))
@@ -74,7 +77,8 @@ void Scenes::take(SideBySide::Track& track) {
               .name = shown(playback.head().name),
               .at = {replayer.wall_now(), playback.now(), playback.events()},
               .replica = playback.replica().get(),
-              .dialogue = &replayer.dialogue()};
+              .dialogue = &replayer.dialogue(),
+              .disk = playback.disk()};
   if (track.found == anchor) {
     end_run(run, Scene::Ending::unrecorded, "is no longer recorded");
     run.wake_at = Instant::never();
