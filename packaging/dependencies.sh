@@ -5,21 +5,19 @@ set -euo pipefail
 # What each command needs from Debian. a|b: either will do; the first is what gets installed.
 library_packages=(
   'libboost-dev|libboost1.81-dev|libboost1.88-dev' libprotobuf-dev libabsl-dev libnghttp2-dev zlib1g-dev libc-ares-dev
-  liblmdb-dev libssl-dev libxxhash-dev nlohmann-json3-dev libyaml-dev libcrypt-dev libjemalloc-dev)
+  liblmdb-dev libssl-dev libxxhash-dev nlohmann-json3-dev libyaml-dev libcrypt-dev libjemalloc-dev libzstd-dev)
 product_packages=(
   g++ meson ninja-build python3 'pkgconf|pkg-config' protobuf-compiler "${library_packages[@]}" ccache etcd-client)
 test_packages=(
   "${product_packages[@]}" doctest-dev libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl
   python3-grpcio python3-protobuf debhelper systemd)
 linter_packages=(clang-format-19 shellcheck python3-venv)
-# Debian 13's static OpenSSL needs it.
-static_packages=(libzstd-dev)
 clang_packages=(clang-19 lld-19 libclang-rt-19-dev llvm-19)
 hunt_packages=("${product_packages[@]}" "${clang_packages[@]}" doctest-dev libmimalloc-dev)
 deep_packages=("${test_packages[@]}" "${clang_packages[@]}" clang-tidy-19 jq libcurl4-openssl-dev gdb chromium
-  eslint "${static_packages[@]}")
+  eslint)
 package_packages=("${product_packages[@]}" debhelper git openssl)
-release_packages=("${product_packages[@]}" "${static_packages[@]}" git openssl)
+release_packages=("${product_packages[@]}" git openssl)
 bench_packages=("${test_packages[@]}" nghttp2-client)
 
 as_root() { if [[ $EUID == 0 ]]; then "$@"; else sudo "$@"; fi; }

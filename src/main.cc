@@ -23,6 +23,7 @@
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "server/bootstrap.h"
+#include "server/commands/archive_command_posix.h"
 #include "server/commands/backup_commands_posix.h"
 #include "server/commands/backup_flags.h"
 #include "server/commands/preflight_asio.h"
@@ -50,6 +51,7 @@ namespace {
 
 /// Threads for bcrypt and for signing tokens.
 constexpr int crypto_workers = 2;
+constexpr unsigned archive_patience_seconds = 3;
 
 int leave(const Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
@@ -98,8 +100,9 @@ class Ending final : public port::Supervisor, public port::Task {
   int status_ = 0;
 };
 
-/// For the handler of early signals.
+/// For leave_at_once().
 std::atomic<const storage::PosixFiles*> locked_files = nullptr;
+std::atomic<int> exit_status = 0;
 
 /// The data directory and its engines.
 struct Directory {
@@ -119,9 +122,26 @@ struct Directory {
   storage::EnginesLmdb engines;
 };
 
+/// --archive-dir
+class ArchiveDirectory final : public port::Directory {
+ public:
+  explicit ArchiveDirectory(std::string path) : path_(std::move(path)) {}
+
+  port::StorageResult<port::Files*> open() override {
+    auto files = storage::PosixFiles::open_or_create(path_);
+    if (!files) return files.error();
+    files_ = std::move(files).value();
+    return files_.get();
+  }
+
+ private:
+  const std::string path_;
+  std::unique_ptr<storage::PosixFiles> files_;
+};
+
 extern "C" void leave_at_once(int) {
   if (const storage::PosixFiles* files = locked_files) files->remove_locks();
-  ::_exit(0);
+  ::_exit(exit_status);
 }
 
 /// Handles signals until the member can be drained. Without a handler, the first process of a container ignores them.
@@ -277,6 +297,12 @@ class Server {
     });
     loop_.run();
     recorder_.stop(ending_.status() != 0);
+    exit_status = ending_.status();
+    if (member_->archiver() != nullptr) {
+      // The process waits for its workers, and the archive's may hang in a mount.
+      std::signal(SIGALRM, leave_at_once);
+      ::alarm(archive_patience_seconds);
+    }
     return ending_.status();
   }
 
@@ -319,6 +345,9 @@ class Server {
                                          .engine_worker = std::make_unique<net::WorkerAsio>(loop_, bulk),
                                          .light_fetch_worker = std::make_unique<net::WorkerAsio>(loop_),
                                          .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop_, bulk)});
+      if (configuration_.member.tuning.archive_dir.empty()) return ports;
+      ports.storage->archive = &archive_;
+      ports.storage->archive_worker = std::make_unique<net::WorkerAsio>(loop_, bulk);
     }
     return ports;
   }
@@ -337,6 +366,7 @@ class Server {
   std::optional<Doubt> doubt_;  ///< With --auto-rejoin: why no member can run on the directory.
   Encryption encryption_;
   Bootstrap bootstrap_;
+  ArchiveDirectory archive_{configuration_.member.tuning.archive_dir};
   FlightRecorder recorder_{loop_, logger_};
   std::unique_ptr<LocalMember> member_;
 };
@@ -364,6 +394,8 @@ int main(int argc, char** argv) {
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (is_backup_command(arguments)) return leave(run_backup_command(arguments));
   if (!arguments.empty() && arguments[0] == "trace") return leave(run_trace_command(std::span(arguments).subspan(1)));
+  if (!arguments.empty() && arguments[0] == "archive")
+    return leave(run_archive_command(std::span(arguments).subspan(1)));
   if (!arguments.empty() && arguments[0] == "wal") return leave(run_wal_command(std::span(arguments).subspan(1)));
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);

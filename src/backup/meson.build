@@ -2,10 +2,10 @@
 libcrypto_dep = dependency('libcrypto', version: '>=3').as_system()
 sha256_lib = static_library('sha256', 'sha256_openssl.cc', include_directories: root_inc, dependencies: libcrypto_dep)
 backup_lib = static_library('backup',
-  'bolt_format.cc', 'bolt_reader.cc', 'bolt_writer.cc', 'compacted_rows.cc', 'conversion.cc', 'database_survey.cc',
+  'bolt_format.cc', 'bolt_reader.cc', 'bolt_writer.cc', 'conversion.cc', 'database_survey.cc',
   'etcd_database.cc', 'etcd_entries.cc', 'etcd_log.cc', 'etcd_members.cc', 'exporter.cc', 'file_swap.cc',
-  'restore.cc', 'reversion.cc', 'snapshot_file.cc', 'snapshot_writer.cc', 'stored_values.cc', 'status_text.cc',
-  'v2_keys.cc',
+  'restore.cc', 'retained_rows.cc', 'reversion.cc', 'snapshot_file.cc', 'snapshot_writer.cc', 'stored_values.cc',
+  'status_text.cc', 'v2_keys.cc',
   include_directories: root_inc, dependencies: storage_dep)
 backup_dep = declare_dependency(link_with: [backup_lib, sha256_lib], dependencies: [storage_dep, libcrypto_dep])
 backup_test_source = files('backup_test.cc')

@@ -142,55 +142,37 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   writer_.end_bucket(buckets::lease);
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
   add_buckets(writer_, small_buckets(image));
-  revision_ = image.applier->store().current_revision();
+  records_.emplace(image.applier->store().current_revision(), image.applier->store().compact_revision());
   bump_ = image.applier->store().bump_revision();
-  left_out_ = CompactedRows(image.applier->store().compact_revision());
-  is_surveying_ = left_out_.compacted() != mvcc::never_compacted;
   counter_ = writer_;
   counter_->count_only();
   return Done{};
 }
 
-StorageStatus SnapshotWriter::row(BytesView key, BytesView value) {
-  const mvcc::RevisionPair revision = *decode_revision(key);
-  const bool is_in_pass = revision.main <= (is_surveying_ ? left_out_.compacted() : *revision_);
-  wants_more_ = is_in_pass && bytes_left_ > 0;
-  next_key_ = is_in_pass && bytes_left_ == 0 ? key : "";
-  if (!wants_more_) return Done{};
-  bytes_left_ -= std::min(bytes_left_, key.size() + value.size());
-  const bool is_tombstone = value.front() == 1;
+void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
   const std::optional<Outline> outline = decode_outline(value);
-  if (is_surveying_) {
-    left_out_.add(revision, is_tombstone, outline ? outline->message : value.substr(1));
-  } else if (!left_out_.contains(revision)) {
-    // The counter looks only at the size.
-    if (outline && filler_.size() < outline->digest.size) filler_.resize(outline->digest.size);
-    const BytesView message = outline ? BytesView(filler_).substr(0, outline->digest.size) : value.substr(1);
-    BoltWriter& writer = counter_ ? *counter_ : writer_;
-    add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
-    add_change(writer, revision, is_tombstone, message);
-  }
-  return Done{};
+  // The counter looks only at the size.
+  if (outline && filler_.size() < outline->digest.size) filler_.resize(outline->digest.size);
+  const BytesView message = outline ? BytesView(filler_).substr(0, outline->digest.size) : value.substr(1);
+  BoltWriter& writer = counter_ ? *counter_ : writer_;
+  add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
+  add_change(writer, revision, value.front() == 1, message);
 }
 
 StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, std::size_t bytes) {
-  if (!revision_.has_value()) {
+  if (!records_.has_value()) {
     if (const StorageStatus status = begin(engine); !status) return status.error();
   }
-  bytes_left_ = std::max<std::size_t>(bytes, 1);
-  wants_more_ = true;
-  if (const StorageStatus status = engine.read(Table::records, *this); !status) return status.error();
-  // The row at which the last slice stopped may have been erased, and with it all that followed.
-  if (wants_more_) next_key_.clear();
-  const bool is_pass_over = next_key_.empty();
+  storage::EachRow take([this](BytesView key, BytesView value) -> StorageStatus {
+    add_record(*decode_revision(key), value);
+    return Done{};
+  });
+  const StorageResult<bool> read = records_->read_some(engine, bytes, counter_.has_value(), take);
+  if (!read) return read.error();
+  const bool is_pass_over = read.value();
   const bool is_last = is_pass_over && !counter_.has_value();
 
   Slice slice;
-  if (is_surveying_) {
-    is_surveying_ = !is_pass_over;
-    if (is_pass_over) left_out_.finish();
-    return slice;
-  }
   if (is_pass_over) add_bump(counter_ ? *counter_ : writer_, bump_, std::exchange(last_added_, Revision()));
   if (counter_.has_value()) {
     if (!is_pass_over) return slice;

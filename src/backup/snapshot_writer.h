@@ -1,7 +1,7 @@
 // Turns the rows of an engine into etcd's snapshot file, slice by slice, while checkpoints go on. The first call copies
-// the small tables and fixes the revision. A first pass finds the compacted records, which are left out. The others are
-// read twice more: for the size of the file, which stands in its first page, and for the pages. So none of those may be
-// erased until the last call. Only the last pass reads large values.
+// the small tables and fixes the revision. The records are read twice: for the size of the file, which stands in its
+// first page, and for the pages. So none of them may be erased until the last call. Only the last pass reads large
+// values.
 #ifndef METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 #define METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 
@@ -12,7 +12,7 @@
 #include <string>
 
 #include "backup/bolt_writer.h"
-#include "backup/compacted_rows.h"
+#include "backup/retained_rows.h"
 #include "backup/sha256.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -28,7 +28,7 @@ using Buckets = std::map<std::string, std::map<std::string, std::string>>;
 port::StorageStatus write_database(const Image& image, port::RecordSource* values, const Buckets& more,
                                    port::File& file, port::Logger* progress);
 
-class SnapshotWriter final : private port::RowVisitor {
+class SnapshotWriter {
  public:
   struct Slice {
     std::string pages;                  ///< The next part of the file; may be empty.
@@ -41,22 +41,14 @@ class SnapshotWriter final : private port::RowVisitor {
 
  private:
   port::StorageStatus begin(port::Engine& engine);
-  port::StorageStatus row(BytesView key, BytesView value) override;
-  BytesView first_key() const override { return next_key_; }
-  bool wants_more() const override { return wants_more_; }
-  bool wants_outlines() const override { return counter_.has_value(); }
+  void add_record(mvcc::RevisionPair revision, BytesView value);
 
-  std::optional<Revision> revision_;  ///< None before the first call.
+  std::optional<RetainedRows> records_;  ///< None before the first call.
   Revision bump_;
   Revision last_added_;  ///< In this pass.
-  CompactedRows left_out_;
-  bool is_surveying_ = false;  ///< In the first pass.
   BoltWriter writer_;
-  std::optional<BoltWriter> counter_;  ///< Takes the records in the second pass.
+  std::optional<BoltWriter> counter_;  ///< Takes the records in the first of these passes.
   std::string filler_;                 ///< Stands for a large message in that pass.
-  std::string next_key_;               ///< Where the pass continues; empty at its beginning and end.
-  std::size_t bytes_left_ = 0;         ///< In this slice.
-  bool wants_more_ = true;
   std::uint64_t remaining_bytes_ = 0;
   Sha256 hash_;
 };

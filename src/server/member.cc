@@ -139,7 +139,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
 
 LocalMember::~LocalMember() {
   ports_.loop.cancel(*this);
-  // The log store, the checkpointer, the fetcher, the scrub and the exporter must outlive the workers' last jobs.
+  // The parts that submit jobs must outlive the workers' last ones.
   ports_.storage.reset();
 }
 
@@ -270,6 +270,12 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .meter = *this,
                .observer = ports_.observer},
               std::move(replica));
+  if (!ports_.storage || ports_.storage->archive == nullptr) return Done{};
+  archiver_ = std::make_unique<archive::Archiver>(
+      host_.replica(), options.tuning.archive, options.forces_new_cluster,
+      archive::ArchiverPorts{ports_.loop, *ports_.storage->archive, *ports_.storage->archive_worker, *checkpointer_,
+                             ports_.logger});
+  host_.archive_with(*archiver_);
   return Done{};
 }
 
@@ -329,6 +335,7 @@ void LocalMember::drain(port::Task& drained) {
   drained_by_ = replica().status().is_removed ? closed_by_ : ports_.loop.now() + replica().config().request_timeout();
   listeners_.clear();
   gateway_.begin_shutdown();
+  if (archiver_ != nullptr) archiver_->hurry();
   ports_.loop.run_soon(*this);
 }
 
@@ -346,7 +353,8 @@ void LocalMember::run() {
   }
   const bool has_calls = ports_.clients == nullptr ? gateway_.has_finite_calls() : !replica().status().is_idle;
   if (has_calls) closed_by_ = now + closing_time;
-  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().status().is_handing_over;
+  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().status().is_handing_over &&
+                       (archiver_ == nullptr || archiver_->is_settled());
   if (is_done || now >= std::min(closed_by_, drained_by_)) return ports_.loop.run_soon(*drained_);
   ports_.loop.run_at(*this, now + drain_glance);
 }
@@ -369,7 +377,7 @@ void LocalMember::measure(Instant now, std::vector<Input>& inputs) {
   };
   report(Use::locks, locks_.held_bytes());
   report(Use::peers, peers_.link->held_bytes());
-  report(Use::recorder, host_.recorder_bytes());
+  report(Use::recorder, host_.recorder_bytes() + (archiver_ != nullptr ? archiver_->held_bytes() : 0));
   if (ports_.process == nullptr || now < trims_at_) return;
   trims_at_ = now + trim_interval;
   report(Use::gaps, replica().store().gap_bytes());
@@ -425,6 +433,7 @@ std::string LocalMember::metrics() const {
                        .log = log_store_.get(),
                        .checkpointer = checkpointer_.get(),
                        .scrub = scrub_.get(),
+                       .archiver = archiver_.get(),
                        .process = ports_.process,
                        .compacted_at = compacted_at,
                        .detail = metrics_detail_}) +

@@ -11,6 +11,7 @@
 
 #include "api/gateway.h"
 #include "api/locks/lock_service.h"
+#include "archive/archiver.h"
 #include "core/host/host.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -44,6 +45,8 @@ struct StoragePorts {
   std::unique_ptr<port::Worker> engine_worker;
   std::unique_ptr<port::Worker> light_fetch_worker;
   std::unique_ptr<port::Worker> bulk_fetch_worker;
+  port::Directory* archive = nullptr;  ///< Null if there is none, like its worker.
+  std::unique_ptr<port::Worker> archive_worker = nullptr;
 };
 
 /// All of them outlive the member.
@@ -85,6 +88,8 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   /// Requires, for both: the member has storage. Recording begins before the loop runs.
   void record_with(port::Recorder& recorder) { host_.record_with(recorder); }
   port::Worker& engine_worker() { return *ports_.storage->engine_worker; }
+  /// Null if there is no archive.
+  const archive::Archiver* archiver() const { return archiver_.get(); }
   /// For requests that do not come through the gateway.
   port::Inbox& inbox() { return locks_; }
   net::PeerLink& peer_link() { return *peers_.link; }
@@ -145,6 +150,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::unique_ptr<storage::Fetcher> fetcher_;
   std::unique_ptr<storage::Scrub> scrub_;
   std::unique_ptr<port::BackupExecutor> exporter_;
+  std::unique_ptr<archive::Archiver> archiver_;
   port::Task* drained_ = nullptr;
   Instant announced_by_;
   Instant closed_by_;

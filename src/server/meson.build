@@ -1,5 +1,5 @@
 # The simulator runs the same member over its own ports.
-member_deps = [api_dep, replica_dep, login_dep, peer_dep, backup_dep]
+member_deps = [api_dep, replica_dep, login_dep, peer_dep, archive_dep]
 member_lib = static_library('member',
   'bootstrap.cc', 'member.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc',
   'metrics/constant_metrics.cc', 'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
@@ -23,7 +23,8 @@ if part != 'pure'
     'flags/log_flags.cc',
     'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
-    'client/client_flags.cc', 'commands/backup_flags.cc',
+    'client/client_flags.cc', 'commands/archive_flags.cc', 'commands/archive_text.cc', 'commands/backup_flags.cc',
+    'commands/notation.cc',
     link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: member_dep)
@@ -32,7 +33,7 @@ endif
 # What only the server's program has.
 program_sources = files(
   'flight_recorder_asio.cc', 'networks_asio.cc', 'own_certificates_openssl.cc', 'takeover_asio.cc',
-  'takeover_checks_posix.cc', 'commands/backup_commands_posix.cc',
+  'takeover_checks_posix.cc', 'commands/archive_command_posix.cc', 'commands/backup_commands_posix.cc',
   'commands/offline_posix.cc', 'commands/preflight_asio.cc', 'commands/stopped_member_posix.cc',
   'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'top/page_request.cc',
@@ -46,7 +47,7 @@ if part == 'all' or part == 'checked'
     'bootstrap_test.cc', 'init_system_test.cc', 'log_worker_test.cc', 'flags/config_file_test.cc',
     'flags/environment_test.cc', 'flags/flags_test.cc', 'flags/initial_cluster_test.cc', 'flags/tls_flags_test.cc',
     'logging/limit_log_test.cc', 'logging/log_lines_test.cc', 'metrics/metrics_page_test.cc',
-    'rejoin/directory_test.cc',
+    'rejoin/directory_test.cc', 'commands/archive_test.cc',
     dependencies: [server_dep, recorder_dep, net_dep, storage_lmdb_dep, storage_posix_dep, sim_world_dep, doctest_dep]),
     suite: 'unit', timeout: 240)
 elif part == 'threads'

@@ -56,11 +56,14 @@ void FinalPhase::judge() {
                          .have_leases_ended = are_leases_audited(),
                          .have_watchers_been_told = has_everything_been_told(),
                          .answers = count_progress()};
-  if (served.is_everybody_served() && rest_.empty() && have_members_caught_up()) {
+  if (served.is_everybody_served() && rest_.empty() && have_members_caught_up() && have_archives_caught_up()) {
+    std::vector<archive::Source> archives;
     for (const auto& machine : machines_) {
       if (!machine->is_down()) machine->check_invariants();
+      if (stage_.plan.tuning.archives && machine->archive().is_trusted)
+        archives.push_back({&machine->archive().files(), "."});
     }
-    if (stage_.history.is_complete()) stage_.judge.conclude(stage_.history);
+    if (stage_.history.is_complete()) stage_.judge.conclude(stage_.history, archives, stage_.world.now());
     clients_.stop();
     is_over_ = !stage_.plan.has_checkup;
     return checkup_.begin(final_bound());
@@ -93,6 +96,15 @@ bool FinalPhase::have_members_caught_up() {
   return std::all_of(machines_.begin(), machines_.end(), [&](const auto& machine) {
     return !machine->is_admitted() ||
            (!machine->is_down() && machine->status().applied_index >= *owed_ && !machine->members().replacement());
+  });
+}
+
+bool FinalPhase::have_archives_caught_up() {
+  if (!stage_.plan.tuning.archives) return true;
+  return std::ranges::all_of(machines_, [&](const auto& machine) {
+    if (machine->is_down()) return true;
+    if (!owed_) owed_ = machine->status().commit_index;
+    return machine->has_archived(*owed_);
   });
 }
 

@@ -54,6 +54,8 @@ class FinalPhase {
   /// Whether all members are up and have applied what was committed at the first call, and removed members are gone.
   /// They need not be equal at any moment, because a leader continues to note the remaining time of leases.
   bool have_members_caught_up();
+  /// Whether each member's archive can restore that entry too.
+  bool have_archives_caught_up();
   /// Keeps members broken that a quorum does not need, and no others.
   void break_rest();
   void heal_rest();

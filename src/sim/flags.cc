@@ -1,6 +1,7 @@
 #include "sim/flags.h"
 
 #include "core/replica/members/member_id.h"
+#include "sim/backups/archive_disk.h"
 #include "sim/clients/exchange.h"
 #include "sim/recordings/origin.h"
 
@@ -45,6 +46,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.replaces_members = tuning.rejoins;
   options.config.max_learners = tuning.max_learners;
   options.tuning.defragment_bytes_min = tuning.defragments_at_start ? 1 : 0;
+  options.tuning.archive = draw_archive_options(plan);
   if (start.machine != plan.undialable) options.peer_addresses = {{"127.0.0.1", peer_port(start.machine)}};
   options.client_addresses = {{"127.0.0.1", client_port(start.machine)}};
   return options;

@@ -4,6 +4,7 @@ namespace metastore::sim {
 
 void Judge::count(Counts& counts) const {
   const bool is_cluster = plan_.machines() > 1;
+  if (plan_.tuning.archives) archives_.count(counts);
   counts.add("judged: O1 commits of leaders", commits_.by_leaders());
   counts.add("judged: O1 leaders", elections_.leaders());
   counts.add("judged: O2 states met again", replay_.judged());

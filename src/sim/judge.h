@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "sim/access/access_checker.h"
+#include "sim/backups/archive_judge.h"
 #include "sim/backups/fingerprint.h"
 #include "sim/checkers/commits.h"
 #include "sim/checkers/durable_logs.h"
@@ -144,7 +145,7 @@ class Judge {
   }
 
   /// Checks the whole history, once all revisions are settled.
-  void conclude(const History& history) {
+  void conclude(const History& history, std::span<const archive::Source> archives, Instant now) {
     Truth truth;
     take(check_serializability(history, plan_.limits.txn_ops_max, serializability_, &truth));
     take(check_watches(watch_sessions_, truth.model, history.newest_compaction(), watches_));
@@ -156,6 +157,11 @@ class Judge {
     }
     if (!violation_) take(check_releases(history, truth.model, locks_));
     take(check_retention(history, {plan_.retention_period, plan_.retention_revisions, plan_.clock_pace_ppm}));
+    // Each alone, and then all together.
+    for (std::size_t i = 0; i < archives.size() + (archives.size() > 1 ? 1 : 0) && !violation_; ++i) {
+      const std::string fault = archives_.judge(i < archives.size() ? archives.subspan(i, 1) : archives, truth.model);
+      if (!fault.empty()) fail({"archive", now, fault});
+    }
   }
   /// The reference stays valid.
   WatchSession& begin_watch(WatchSession session) { return watch_sessions_.emplace_back(std::move(session)); }
@@ -192,6 +198,7 @@ class Judge {
   LeaseCounts leases_;
   HashCounts hashes_;
   LockCounts locks_;
+  ArchiveJudge archives_{plan_};
   std::optional<Violation> violation_;
 };
 

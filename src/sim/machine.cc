@@ -134,6 +134,11 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
                                      .engine_worker = std::move(engine_worker),
                                      .light_fetch_worker = fetch_worker(0),
                                      .bulk_fetch_worker = fetch_worker(1)});
+  if (around_.plan.tuning.archives && storage) {
+    storage->archive = &archive_;
+    storage->archive_worker = archive_.new_worker();
+    if (disk_->is_corrupt) archive_.is_trusted = false;
+  }
   login::CryptoPorts crypto{crypto_, around_.plan.signs_tokens ? &crypto_ : nullptr};
   crypto.workers.push_back(
       std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
@@ -341,6 +346,7 @@ void Machine::clear() {
   transport_.close();
   around_.judge.on_crash(id_);
   member_.reset();
+  archive_.on_down(around_.plan.tuning.archives && around_.network.is_dark(number_));
   recorder_worker_.reset();
   recorder_.reset();
   loop_.reset();
@@ -437,6 +443,10 @@ void Machine::count(Counts& counts) const {
   counts.add("mark: boots from a checkpoint", disk_->engines.counts().reopened);
 
   counts.add("judged: O11 scrubs of whole files", logged("the scrub found no damage"));
+  if (around_.plan.tuning.archives) {
+    counts.add("fault: an archive fails", logged("the archive fails; trying again and again"));
+    counts.add("mark: bases archived", logged("archived a base"));
+  }
   if (around_.plan.machines() == 1) return;
   if (around_.plan.disk_losses > 0) counts.add("mark: members that saw a replacement end", logged("replaced a member"));
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));

@@ -18,6 +18,7 @@
 #include "recorder/recorder.h"
 #include "server/bootstrap.h"
 #include "server/member.h"
+#include "sim/backups/archive_disk.h"
 #include "sim/checkers/disks.h"
 #include "sim/clients/client_transport.h"
 #include "sim/engine_sim.h"
@@ -146,8 +147,16 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool take_installing() { return std::exchange(run_.has_begun_installing, false); }
   /// Whether the member became leader since the last call.
   bool take_leadership() { return std::exchange(run_.has_begun_to_lead, false); }
-  /// From now on, none of its messages to peers is lost, repeated or late.
-  void heal() { message_faults_.heal(); }
+  /// From now on, none of its messages to peers is lost, repeated or late, and its archive works.
+  void heal() {
+    message_faults_.heal();
+    archive_.heal();
+  }
+  ArchiveDisk& archive() { return archive_; }
+  /// Whether its archive can restore this entry, or there is no archive. Requires: !is_down().
+  bool has_archived(LogIndex index) const {
+    return member_->archiver() == nullptr || member_->archiver()->figures().restorable >= index;
+  }
   void drop_late_messages() { message_faults_.drop_late(); }
   /// Drops those too, and its disk stalls no more. Returns when the stalls under way are over.
   Instant calm_down();
@@ -253,6 +262,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::unique_ptr<Disk> disk_;
   std::unique_ptr<Disk> own_disk_;  ///< The original disk, while an empty one replaces it.
   std::unique_ptr<Disk> wiped_disk_;
+  ArchiveDisk archive_{around_.plan, around_.world, number_};
   CryptoSim crypto_;
   std::unique_ptr<LoopSim> loop_;
   std::unique_ptr<server::LocalMember> member_;

@@ -32,6 +32,7 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("check_interval", tuning.check_interval);
   field("compaction_check_interval", tuning.compaction_check_interval);
   field("trace_bytes", tuning.trace_bytes);
+  field("archives", tuning.archives);
   field("judges_recordings", tuning.judges_recordings);
   field("is_unhealthy_in_defragment", tuning.is_unhealthy_in_defragment);
   field("prefers_revocations", tuning.prefers_revocations);

@@ -27,6 +27,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.defragments_at_start = prng.chance(1, 8);
   if (prng.chance(1, 4)) tuning.max_learners = 2;
   tuning.has_eager_progress = prng.chance(3, 4);
+  tuning.archives = prng.chance(1, 5);
   return tuning;
 }
 

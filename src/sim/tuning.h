@@ -18,6 +18,7 @@ struct Tuning {
   Duration check_interval;
   Duration compaction_check_interval;
   std::uint64_t trace_bytes = 0;   ///< --trace-size.
+  bool archives = false;           ///< --archive-dir
   bool judges_recordings = false;  ///< Each member is also judged as a replay of its recording is.
   bool is_unhealthy_in_defragment = false;
   bool prefers_revocations = false;

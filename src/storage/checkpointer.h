@@ -32,6 +32,9 @@ class Checkpointer final : public port::CheckpointExecutor, private port::Job {
   void stage(std::vector<ImageStep> steps) override;
   /// For other work on the engine.
   EngineJobs& jobs() { return jobs_; }
+  Upkeep& upkeep() { return upkeep_; }
+  /// Whether a snapshot is being written, which may then replace the rows.
+  bool is_staging() const { return staging_.is_busy; }
 
   /// How long each checkpoint took to become durable.
   const DiskDurations& write_nanoseconds() const { return write_nanoseconds_; }

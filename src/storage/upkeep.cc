@@ -17,23 +17,35 @@ void Upkeep::on_checkpoint(std::uint64_t bytes, BytesView erases) {
   checkpointed_bytes_ = erases_done_ == erases_taken_ ? bytes : checkpointed_bytes_ + bytes;
   erases_ += erases;
   erases_taken_ += erases.size();
+  if (held_until_ && erases_taken_ > *held_until_) held_until_.reset();
   run();
 }
 
 void Upkeep::defragment() {
   defragments_at_ = erases_taken_;
-  run();
+  release();
 }
 
 void Upkeep::on_replacing() {
   is_replaced_ = true;
   erases_.clear();
   erases_done_ = erases_taken_;
+  held_until_.reset();
+}
+
+bool Upkeep::hold_erases(std::uint64_t bytes_max) {
+  if (!defragments_at_) held_until_ = erases_taken_ + bytes_max;
+  return holds_erases();
+}
+
+void Upkeep::release() {
+  held_until_.reset();
+  run();
 }
 
 void Upkeep::run() {
   const bool has_work = erases_done_ < erases_taken_ || defragments_at_;
-  if (is_working_ || !has_work || jobs_.is_failure_reported) return;
+  if (is_working_ || !has_work || holds_erases() || jobs_.is_failure_reported) return;
   if (const Instant at = std::min(rests_until_, busy_until_); loop_.now() < at) return loop_.run_at(*this, at);
 
   if (std::exchange(is_replaced_, false) || slice_.erased == slice_.erases.size()) {

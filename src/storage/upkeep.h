@@ -25,6 +25,11 @@ class Upkeep final : private port::Task {
   void defragment();
   /// A snapshot is about to replace the rows. The erases end.
   void on_replacing();
+  /// For a reader of the rows: no erase begins until release(). A defragmentation or a snapshot ends the hold too, and
+  /// so do erases of more than `bytes_max`. Returns false during a defragmentation.
+  bool hold_erases(std::uint64_t bytes_max);
+  bool holds_erases() const { return held_until_.has_value(); }
+  void release();
 
  private:
   /// One job of the worker.
@@ -58,6 +63,7 @@ class Upkeep final : private port::Task {
   std::uint64_t erases_done_ = 0;
   std::size_t erased_before_ = 0;                ///< Slice::erased, when the slice began.
   std::optional<std::uint64_t> defragments_at_;  ///< A value of erases_done_.
+  std::optional<std::uint64_t> held_until_;      ///< A value of erases_taken_.
   std::uint64_t checkpointed_bytes_ = 0;         ///< Since the last slice began.
   Instant busy_until_;
   Instant rests_until_;

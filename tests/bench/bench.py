@@ -3,7 +3,8 @@
 the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor
 (floor_server.cc) takes its turns too.
 
-Usage: bench.py METASTORE ETCD LOAD_CLIENT [kubernetes | apiserver | field | store | recovery | growth | recorder]
+Usage: bench.py METASTORE ETCD LOAD_CLIENT
+                [kubernetes | apiserver | field | store | recovery | growth | recorder | archive]
                 [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
@@ -29,6 +30,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from servers import Server
 from apiserver_rows import ApiserverRows
+from archive_rows import ARCHIVE_SIDES, ArchiveRows
 from calibration import requests_for
 from cluster_rows import ClusterRows
 from field_rows import FieldRows
@@ -53,7 +55,7 @@ BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time l
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
          "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
-         "recovery": lambda bench: ClusterRows(bench).recovery()}
+         "recovery": lambda bench: ClusterRows(bench).recovery(), "archive": lambda bench: ArchiveRows(bench).run()}
 
 
 class Invalid(Exception):
@@ -463,8 +465,8 @@ def main():
         binaries = {OURS: metastore, ETCD: etcd}
         if settings.part == "growth":
             binaries = {f"{keys:,} keys": metastore for keys in settings.growth}
-        if settings.part == "recorder":
-            binaries = dict.fromkeys(SIDES, metastore)
+        if settings.part in ("recorder", "archive"):
+            binaries = dict.fromkeys(SIDES if settings.part == "recorder" else ARCHIVE_SIDES, metastore)
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()
         bench.run()

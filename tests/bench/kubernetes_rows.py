@@ -74,14 +74,14 @@ class KubernetesRows:
         finally:
             end(cluster)
 
-    def cluster(self, side: str) -> tuple[Cluster, str]:
+    def cluster(self, side: str, members: int = 3) -> tuple[Cluster, str]:
         binary, authority = self.bench.binaries[side], self.authority
         has_http_port = self.bench.has_http_port(side)
         flags = [f"--quota-backend-bytes={8 << 30}"]
         for prefix in ("--", "--peer-"):
             flags += [*authority.flags("member", prefix), f"{prefix}client-cert-auth",
                       f"{prefix}trusted-ca-file={authority.path('ca.pem')}"]
-        cluster = Cluster(binary, arguments=flags, peer_scheme="https",
+        cluster = Cluster(binary, members, flags, peer_scheme="https",
                           directory=tempfile.mkdtemp(prefix=side + "-kubernetes-", dir=self.bench.scratch))
         endpoints = [f"https://{HOST}:{port}" for port in free_ports(len(cluster.members))]
         for member, encrypted in zip(cluster.members, endpoints, strict=True):

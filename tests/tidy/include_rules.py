@@ -19,11 +19,12 @@ MAY_INCLUDE = {
     "net": ["core"],
     "storage": ["core"],
     "backup": ["core", "storage"],
+    "archive": ["core", "storage", "backup"],
     "recorder": ["core", "storage"],
     "api": ["core"],
     "login": ["core", "net"],
-    "server": ["core", "net", "storage", "backup", "recorder", "api", "login"],
-    "sim": ["core", "net", "storage", "backup", "recorder", "api", "login", "server"],
+    "server": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login"],
+    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or
@@ -37,6 +38,7 @@ PURE_HEADERS = {
 PURE_HEADERS_OF = {
     "core/replica": {"nlohmann/json.hpp"},  # etcd writes a member into its configuration change as JSON.
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.
+    "archive": {"zstd.h"},  # The simulator does not compress.
     "server": {"yaml.h", "nlohmann/json.hpp"},  # Both parse text in memory.
     "api": {"nghttp2/nghttp2.h", "nlohmann/json.hpp", "zlib.h"},
 }

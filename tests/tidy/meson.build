@@ -14,7 +14,7 @@ if get_option('optimization') == '2'
   core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib]
   test('core is pure', python, suite: 'tidy',
     args: [purity, files('purity_core.txt'), '--known', proto_lib, api_lib, sha256_lib,
-      '--own', core_libs, storage_lib, backup_lib, recorder_lib, trace_reader_lib, build_id_lib,
+      '--own', core_libs, storage_lib, backup_lib, archive_lib, recorder_lib, trace_reader_lib, build_id_lib,
       peer_lib, login_lib, member_lib, sim_world_lib, sim_checkers_lib, sim_lib, sim_oracles_lib])
   # The API runs in the simulator too, and nghttp2 with it.
   test('api is pure', python, suite: 'tidy',

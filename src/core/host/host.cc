@@ -37,6 +37,12 @@ void Host::start(const Executors& executors, std::unique_ptr<Replica> replica) {
   loop_.run_soon(*this);
 }
 
+void Host::archive_with(port::AppliedSink& archive) {
+  archive_ = &archive;
+  replica_->keep_applied();
+  archive.take(replica_->take_applied());
+}
+
 void Host::post(Event event) {
   if (failed_) return;
   inbox_.push_back({Instant(), std::move(event)});
@@ -110,6 +116,7 @@ void Host::execute(Effects effects) {
     executors_->clients.stream(std::move(effects.chunks), std::move(effects.stream_ends));
   }
   if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
+  if (const auto applied = replica_->take_applied(); !applied.empty()) archive_->take(applied);
   if (effects.leave) executors_->supervisor.member_removed();
   if (effects.lost_record) {
     storage_failed(port::damage_error("member/db is damaged: it lacks a record of revision " +

@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/host/port/archive.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "core/host/timeline.h"
@@ -40,8 +41,9 @@ class Host final : public port::Inbox, private port::Task {
   /// Begins to step events. Not done by the constructor, because executors often need the inbox first.
   void start(const Executors& executors, std::unique_ptr<Replica> replica);
 
-  /// Requires: before the first turn.
+  /// Requires, for both: before the first turn.
   void record_with(port::Recorder& recorder) { recorder_ = &recorder; }
+  void archive_with(port::AppliedSink& archive);
   void post(Event event) override;
   void storage_failed(const port::StorageError& error) override;
 
@@ -62,6 +64,7 @@ class Host final : public port::Inbox, private port::Task {
   std::unique_ptr<Executors> executors_;
   std::unique_ptr<Replica> replica_;
   port::Recorder* recorder_ = nullptr;
+  port::AppliedSink* archive_ = nullptr;
   std::vector<Input> inbox_;  ///< They get their time when the turn begins.
   std::vector<Input> turn_;
   Instant wake_at_ = Instant::never();

@@ -290,6 +290,7 @@ void Replica::apply_committed(Instant now, Effects& effects) {
       const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
       if (entry.type == raft::EntryType::conf_change) parts_.changes.apply(entry, key, effects);
     }
+    if (keeps_applied_) note_applied(entry.term, &entry);
     state_.unsaved_entries_bytes += raft::size_bytes(entry);
     bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
   }
@@ -381,6 +382,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   state_.members = std::move(image.members);
   state_.cluster_version = std::move(image.cluster_version);
   state_.applied_index = image.applied.index;
+  if (keeps_applied_) note_applied(image.applied.term, nullptr);
   parts_.peers.on_replaced();
   parts_.checkpoints.on_replaced();
   parts_.space.on_file(0);

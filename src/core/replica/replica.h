@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/replica/applied_entry.h"
 #include "core/replica/catch_up_pace.h"
 #include "core/replica/lease_duty.h"
 #include "core/replica/maintenance/backups.h"
@@ -112,6 +113,12 @@ class Replica {
   void keep_trail() { keeps_trail_ = true; }
   /// That of the last whole turn.
   const Trail& trail() const { return last_trail_; }
+  /// From now on, take_applied() returns the applied entries. The first one stands for the present state.
+  void keep_applied() {
+    keeps_applied_ = true;
+    note_applied(state_.raft.mark_at(state_.applied_index).term, nullptr);
+  }
+  std::vector<AppliedEntry> take_applied() { return std::exchange(applied_, {}); }
 
  private:
   /// Each part has wake_at(now), which returns when the part next has something to do, or `now` if it has work left.
@@ -170,6 +177,13 @@ class Replica {
   void apply_committed(Instant now, Effects& effects);
   /// Returns false if the entry continues in the next step.
   bool apply_command(Instant now, const raft::Entry& entry, Effects& effects);
+  /// `entry` is null if no entry has led to the state.
+  void note_applied(Term term, const raft::Entry* entry) {
+    const bool has_command = entry != nullptr && entry->type == raft::EntryType::normal;
+    applied_.push_back({{state_.applied_index, term, store().current_revision(), applier().hash(), members().hash()},
+                        has_command ? entry->data : Bytes(),
+                        entry != nullptr});
+  }
   void answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects);
   void on_snapshot_installed(const ImageInstalled& event, Effects& effects);
   void end_readers(Effects& effects);
@@ -199,7 +213,9 @@ class Replica {
   bool keeps_trail_ = false;
   Trail trail_;
   Trail last_trail_;
-  // No decision depends on keeps_trail_, trail_ and last_trail_.
+  bool keeps_applied_ = false;
+  std::vector<AppliedEntry> applied_;
+  // No decision depends on keeps_trail_, trail_, last_trail_, keeps_applied_ and applied_.
   METASTORE_FIELDS(state_, calls_, parts_, admitted_, has_store_, is_stopping_, reads_are_behind_);
 };
 

@@ -96,18 +96,6 @@ StorageResult<backup::StoppedMember> read_for_snapshot(const Configuration& memb
   return read_stopped(*files, member, progress);
 }
 
-StorageStatus write_snapshot(const backup::StoppedMember& member, port::Files& files, const std::string& name,
-                             ProgressLines& progress) {
-  const auto file = files.open(name, port::OpenMode::create);
-  if (!file) return file.error();
-  if (const StorageStatus status =
-          backup::write_database(member.image, member.engine.get(), {}, *file.value(), &progress);
-      !status)
-    return status;
-  if (const StorageStatus status = backup::append_hash(*file.value(), &progress); !status) return status;
-  return file.value()->sync();
-}
-
 struct Target {
   port::Files& files;
   std::string name;
@@ -117,17 +105,11 @@ struct Target {
 StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& member, ProgressLines& progress) {
   // The cluster may have acknowledged entries before this member learned of their commit.
   if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
-  // As with etcdctl, the file gets its name when it is complete.
-  port::Files& files = target.files;
-  const std::string part = target.name + ".part";
-  StorageStatus status = files.exists(part) ? files.remove(part) : Done{};
-  if (status) status = write_snapshot(member, files, part, progress);
-  if (status) status = files.rename(part, target.name);
-  if (status) status = files.sync_directory("");
-  if (!status) {
-    const StorageStatus removed = files.exists(part) ? files.remove(part) : Done{};
-    return StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
-  }
+  const StorageStatus status = write_complete(target.files, target.name, [&](port::File& file) {
+    const StorageStatus written = backup::write_database(member.image, member.engine.get(), {}, file, &progress);
+    return written ? backup::append_hash(file, &progress) : written;
+  });
+  if (!status) return status.error();
   const Image& image = member.image;
   return "Revision " + std::to_string(image.applier->store().current_revision().value()) + ". The log ends at term " +
          std::to_string(image.applied.term.value()) + ", index " + std::to_string(image.applied.index.value()) +

@@ -251,22 +251,6 @@ Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::strin
   return Done{};
 }
 
-/// A number of bytes, with the units of Kubernetes: "512Mi" or "512MiB" is binary, "512M" or "512MB" is decimal.
-std::optional<std::uint64_t> parse_size(std::string_view text) {
-  std::uint64_t bytes = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  std::string_view unit(end, text.data() + text.size());
-  unit.remove_prefix(unit.starts_with(' '));
-  unit.remove_suffix(unit.ends_with('B'));
-  const bool is_binary = unit.size() == 2 && unit[1] == 'i';
-  const std::size_t power = unit.empty() ? 0 : std::string_view("KMGT").find(unit[0]) + 1;
-  if (error != std::errc() || unit.size() != (power > 0 ? 1U + is_binary : 0U) ||
-      bytes > UINT64_MAX >> (10 * power + 1))
-    return std::nullopt;
-  for (std::size_t i = 0; i < power; ++i) bytes *= is_binary ? 1'024 : 1'000;
-  return bytes;
-}
-
 Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates, std::uint64_t memory_bytes,
                                       std::vector<std::string>& warnings) {
   const auto given = flags.memory_limit.empty() ? 0 : parse_size(flags.memory_limit);

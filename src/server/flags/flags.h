@@ -222,6 +222,11 @@ using FlagDuration = Duration;
     "All memory of the member, such as 512MiB or 8GiB. The default is that of its control group or machine.")        \
   X(FlagNumber, value_cache_bytes, "value-cache-bytes", "0",                                                         \
     "Bytes of large values that stay in memory; older ones are read from disk. 0: 32 MiB, if there is room.")        \
+  X(FlagText, archive_dir, "archive-dir", "",                                                                        \
+    "Directory for an archive of all writes, from which any second can be restored; see 'metastore archive'.")       \
+  X(FlagDuration, archive_retention, "archive-retention", "24h", "How far back the archive reaches.")                \
+  X(FlagText, archive_size, "archive-size", "",                                                                      \
+    "Bytes that this member's archive keeps, such as 50GiB. The default is half of the room on its disk.")           \
   X(FlagText, trace_dir, "trace-dir", "",                                                                            \
     "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
   X(FlagNumber, trace_size, "trace-size", "536870912",                                                               \

@@ -1,6 +1,7 @@
 #include "server/flags/tuning_flags.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
 
 #include "core/base/urls.h"
@@ -21,7 +22,32 @@ std::string first_outer_address(std::string_view urls) {
   return {};
 }
 
+Status<std::string> read_archive_flags(const Flags& flags, Tuning& tuning) {
+  const auto bytes = flags.archive_size.empty() ? UINT64_MAX : parse_size(flags.archive_size);
+  if (bytes.value_or(0) == 0) return "--archive-size: '" + flags.archive_size + "' is not a size such as 50GiB";
+  if (flags.archive_retention <= Duration()) return std::string("--archive-retention must be >0");
+  if (!flags.archive_dir.empty() && flags.engine != "lmdb") return std::string("--archive-dir needs --engine=lmdb");
+  tuning.archive_dir = flags.archive_dir;
+  tuning.archive = {.retention = flags.archive_retention, .bytes_max = *bytes};
+  return Done{};
+}
+
 }  // namespace
+
+std::optional<std::uint64_t> parse_size(std::string_view text) {
+  std::uint64_t bytes = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
+  std::string_view unit(end, text.data() + text.size());
+  unit.remove_prefix(unit.starts_with(' '));
+  unit.remove_suffix(unit.ends_with('B'));
+  const bool is_binary = unit.size() == 2 && unit[1] == 'i';
+  const std::size_t power = unit.empty() ? 0 : std::string_view("KMGT").find(unit[0]) + 1;
+  if (error != std::errc() || unit.size() != (power > 0 ? 1U + is_binary : 0U) ||
+      bytes > UINT64_MAX >> (10 * power + 1))
+    return std::nullopt;
+  for (std::size_t i = 0; i < power; ++i) bytes *= is_binary ? 1'024 : 1'000;
+  return bytes;
+}
 
 Duration compaction_pause_of(const Flags& flags, const Limits& limits) {
   if (flags.compaction_sleep_interval != Duration()) return flags.compaction_sleep_interval;
@@ -59,6 +85,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
       .slow_request = or_default(&Flags::warning_unary_request_duration),
       .heaviest_metrics = flags.metrics_heaviest,
       .local_address = gates.set_member_local_addr ? first_outer_address(flags.initial_advertise_peer_urls) : ""};
+  if (const auto status = read_archive_flags(flags, tuning); !status) return status.error();
   if (gates.set_member_local_addr && tuning.local_address.empty()) {
     warnings.emplace_back("SetMemberLocalAddr is ignored: --initial-advertise-peer-urls has no outer IP address");
   }

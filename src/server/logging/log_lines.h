@@ -4,6 +4,7 @@
 #define METASTORE_SERVER_LOGGING_LOG_LINES_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,8 @@ enum class LogFormat : std::uint8_t {
 
 /// In UTC: "2026-01-02T15:04:05.000000Z".
 void append_time(std::string& out, WallTime time);
+/// Reads a time of RFC 3339. One without a zone is refused, because a guess could be hours off.
+std::optional<WallTime> parse_time(std::string_view text);
 /// Appends `line` with its newline.
 void append_log_line(std::string& out, WallTime time, const LogLine& line, LogFormat format = LogFormat::json);
 

@@ -303,6 +303,18 @@ void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
 }
 
+void write_archive(MetricsPage& page, const archive::Figures& figures) {
+  page.gauge("metastore_archive_newest_write_age_seconds", "The age of the newest write that the archive can restore.")
+      .sample(figures.age);
+  page.gauge("metastore_archive_lag_seconds", "The age of the oldest write that it cannot restore yet; 0 if none.")
+      .sample(figures.lag);
+  page.gauge("metastore_archive_failing", "1 while its directory cannot be written.")
+      .sample(figures.is_failing ? 1 : 0);
+  page.gauge("metastore_archive_bytes", "The size of this member's files there.").sample(figures.bytes);
+  page.counter("metastore_archive_gaps_total", "Gaps that this run has left or found.").sample(figures.gaps);
+  page.counter("metastore_archive_bases_total", "Bases that this run has written.").sample(figures.bases);
+}
+
 void write_memory(MetricsPage& page, const Replica& replica) {
   page.gauge("metastore_memory_limit_bytes", "The value of --memory-limit.")
       .sample(replica.config().limits.memory_bytes_max);
@@ -384,6 +396,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_memory(page, sources.replica);
   write_values(page, metrics, sources.replica.config().limits);
   write_recorder(page, sources.recorded);
+  if (sources.archiver != nullptr) write_archive(page, sources.archiver->figures());
   write_repairs(page, sources);
   write_limits(page, sources.limits);
   write_pages(page, sources.pages);

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "api/gateway.h"
+#include "archive/archiver.h"
 #include "core/base/time.h"
 #include "core/host/port/process.h"
 #include "core/host/turn_times.h"
@@ -37,6 +38,7 @@ struct MetricsSources {
   const storage::LogStore* log = nullptr;
   const storage::Checkpointer* checkpointer = nullptr;
   const storage::Scrub* scrub = nullptr;
+  const archive::Archiver* archiver = nullptr;
   const port::Process* process = nullptr;
   std::optional<WallTime> compacted_at;  ///< When the last compaction was done.
   MetricsDetail detail = MetricsDetail::basic;

@@ -1,5 +1,5 @@
 // Which characters of UTF-8 are safe to print on a terminal, and how wide they are. Keys and names are any bytes, and
-// must not move the cursor or reverse a line. `top` and `explain` escape all others.
+// must not move the cursor or reverse a line. The commands escape all others.
 #ifndef METASTORE_SERVER_TOP_CHARACTER_H_
 #define METASTORE_SERVER_TOP_CHARACTER_H_
 

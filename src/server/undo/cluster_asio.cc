@@ -5,7 +5,7 @@
 
 #include "backup/progress.h"
 #include "core/proto/rpc.pb.h"
-#include "server/undo/notation.h"
+#include "server/commands/notation.h"
 
 namespace metastore::server::undo {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "server/undo/notation.h"
+#include "server/commands/notation.h"
 
 namespace metastore::server::undo {
 namespace {

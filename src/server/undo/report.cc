@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "server/undo/notation.h"
+#include "server/commands/notation.h"
 
 namespace metastore::server::undo {
 namespace {

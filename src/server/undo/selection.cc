@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "server/undo/notation.h"
+#include "server/commands/notation.h"
 
 namespace metastore::server::undo {
 namespace {

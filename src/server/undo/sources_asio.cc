@@ -6,7 +6,6 @@
 
 #include "backup/etcd_database.h"
 #include "backup/stored_values.h"
-#include "storage/posix/files_posix.h"
 
 namespace metastore::server::undo {
 namespace {
@@ -48,11 +47,8 @@ Source history_source(Cluster& cluster, Revision revision) {
           [&cluster, revision](const KeySpan& span) { return cluster.read(span, revision); }};
 }
 
-Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
-                               port::Logger& progress) {
-  // A running etcd holds a lock on its database.
-  if (storage::PosixFiles::is_locked(path)) return path + " is in use; take a snapshot with 'etcdctl snapshot save'";
-  auto file = storage::PosixFiles::open_to_read(path);
+Answer<Source> snapshot_source(port::StorageResult<std::unique_ptr<port::File>> file, const std::string& path,
+                               backup::HashCheck check, std::optional<Revision> revision, port::Logger& progress) {
   if (!file) return file.error().message;
   auto loaded = backup::load_snapshot(std::move(file).value(), path, check, 0, &progress);
   if (!loaded) return loaded.error().message;

@@ -21,10 +21,10 @@ struct Source {
 /// `cluster` must outlive the source.
 Source history_source(Cluster& cluster, Revision revision);
 
-/// Loads the keys of the file, and leaves its large values there. The source keeps the file open, so it may be removed.
+/// Loads the keys of the file, and leaves its large values there. `path` is its name in messages.
 /// Without a `revision`, the point is the file's last one.
-Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
-                               port::Logger& progress);
+Answer<Source> snapshot_source(port::StorageResult<std::unique_ptr<port::File>> file, const std::string& path,
+                               backup::HashCheck check, std::optional<Revision> revision, port::Logger& progress);
 
 }  // namespace metastore::server::undo
 

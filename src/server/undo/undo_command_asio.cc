@@ -8,9 +8,10 @@
 #include <vector>
 
 #include "backup/progress.h"
+#include "server/commands/archive_command_posix.h"
+#include "server/commands/notation.h"
 #include "server/commands/offline_posix.h"
 #include "server/undo/cluster_asio.h"
-#include "server/undo/notation.h"
 #include "server/undo/report.h"
 #include "server/undo/sources_asio.h"
 #include "server/undo/undo_flags.h"
@@ -103,8 +104,15 @@ class Undo {
   Answer<Source> chosen_source() {
     if (!command_.snapshot.empty()) {
       const auto check = command_.skips_hash_check ? backup::HashCheck::skipped : backup::HashCheck::required;
-      return snapshot_source(command_.snapshot, check, command_.revision, progress_);
+      const std::string& path = command_.snapshot;
+      // A running etcd holds a lock on its database.
+      if (storage::PosixFiles::is_locked(path))
+        return path + " is in use; take a snapshot with 'etcdctl snapshot save'";
+      return snapshot_source(storage::PosixFiles::open_to_read(path), path, check, command_.revision, progress_);
     }
+    if (!command_.reads_history())
+      return snapshot_source(export_to_scratch(command_.archive), "the archive", backup::HashCheck::skipped, {},
+                             progress_);
     if (command_.revision) return history_source(cluster_, *command_.revision);
     const Answer<Revision> deletion = find_last_deletion();
     if (!deletion) return deletion.error();
@@ -127,7 +135,7 @@ class Undo {
       earlier_deletions_ = describe_earlier(all, last);
       if (last == Revision()) {
         return "the history has no deletion of a selected key after revision " + number_text(oldest) +
-               "; give --revision, or --from-snapshot for an older point";
+               "; give --revision, or --from-snapshot or --from-archive for an older point";
       }
       return last;
     }
@@ -222,7 +230,8 @@ class Undo {
 
   std::string with_remedy(const std::string& error) const {
     if (!error.ends_with(" is compacted")) return error;
-    return error + (command_.reads_history() ? "; use --from-snapshot for an older point" : "; run it again");
+    return error +
+           (command_.reads_history() ? "; use --from-snapshot or --from-archive for an older point" : "; run it again");
   }
 
   const Command& command_;
@@ -239,7 +248,7 @@ class Undo {
 }  // namespace
 
 Exit run_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
-  Result<Command, Exit> command = parse_command(arguments, environment);
+  Result<Command, Exit> command = parse_command(arguments, environment, wall_clock());
   if (!command) return command.error();
   if (const auto asked = ask_for_password(command.value().client); !asked) return failure_exit(asked.error());
   return Undo(command.value()).run();

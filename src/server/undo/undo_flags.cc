@@ -14,6 +14,9 @@ constexpr ClientFlag own_flags[] = {
      "The earlier point. By default: before the last deletion of a selected key, or the snapshot's end."},
     {"until", "", "Undo only what happened up to this revision. By default: that deletion, or the current revision."},
     {"from-snapshot", "", "Take the earlier point from this file, and not from the store's history."},
+    {"from-archive", "", "Take it from this directory of --archive-dir. It can be repeated."},
+    {"time", "", "The earlier point in the archive: a time such as 2026-12-30T14:05:00Z, or a duration such as 10m."},
+    {"history", "", "Which history of the archive, if several have the point."},
     {"skip-hash-check", "false", "Accept a snapshot without a hash, such as the database of a stopped etcd."},
     {"apply", "false", "Write. Without it, the difference is only shown."},
     {"revert-changed", "false", "Also set changed keys to their earlier values."},
@@ -25,7 +28,7 @@ constexpr ClientFlag own_flags[] = {
 
 constexpr ClientSyntax syntax = {
     "undo",
-    "  Bring deleted keys of a running cluster back, from its history or from a snapshot file.\n"
+    "  Bring deleted keys of a running cluster back, from its history, a snapshot file or an archive.\n"
     "  It shows the difference, and writes only with --apply.\n",
     own_flags};
 
@@ -34,10 +37,31 @@ std::optional<Revision> revision_flag(ClientFlags& flags, std::string_view name)
   return Revision(static_cast<std::int64_t>(flags.number(name, 1, backup::revision_max, "a revision, from 1 on")));
 }
 
+ArchiveCommand export_of(ClientFlags& flags, std::optional<Revision> revision, WallTime now) {
+  ArchiveCommand command;
+  command.kind = ArchiveCommand::Kind::export_point;
+  command.directories = flags.all("from-archive");
+  if (command.directories.empty()) {
+    if (flags.is_given("time") || flags.is_given("history")) flags.refuse("--time and --history need --from-archive");
+    return command;
+  }
+  if (flags.is_given("from-snapshot")) flags.refuse("give --from-snapshot or --from-archive, not both");
+  if (!revision && !flags.is_given("time"))
+    flags.refuse("--from-archive needs --revision or --time; 'metastore archive log' shows when keys were deleted");
+  if (flags.is_given("history")) command.history = flags.number("history", 1, SIZE_MAX, "a number, from 1 on");
+  // A second run adds the revision that the preview has found for the time.
+  const std::optional<archive::Target> target =
+      revision ? archive::Target{archive::Target::Kind::revision, revision->value()}
+               : parse_target(flags.text("time"), now);
+  flags.demand(target.has_value(), "time", target_forms);
+  command.to = target.value_or(archive::Target());
+  return command;
+}
+
 }  // namespace
 
 Result<Command, Exit> parse_command(std::span<const std::string_view> arguments,
-                                    std::span<const std::string_view> environment) {
+                                    std::span<const std::string_view> environment, WallTime now) {
   Result<ClientFlags, Exit> given = ClientFlags::parse(syntax, arguments, environment);
   if (!given) return given.error();
   ClientFlags& flags = given.value();
@@ -54,6 +78,7 @@ Result<Command, Exit> parse_command(std::span<const std::string_view> arguments,
   flags.demand(command.snapshot.empty() != flags.is_given("from-snapshot"), "from-snapshot", "a file");
   command.skips_hash_check = flags.boolean("skip-hash-check");
   command.revision = revision_flag(flags, "revision");
+  command.archive = export_of(flags, command.revision, now);
   command.until = revision_flag(flags, "until");
   command.wishes = {flags.boolean("revert-changed"), flags.boolean("delete-created"), flags.boolean("with-leased")};
   command.applies = flags.boolean("apply");

@@ -11,6 +11,7 @@
 
 #include "core/base/tagged.h"
 #include "server/client/client_flags.h"
+#include "server/commands/archive_flags.h"
 #include "server/undo/plan.h"
 #include "server/undo/selection.h"
 
@@ -19,7 +20,8 @@ namespace metastore::server::undo {
 struct Command {
   ClientSettings client;
   Selection selection;
-  std::string snapshot;  ///< Empty: the source is the store's history.
+  std::string snapshot;    ///< Without it and without an archive, the source is the store's history.
+  ArchiveCommand archive;  ///< The export of the earlier point, if it has directories.
   bool skips_hash_check = false;
   std::optional<Revision> revision;  ///< The earlier point.
   std::optional<Revision> until;
@@ -28,12 +30,12 @@ struct Command {
   std::size_t txn_ops_max = 0;
   std::size_t rows = 0;  ///< Of each list.
 
-  bool reads_history() const { return snapshot.empty(); }
+  bool reads_history() const { return snapshot.empty() && archive.directories.empty(); }
 };
 
 /// `arguments` are those behind "undo".
 Result<Command, Exit> parse_command(std::span<const std::string_view> arguments,
-                                    std::span<const std::string_view> environment);
+                                    std::span<const std::string_view> environment, WallTime now = {});
 
 }  // namespace metastore::server::undo
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/undo/notation.h"
+#include "server/commands/notation.h"
 #include "server/undo/plan.h"
 #include "server/undo/report.h"
 #include "server/undo/selection.h"

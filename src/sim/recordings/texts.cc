@@ -13,9 +13,6 @@
 namespace metastore::sim {
 namespace {
 
-constexpr std::int64_t second_nanoseconds = 1'000'000'000;
-constexpr std::int64_t day_seconds = 86'400;
-
 std::string padded(std::uint64_t number, std::size_t width, int base = 10) {
   char digits[20];
   const std::string text(digits, std::to_chars(std::begin(digits), std::end(digits), number, base).ptr);
@@ -24,11 +21,6 @@ std::string padded(std::uint64_t number, std::size_t width, int base = 10) {
 
 using server::Character;
 using server::first_character;
-
-std::int64_t days_of_month(std::int64_t year, std::int64_t month) {
-  constexpr std::int64_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-  return days[month - 1] + (month == 2 && year % 4 == 0 && (year % 100 != 0 || year % 400 == 0));
-}
 
 std::string value_text(const api::FieldType& field, const kv::WireReader& reader, Extent extent) {
   if (field.name == "hashedPassword") return "(hidden)";
@@ -121,39 +113,6 @@ std::string wall_text(WallTime time) {
   std::string text;
   server::append_time(text, time);
   return text;
-}
-
-std::optional<WallTime> parse_wall_time(std::string_view text) {
-  bool is_valid = true;
-  // Takes a number, and one of the characters that may follow it.
-  const auto take = [&](std::size_t digits, std::uint64_t first, std::uint64_t last, std::string_view then = "") {
-    const std::size_t size = digits + (then.empty() ? 0 : 1);
-    const auto number = parse_count(text.substr(0, digits));
-    is_valid = is_valid && text.size() >= size && number && *number >= first && *number <= last &&
-               (then.empty() || then.find(text[digits]) != std::string_view::npos);
-    if (is_valid) text.remove_prefix(size);
-    return static_cast<std::int64_t>(is_valid ? *number : first);
-  };
-  const std::int64_t year = take(4, 1970, 2200, "-");
-  const std::int64_t month = take(2, 1, 12, "-");
-  std::int64_t days = take(2, 1, static_cast<std::uint64_t>(days_of_month(year, month)), "T ") - 1;
-  for (std::int64_t before = 0; before < (year - 1970) * 12 + month - 1; ++before)
-    days += days_of_month(1970 + before / 12, before % 12 + 1);
-  std::int64_t seconds = days * day_seconds + take(2, 0, 23, ":") * 3'600;
-  seconds += take(2, 0, 59, ":") * 60;
-  seconds += take(2, 0, 59);
-  const std::size_t zone = text.find_first_of("Z+-");
-  if (zone == std::string_view::npos || (zone > 0 && text[0] != '.')) return std::nullopt;
-  const auto fraction = parse_duration("0" + std::string(text.substr(0, zone)) + "s");
-  const char sign = text[zone];
-  text.remove_prefix(zone + 1);
-  if (sign != 'Z') {
-    const std::int64_t hours = take(2, 0, 23);
-    if (text.starts_with(':')) text.remove_prefix(1);
-    seconds += (hours * 3'600 + take(2, 0, 59) * 60) * (sign == '+' ? -1 : 1);
-  }
-  if (!is_valid || !text.empty() || !fraction || *fraction >= Duration::seconds(1)) return std::nullopt;
-  return WallTime{seconds * second_nanoseconds + fraction->nanoseconds()};
 }
 
 std::string span_text(Duration duration) {

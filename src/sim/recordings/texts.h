@@ -19,8 +19,6 @@ std::string json_string(BytesView text);
 
 /// As in a member's log: "2026-12-25T10:00:00.500000Z".
 std::string wall_text(WallTime time);
-/// RFC 3339, with "Z" or an offset. A space may stand for the "T".
-std::optional<WallTime> parse_wall_time(std::string_view text);
 /// Rounded: "350us", "12.5ms", "3.20s".
 std::string span_text(Duration duration);
 /// "1 key", "2 keys".

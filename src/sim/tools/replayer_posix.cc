@@ -3,6 +3,7 @@
 #include <csignal>
 
 #include "recorder/digest.h"
+#include "server/logging/log_lines.h"
 #include "sim/recordings/texts.h"
 #include "sim/recordings/turn_text.h"
 #include "sim/words.h"
@@ -19,7 +20,7 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (text.empty() || text == "assert") return StopAt();
   if (const auto event = parse_count(text)) return StopAt{.event = *event};
   if (const auto elapsed = parse_duration(text)) return StopAt{.elapsed = *elapsed};
-  if (const auto time = parse_wall_time(text)) return StopAt{.wall_time = *time};
+  if (const auto time = server::parse_time(text)) return StopAt{.wall_time = *time};
   std::fprintf(stderr, "%s is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'\n", text.c_str());
   return std::nullopt;
 }

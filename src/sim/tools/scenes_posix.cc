@@ -1,5 +1,6 @@
 #include "sim/tools/scenes_posix.h"
 
+#include "server/logging/log_lines.h"
 #include "sim/recordings/texts.h"
 
 namespace metastore::sim {
@@ -10,8 +11,8 @@ constexpr Duration frozen_min = Duration::milliseconds(50);
 
 /// A time of day means the one that is nearest to `near`.
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
-  if (const auto time = parse_wall_time(text)) return time;
-  const auto time = parse_wall_time(wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
+  if (const auto time = server::parse_time(text)) return time;
+  const auto time = server::parse_time(wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
   if (!time) return std::nullopt;
   const Duration day = Duration::seconds(86'400);
   return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);

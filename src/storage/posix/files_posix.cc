@@ -56,9 +56,13 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_existing(const std::
   return std::unique_ptr<PosixFiles>(new PosixFiles(directory, descriptor));
 }
 
-StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const std::string& directory) {
+StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_or_create(const std::string& directory) {
   if (const StorageStatus status = make_directories(directory); !status) return status.error();
-  StorageResult<std::unique_ptr<PosixFiles>> files = open_existing(directory);
+  return open_existing(directory);
+}
+
+StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const std::string& directory) {
+  StorageResult<std::unique_ptr<PosixFiles>> files = open_or_create(directory);
   if (!files) return files;
   PosixFiles& self = *files.value();
   const std::string lock_path = self.full_path(lock_name);

@@ -21,6 +21,8 @@ class PosixFiles final : public port::Files {
   /// If it creates the file `lock`, it removes it at the end, because etcdutl restores only into an empty directory.
   /// Errors: another process has locked it.
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_exclusively(const std::string& directory);
+  /// The same without a lock.
+  static port::StorageResult<std::unique_ptr<PosixFiles>> open_or_create(const std::string& directory);
   /// For a tool that only reads. The directory must exist; another process may be using it.
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_existing(const std::string& directory);
   /// Whether a process has locked the file exclusively. False if it cannot be opened.

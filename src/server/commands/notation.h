@@ -1,7 +1,7 @@
-// How `metastore undo` writes bytes for people, and reads them back. A byte that is not visible text is \xNN, and a
+// How `undo` and `archive` write bytes for people, and read them back. A byte that is not visible text is \xNN, and a
 // backslash is \\, as in the console. So no key or value can control the terminal.
-#ifndef METASTORE_SERVER_UNDO_NOTATION_H_
-#define METASTORE_SERVER_UNDO_NOTATION_H_
+#ifndef METASTORE_SERVER_COMMANDS_NOTATION_H_
+#define METASTORE_SERVER_COMMANDS_NOTATION_H_
 
 #include <optional>
 #include <string>
@@ -9,7 +9,7 @@
 
 #include "core/base/bytes.h"
 
-namespace metastore::server::undo {
+namespace metastore::server {
 
 /// Keeps visible ASCII, spaces and visible UTF-8.
 std::string to_notation(BytesView bytes);
@@ -18,6 +18,6 @@ std::string to_notation(BytesView bytes);
 /// Requires: !text.empty().
 std::optional<char> take_byte(std::string_view& text);
 
-}  // namespace metastore::server::undo
+}  // namespace metastore::server
 
-#endif  // METASTORE_SERVER_UNDO_NOTATION_H_
+#endif  // METASTORE_SERVER_COMMANDS_NOTATION_H_

@@ -1,0 +1,20 @@
+// Runs `metastore archive`. It only reads the archive, so its members may go on.
+#ifndef METASTORE_SERVER_COMMANDS_ARCHIVE_COMMAND_POSIX_H_
+#define METASTORE_SERVER_COMMANDS_ARCHIVE_COMMAND_POSIX_H_
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "server/commands/archive_flags.h"
+
+namespace metastore::server {
+
+/// `arguments` follow the word `archive`.
+Exit run_archive_command(std::span<const std::string_view> arguments);
+/// Exports `command.to` as a snapshot into a scratch file, which has no name.
+port::StorageResult<std::unique_ptr<port::File>> export_to_scratch(const ArchiveCommand& command);
+
+}  // namespace metastore::server
+
+#endif  // METASTORE_SERVER_COMMANDS_ARCHIVE_COMMAND_POSIX_H_

@@ -1,0 +1,112 @@
+#include "server/commands/archive_flags.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "server/commands/notation.h"
+#include "server/logging/log_lines.h"
+
+namespace metastore::server {
+namespace {
+
+using archive::Target;
+
+constexpr std::string_view archive_usage =
+    "Usage:\n"
+    "\n"
+    "metastore archive status DIR...\n"
+    "  Show the spans that can be restored, and the gaps between them.\n"
+    "\n"
+    "metastore archive log DIR... [--key KEY | --prefix PREFIX] [--from POINT] [--to POINT]\n"
+    "  Show when keys have changed, and by which user. \\xNN stands for a byte.\n"
+    "\n"
+    "metastore archive verify DIR...\n"
+    "  Read every file, apply the entries, and compare the hashes.\n"
+    "\n"
+    "metastore archive export DIR... --to POINT FILE\n"
+    "  Write the state at that point as a snapshot, and print how to restore it.\n"
+    "\n"
+    "Each DIR is the --archive-dir of one or more members, or a copy of it. A POINT is a revision, a time such as\n"
+    "2026-12-30T14:05:00Z or 2026-12-30T15:05:00+01:00, a duration before now such as 10m, or latest.\n"
+    "--history N chooses one of the histories that status shows.\n"
+    "Large values go through a scratch file: beside FILE, or else in $TMPDIR or /var/tmp.\n";
+
+/// In the order of ArchiveCommand::Kind.
+constexpr std::array<std::string_view, 4> archive_commands = {"status", "log", "verify", "export"};
+
+Exit wrong_archive_usage(const std::string& sentence) {
+  return {2, {}, "metastore: " + sentence + "; see 'metastore archive --help'\n"};
+}
+
+}  // namespace
+
+std::optional<Target> parse_target(std::string_view text, WallTime now) {
+  if (text == "latest") return Target{};
+  if (FlagNumber revision = 0; text.find_first_not_of("0123456789") == std::string_view::npos) {
+    // Flags read a leading zero as octal.
+    text.remove_prefix(std::min(text.find_first_not_of('0'), text.size()));
+    if (!parse_value(text, revision) || revision > INT64_MAX) return std::nullopt;
+    return Target{Target::Kind::revision, static_cast<std::int64_t>(revision)};
+  }
+  if (const std::optional<WallTime> time = parse_time(text)) return Target{Target::Kind::time, time->unix_nanoseconds};
+  const std::optional<Duration> ago = parse_duration(text.substr(text.starts_with('-') ? 1 : 0));
+  if (!ago || *ago < Duration()) return std::nullopt;
+  return Target{Target::Kind::time, now.unix_nanoseconds - ago->nanoseconds()};
+}
+
+Result<ArchiveCommand, Exit> parse_archive_command(std::span<const std::string_view> arguments, WallTime now) {
+  ArchiveCommand command;
+  std::vector<std::string> words;
+  std::map<std::string, std::string> flags;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string name(arguments[i].substr(0, arguments[i].find('=')));
+    if (name == "--help" || name == "-h") return Exit{0, std::string(archive_usage), {}};
+    if (!name.starts_with('-')) {
+      words.emplace_back(arguments[i]);
+    } else if (name != arguments[i]) {
+      flags[name] = arguments[i].substr(name.size() + 1);
+    } else if (++i < arguments.size()) {
+      flags[name] = arguments[i];
+    } else {
+      return wrong_archive_usage("flag needs an argument: " + name);
+    }
+  }
+  const auto* const word = std::ranges::find(archive_commands, words.empty() ? "" : words.front());
+  if (word == archive_commands.end())
+    return wrong_archive_usage("archive has the commands status, log, verify and export");
+  command.kind = static_cast<ArchiveCommand::Kind>(word - archive_commands.begin());
+  const bool exports = command.kind == ArchiveCommand::Kind::export_point;
+  if (exports && (words.size() < 3 || !flags.contains("--to")))
+    return wrong_archive_usage("usage: metastore archive export DIR... --to POINT FILE");
+  if (words.size() < 2) return wrong_archive_usage("name the directory of the archive");
+  command.directories.assign(words.begin() + 1, words.end() - (exports ? 1 : 0));
+  if (exports) command.file = words.back();
+  if (flags.contains("--key") && flags.contains("--prefix"))
+    return wrong_archive_usage("give --key or --prefix, not both");
+
+  const bool is_log = command.kind == ArchiveCommand::Kind::log;
+  for (const auto& [name, value] : flags) {
+    if (FlagNumber number = 0; name == "--history") {
+      if (!parse_value(value, number) || number == 0) return wrong_archive_usage("--history takes a number from 1 on");
+      command.history = number;
+    } else if (is_log && (name == "--key" || name == "--prefix")) {
+      command.key.clear();
+      for (std::string_view rest = value; !rest.empty();) {
+        const std::optional<char> byte = take_byte(rest);
+        if (!byte) return wrong_archive_usage(name + R"( must be text in which a backslash begins \xNN or \\)");
+        command.key += *byte;
+      }
+      command.is_prefix = name == "--prefix";
+    } else if ((name == "--from" && is_log) || (name == "--to" && (is_log || exports))) {
+      const std::optional<Target> target = parse_target(value, now);
+      if (!target) return wrong_archive_usage(name + " takes " + std::string(target_forms));
+      (name == "--to" ? command.to : command.from) = *target;
+    } else {
+      return wrong_archive_usage("archive " + words.front() + " has no flag " + name);
+    }
+  }
+  return command;
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,266 @@
+#include <doctest/doctest.h>
+
+#include <deque>
+#include <map>
+
+#include "archive/queries.h"
+#include "archive/shelf.h"
+#include "core/kv/message.h"
+#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/snapshots/state_rows.h"
+#include "server/commands/archive_flags.h"
+#include "server/commands/archive_text.h"
+#include "storage/files_memory.h"
+
+namespace metastore::archive {
+namespace {
+
+constexpr std::int64_t archive_epoch = 1'800'000'000;
+WallTime second_at(std::int64_t second) { return {Duration::seconds(archive_epoch + second).nanoseconds()}; }
+
+/// A log in which entry N, at second N, puts the key "key(N mod 7)", and what a base has after each entry.
+struct ArchivedLog {
+  explicit ArchivedLog(std::uint64_t entries, char filler = 'a', std::uint64_t parts_after = UINT64_MAX) {
+    kv::Applier applier;
+    for (std::uint64_t index = 0; index <= entries; ++index) {
+      const Bytes put = kv::build_message([&](auto& out) {
+        out.text(1, "key" + std::to_string(index % 7));
+        out.text(2,
+                 std::string(index % 3 == 0 ? 3'000 : 10, index > parts_after ? 'z' : filler) + std::to_string(index));
+      });
+      commands.push_back(kv::encode_command(index | std::uint64_t{1} << 63, kv::Method::put, put.view()));
+      if (index > 0) applier.apply(commands.back().view(), {}, Instant());
+      stamps.push_back({{LogIndex(index), Term(1), applier.store().current_revision(), applier.hash(), 9},
+                        second_at(static_cast<std::int64_t>(index))});
+      RowWriter applied;
+      put_applied(applied, {LogIndex(index), Term(1), {}});
+      Encoder out(bases.emplace_back());
+      for (const Bytes& rows : {small_tables(applier, {}, ""), applied.take(), record_rows(applier.store())}) {
+        for (RowReader reader(rows.view()); const std::optional<Row> row = reader.next();) {
+          out.u64(static_cast<std::uint64_t>(row->table));
+          out.bytes(row->key);
+          out.bytes(*row->value);
+        }
+      }
+    }
+  }
+  std::vector<Bytes> commands;
+  std::vector<Stamp> stamps;
+  std::vector<std::string> bases;
+};
+
+struct ArchiveFolder final : port::Directory {
+  port::StorageResult<port::Files*> open() override { return &files; }
+  storage::MemoryFiles files;
+  std::vector<Source> sources{{&files, "dir"}};
+};
+
+struct ArchivingMember {
+  ArchivingMember(ArchiveFolder& folder, const ArchivedLog& log_,
+                  const Shelf::Owner& owner = {"m1", 7, LogIndex(999), Term(1)}, const Options& options = {})
+      : log(log_), shelf(folder, owner, options) {}
+
+  port::StorageStatus try_entries(std::size_t after, std::size_t last, const std::string& gap = "") {
+    std::vector<std::string> blocks;
+    for (std::size_t index = after + 1; index <= last; ++index) {
+      Encoder out(blocks.emplace_back());
+      encode_stamp(out, log.stamps[index], log.stamps[index - 1]);
+      out.bytes(log.commands[index]);
+    }
+    REQUIRE(shelf.tidy(log.stamps[last].time));
+    return shelf.put_entries({FileKind::entries, log.stamps[after], log.stamps[last], gap}, blocks);
+  }
+  void entries(std::size_t after, std::size_t last, const std::string& gap = "") {
+    REQUIRE(try_entries(after, last, gap));
+  }
+  void base(std::size_t index) {
+    REQUIRE(shelf.tidy(log.stamps[index].time));
+    REQUIRE(shelf.begin_base({FileKind::base, log.stamps[index], log.stamps[index]}));
+    REQUIRE(shelf.add_to_base(log.bases[index]));
+    REQUIRE(shelf.end_base());
+  }
+  const ArchivedLog& log;
+  Shelf shelf;
+};
+
+Catalog catalog_of(const ArchiveFolder& folder) { return read_catalog(folder.sources, nullptr).value(); }
+
+/// The index of the restored state, "refused", or the error. Every large value goes through the scratch file.
+std::string restored_at(History& history, const Target& target, const ArchivedLog& log) {
+  storage::MemoryFiles files;
+  const auto scratch = files.open("scratch", port::OpenMode::create);
+  const auto replay = replay_to(history, target, {*scratch.value(), nullptr, 0});
+  if (!replay) return replay.error().message;
+  if (replay.value() == nullptr) return "refused";
+  const std::uint64_t index = replay.value()->stamp().index.value();
+  CHECK(replay.value()->state().hash() == log.stamps[index].state_hash);
+  CHECK(replay.value()->state().store().values().cached_bytes() == 0);
+  CHECK(replay.value()->write_snapshot(*files.open("snapshot", port::OpenMode::create).value()));
+  return std::to_string(index);
+}
+
+Target after_entry(std::int64_t index) { return {Target::Kind::revision, index + 1}; }
+Target at_second(std::int64_t second) { return {Target::Kind::time, second_at(second).unix_nanoseconds}; }
+
+TEST_CASE("archive: each point of a span is restored, and a point in a gap is refused with its neighbors") {
+  const ArchivedLog log(40);
+  ArchiveFolder folder;
+  ArchivingMember member(folder, log);
+  member.base(2);
+  member.entries(0, 10);
+  member.entries(10, 20);
+  member.entries(30, 40, "it was killed");
+  CHECK(!member.shelf.stock().base);
+  CHECK(member.shelf.stock().unbroken_from == LogIndex(30));
+  member.base(33);
+  CHECK(member.shelf.stock().restorable->last == LogIndex(40));
+
+  Catalog catalog = catalog_of(folder);
+  REQUIRE(catalog.histories.size() == 1);
+  History& history = catalog.histories[0];
+  for (std::int64_t index = 0; index <= 41; ++index) {
+    const bool is_there = (index >= 2 && index <= 20) || (index >= 33 && index <= 40);
+    CHECK(restored_at(history, after_entry(index), log) == (is_there ? std::to_string(index) : "refused"));
+    CHECK(restored_at(history, at_second(index), log) == (is_there ? std::to_string(index) : "refused"));
+  }
+  CHECK(restored_at(history, {}, log) == "40");
+  CHECK(server::nearest_text(history, after_entry(25)) ==
+        "  the nearest earlier point is revision 21 at 2027-01-15T08:00:20.000000Z\n"
+        "  gap: entries 21 to 30 are not archived: it was killed\n"
+        "  the nearest later point is revision 34 at 2027-01-15T08:00:33.000000Z\n");
+
+  SUBCASE("another member fills the gap") {
+    ArchivingMember(folder, log, {"m2", 8}).entries(17, 35, "it has begun");
+    catalog = catalog_of(folder);
+    REQUIRE(catalog.histories.size() == 1);
+    CHECK(catalog.histories[0].spans().size() == 1);
+    CHECK(restored_at(catalog.histories[0], after_entry(25), log) == "25");
+  }
+  SUBCASE("a member of another history does not, though both began alike") {
+    const ArchivedLog other(40, 'a', 20);
+    ArchivingMember(folder, other, {"m2", 8}).entries(17, 35, "it has begun");
+    catalog = catalog_of(folder);
+    REQUIRE(catalog.histories.size() == 2);
+    for (History& one : catalog.histories) CHECK(restored_at(one, after_entry(25), log) == "refused");
+  }
+}
+
+TEST_CASE("archive: a restart continues its series, unless it is forced, has other data, or has gone back in time") {
+  const ArchivedLog log(20);
+  const std::map<int, Shelf::Owner> owners = {{0, {"m1", 7, LogIndex(10), Term(1)}},
+                                              {1, {"m1", 7, LogIndex(10), Term(1), true}},
+                                              {2, {"m1", 8, LogIndex(10), Term(1)}},
+                                              {3, {"m1", 7, LogIndex(9), Term(1)}}};
+  for (const auto& [number, owner] : owners) {
+    ArchiveFolder folder;
+    ArchivingMember first(folder, log);
+    first.base(0);
+    first.entries(0, 10);
+    ArchivingMember second(folder, log, owner);
+    second.entries(8, 15, "it has ended");
+    CHECK(second.shelf.stock().base.has_value() == (number == 0));
+  }
+}
+
+TEST_CASE("archive: no flipped bit, cut or missing file gives a wrong state, and each is named") {
+  const ArchivedLog log(6);
+  ArchiveFolder folder;
+  ArchivingMember member(folder, log);
+  member.base(1);
+  member.entries(1, 3);
+  member.entries(3, 5);
+  member.entries(5, 6);
+  const auto whole = folder.files.contents;
+  const auto named = [&] {
+    Catalog catalog = catalog_of(folder);
+    History& history = catalog.histories.at(0);
+    CHECK(restored_at(history, after_entry(6), log) == "refused");
+    if (!history.damages().empty()) return history.damages().front();
+    return catalog.damages.empty() ? server::spans_text(history) : catalog.damages.front();
+  };
+  for (const auto& [name, bytes] : whole) {
+    // No reader can miss the end of the newest file, or the file itself.
+    if (FileName::parse(name)->last == LogIndex(6)) continue;
+    for (std::size_t offset = 0; offset < bytes.size(); ++offset) {
+      folder.files.contents[name][offset] ^= static_cast<char>(1 << offset % 8);
+      CHECK(named().starts_with("dir/" + name + " is damaged: "));
+      folder.files.contents[name] = bytes.substr(0, offset);
+      CHECK(named() == "dir/" + name + " is damaged: it ends too early");
+      folder.files.contents[name] = bytes;
+    }
+    folder.files.contents.erase(name);
+    CHECK(named().find(" is missing") != std::string::npos);
+    folder.files.contents = whole;
+  }
+}
+
+TEST_CASE("archive: entries that lead to another hash are an error") {
+  const ArchivedLog log(6);
+  const ArchivedLog other(6, 'b');
+  ArchiveFolder folder;
+  ArchivingMember(folder, log).base(2);
+  ArchivingMember(folder, other).entries(2, 6);
+  Catalog catalog = catalog_of(folder);
+  CHECK(restored_at(catalog.histories.at(0), {}, log).starts_with("the state after entry 2 has another hash"));
+}
+
+TEST_CASE("archive: pruning keeps the retention, and what the newest point needs") {
+  const ArchivedLog log(60);
+  ArchiveFolder folder;
+  Options options;
+  std::int64_t oldest = 0;
+  SUBCASE("by time") {
+    options.retention = Duration::seconds(25);
+    oldest = 30;
+  }
+  SUBCASE("by bytes") {
+    options.bytes_max = 1;
+    oldest = 50;
+  }
+  ArchivingMember(folder, log, {"m2", 8}).base(5);
+  ArchivingMember member(folder, log, {"m1", 7}, options);
+  for (std::size_t index = 0; index < 60; index += 10) {
+    member.base(index);
+    member.entries(index, index + 10);
+  }
+  Catalog catalog = catalog_of(folder);
+  CHECK(restored_at(catalog.histories.at(0), {}, log) == "5");
+  History& history = catalog.histories.at(1);
+  CHECK(restored_at(history, after_entry(oldest - 1), log) == "refused");
+  CHECK(restored_at(history, after_entry(oldest), log) == std::to_string(oldest));
+  CHECK(restored_at(history, {}, log) == "60");
+}
+
+TEST_CASE("archive: it yields to a filling disk, and keeps its newest point") {
+  const ArchivedLog log(30);
+  ArchiveFolder folder;
+  ArchivingMember member(folder, log);
+  for (std::size_t index = 0; index < 20; index += 10) {
+    member.base(index);
+    member.entries(index, index + 10);
+  }
+  folder.files.disk_bytes = 256 << 20;
+  CHECK(member.try_entries(20, 30).error().message.starts_with("its disk is nearly full"));
+  Catalog catalog = catalog_of(folder);
+  CHECK(restored_at(catalog.histories.at(0), after_entry(9), log) == "refused");
+  CHECK(restored_at(catalog.histories.at(0), {}, log) == "20");
+}
+
+TEST_CASE("archive: a point is a revision, a time with its zone, or a duration") {
+  const auto seconds_of = [](std::string_view text) {
+    const std::optional<Target> target = server::parse_target(text, second_at(0));
+    return target && target->kind == Target::Kind::time ? target->value / 1'000'000 - archive_epoch * 1'000 : INT64_MIN;
+  };
+  CHECK(seconds_of("2027-01-15T08:00:01.25Z") == 1'250);
+  CHECK(seconds_of("2027-01-15 09:30:00+01:30") == 0);
+  CHECK(seconds_of("2027-01-15T03:00:00.000-0500") == 0);
+  CHECK(seconds_of("2028-03-01T08:00:00Z") == std::int64_t{365 + 17 + 29} * 86'400'000);
+  CHECK(seconds_of("10m") == -600'000);
+  CHECK(server::parse_target("010", {})->value == 10);
+  for (const char* text :
+       {"", "0", "2027-01-15T08:00:00", "2027-02-29T08:00:00Z", "9999-01-01T00:00:00Z", "soon", "-3"})
+    CHECK_MESSAGE(!server::parse_target(text, {}), text);
+}
+
+}  // namespace
+}  // namespace metastore::archive

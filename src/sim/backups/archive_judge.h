@@ -1,0 +1,42 @@
+// Judges the archives of all machines at the end of a run, each alone and all together. An export at a drawn revision
+// equals the model there, or that revision lies in a gap which its member has named. No file is damaged or missing.
+#ifndef METASTORE_SIM_BACKUPS_ARCHIVE_JUDGE_H_
+#define METASTORE_SIM_BACKUPS_ARCHIVE_JUDGE_H_
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "archive/catalog.h"
+#include "core/base/prng.h"
+#include "sim/history/model.h"
+#include "sim/plan.h"
+#include "sim/world/counts.h"
+
+namespace metastore::sim {
+
+class ArchiveJudge {
+ public:
+  explicit ArchiveJudge(const Plan& plan) : plan_(plan), prng_(plan.seed, "archive judge") {}
+
+  /// Returns what is wrong, or "".
+  std::string judge(std::span<const archive::Source> sources, const Model& model);
+  /// Adds its rows.
+  void count(Counts& counts) const;
+
+ private:
+  std::string judge_history(archive::History& history, const Model& model);
+  std::string judge_export(archive::History& history, std::int64_t revision, const Model& model);
+
+  const Plan& plan_;
+  Prng prng_;
+  std::uint64_t exports_ = 0;
+  std::uint64_t refusals_ = 0;
+  std::uint64_t gaps_ = 0;
+  std::uint64_t joined_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_BACKUPS_ARCHIVE_JUDGE_H_
