@@ -21,7 +21,11 @@
 namespace metastore::wal_crash_test {
 namespace {
 
+#ifdef METASTORE_ADDRESS_SANITIZER
+constexpr std::uint64_t seeds = 20;  // That build is over ten times slower.
+#else
 constexpr std::uint64_t seeds = 200;
+#endif
 
 /// A possible content of the durable log: the hard state, the entries, and the index up to which a mark covers them.
 struct Log {
@@ -220,11 +224,11 @@ TEST_CASE("acknowledged entries survive a power loss at every file operation, bo
     }
   }
   // A fault that never happened was not tested.
-  CHECK(seen.writes_lost > 1000);
-  CHECK(seen.writes_torn > 1000);
+  CHECK(seen.writes_lost > 5 * seeds);
+  CHECK(seen.writes_torn > 5 * seeds);
   CHECK(seen.writes_reordered > 0);
-  CHECK(seen.sizes_lost > 1000);
-  CHECK(seen.names_lost > 1000);
+  CHECK(seen.sizes_lost > 5 * seeds);
+  CHECK(seen.names_lost > 5 * seeds);
   CHECK(releases > seeds / 4);
 }
 

@@ -195,8 +195,12 @@ TEST_CASE("a restart gives every lease its full time and loses none") {
 }
 
 TEST_CASE("100,000 of a million leases expire in one second and are revoked in time, a bounded number per step") {
+#ifdef METASTORE_ADDRESS_SANITIZER
+  constexpr std::int64_t leases = 50'000;  // That build is over ten times slower.
+#else
   constexpr std::int64_t leases = 1'000'000;
-  constexpr std::int64_t ending = 100'000;
+#endif
+  constexpr std::int64_t ending = leases / 10;
   LessorLeader leader;
   leader.checks_invariants = false;
   std::vector<Event> events;
