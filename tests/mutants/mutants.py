@@ -23,7 +23,7 @@ FOLDER = ROOT / "build" / "mutants"
 SHARED = FOLDER / "written"
 SEEDS = 400
 CALM_SEEDS = 20
-# How many variants with a scenario, and how many with a story, a rotation takes.
+# How many variants with a scenario, and how many with a story or a test, a rotation takes.
 ROTATION_SCRIPTS = 3
 
 
@@ -76,6 +76,14 @@ def kill_by_seed(variant: Variant, simulator: Path, last: int) -> str:
     raise Survived(f"{variant.oracle} passes seeds 1..{last} of {variant.profile}; other failures: {dict(others)}")
 
 
+def kill_by_test(variant: Variant, product: Path) -> str:
+    script, *words = variant.test
+    done = run(variant, sys.executable, ROOT / script, product, *words)
+    if not (found := re.search(r"^FAIL: (\w+)", done.stderr, re.MULTILINE)):
+        raise Survived(f"no assertion of {script} fails:\n{done.stderr}")
+    return found[1]
+
+
 def deaths(variant: Variant, folder: Path, options: argparse.Namespace) -> Iterator[str]:
     """Everything that the variant's file names must notice it."""
     simulator = folder / Path(SIMULATOR).name
@@ -93,11 +101,13 @@ def deaths(variant: Variant, folder: Path, options: argparse.Namespace) -> Itera
         if done.returncode != 0:
             raise Survived(f"{variant.shown_by} does not show it:\n{done.stderr}")
         yield variant.shown_by
+    if variant.test:
+        yield kill_by_test(variant, folder / Path(PRODUCT).name)
 
 
 def build(variants: list[Variant], texts: dict[Path, str], folder: Path) -> Path:
     wanted = {SIMULATOR: True, RAFT_TEST: any(one.story for one in variants),
-              PRODUCT: any(one.shown_by for one in variants)}
+              PRODUCT: any(one.shown_by or one.test for one in variants)}
     relink(BUILD, [target for target in wanted if wanted[target]], texts, folder, folder == SHARED)
     return folder
 
@@ -129,7 +139,7 @@ def rotation(variants: list[Variant], turn: int) -> list[Variant]:
     groups = [([one for one in variants if one.oracle == oracle], 1)
               for oracle in sorted({one.oracle for one in variants if one.oracle})]
     groups.append(([one for one in variants if one.scenario], ROTATION_SCRIPTS))
-    groups.append(([one for one in variants if one.story], ROTATION_SCRIPTS))
+    groups.append(([one for one in variants if one.story or one.test], ROTATION_SCRIPTS))
     names = {group[(turn + i) % len(group)].name for group, count in groups for i in range(count)}
     return [one for one in variants if one.name in names]
 

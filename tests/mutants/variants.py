@@ -28,6 +28,7 @@ class Variant:
     story: str = ""
     scenario: str = ""
     shown_by: str = ""
+    test: list[str] = dataclasses.field(default_factory=list)
     oracle: str = ""
     profile: str = ""
 

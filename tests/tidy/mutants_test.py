@@ -29,7 +29,8 @@ class Variants(unittest.TestCase):
         for variant in VARIANTS:
             with self.subTest(variant.name):
                 self.assertTrue(variant.fault and variant.trigger)
-                self.assertTrue(variant.story or (variant.oracle and (variant.scenario or variant.profile)))
+                self.assertTrue(variant.story or variant.test or
+                                (variant.oracle and (variant.scenario or variant.profile)))
                 self.assertTrue(not variant.story or (STORIES / variant.story).is_file())
                 self.assertTrue(not variant.scenario or (SCENARIOS / variant.scenario).is_file())
 

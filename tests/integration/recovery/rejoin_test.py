@@ -1,7 +1,7 @@
 """Members with --auto-rejoin replace themselves (docs/rejoin.md). The test plays the supervisor: it only starts a
 process again.
 
-Usage: rejoin_test.py METASTORE"""
+Usage: rejoin_test.py METASTORE [TEST...]"""
 
 import base64
 import concurrent.futures
@@ -286,4 +286,4 @@ class Waiting(Rejoining):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
