@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "backup/progress.h"
+#include "core/base/stable_sort.h"
 
 namespace metastore::archive {
 namespace {
@@ -48,7 +49,7 @@ History gather(std::vector<History>& rest) {
 
 void History::add(std::vector<Filed> series) {
   std::move(series.begin(), series.end(), std::back_inserter(files_));
-  std::ranges::stable_sort(files_, {}, last_index);
+  sort_stably(files_, last_index);
   earliest_.resize(files_.size());
   LogIndex earliest(UINT64_MAX);
   for (std::size_t i = files_.size(); i-- > 0;)
@@ -116,7 +117,7 @@ std::vector<Span> History::spans() const {
   for (const Filed& file : files_) {
     if (!file.is_damaged) sound.push_back(&file);
   }
-  std::ranges::stable_sort(sound, {}, [](const Filed* file) { return file->head.first.index; });
+  sort_stably(sound, [](const Filed* file) { return file->head.first.index; });
   std::vector<Span> spans;
   std::set<decltype(series_of(files_.front()))> seen;
   std::size_t explained = 1;  // The spans before this one have their cause.
@@ -167,7 +168,7 @@ port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port:
   }
   std::vector<History> rest;
   for (auto& [key, series] : by_series) rest.emplace_back().add(std::move(series));
-  std::ranges::stable_sort(rest, {}, end_time);
+  sort_stably(rest, end_time);
   while (!rest.empty()) catalog.histories.push_back(gather(rest));
   std::ranges::reverse(catalog.histories);
   return catalog;

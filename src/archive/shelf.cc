@@ -27,7 +27,8 @@ std::string harmless(std::string name) {
 }
 
 bool is_before(const FileName& a, const FileName& b) {
-  return std::tie(a.series, a.last, a.kind, a.first) < std::tie(b.series, b.last, b.kind, b.first);
+  return std::tie(a.series, a.last, a.kind, a.first, a.unix_seconds) <
+         std::tie(b.series, b.last, b.kind, b.first, b.unix_seconds);
 }
 
 bool is_base(const FileName& name) { return name.kind == FileKind::base; }
@@ -65,7 +66,8 @@ StorageStatus Shelf::open() {
     const std::optional<FileName> name = FileName::parse(text);
     if (name && name->member == member_) bytes_ += names_.emplace_back(*name).bytes;
   }
-  std::ranges::stable_sort(names_, is_before);
+  // No two files of a member have the same numbers: a total order.
+  std::ranges::sort(names_, is_before);
   if (series_ == 0) choose_series();
   return Done{};
 }

@@ -4,8 +4,9 @@ The patterns see code without comments and literals. They are a net for accident
 """
 
 import re
+from collections.abc import Iterator
 
-from source_tree import is_composition_root, is_pure, is_test, outside_suffix
+from source_tree import SourceTree, is_composition_root, is_pure, is_test, outside_suffix
 
 # (name, pattern, what to use instead). In pure code: src/ without tests, mains and files with an outside suffix.
 BANNED = [
@@ -44,6 +45,7 @@ BANNED_IN_CORE = [("cast", r"\breinterpret_cast\b(?!<(const )?(std::)?(u?int8_t|
 # In tests too.
 BANNED_EVERYWHERE = [
     ("sleep", r"\b(sleep_for|sleep_until|u?sleep|nanosleep)\s*\(", "simulated time, or waiting for the event itself"),
+    ("stable_sort", r"::stable_(sort|partition)\b", "sort_stably: clang refuses the one of libstdc++ 12"),
     ("namespace", r"^using namespace\b", "the names themselves"),
 ]
 MARKS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
@@ -51,6 +53,7 @@ MARKS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 _UNSTABLE_SORT = re.compile(r"\b(std|ranges)::(sort|nth_element|partial_sort)\s*\(")
 # By the values' own operator<: what is equal then is equal for everybody.
 _SORT_BY_VALUE = re.compile(r"::sort\((\w+)\.begin\(\), \1\.end\(\)\);")
+_DRAW_OR_PUNCTUATION = re.compile(r"\bprng_?\.|[(){}\[\],]")
 
 
 def bans(tree):
@@ -76,7 +79,29 @@ def total_orders(tree):
         for number, line in enumerate(tree.code_lines(path), 1):
             said = "total order" in " ".join(lines[max(0, number - 3):number]).lower()
             if _UNSTABLE_SORT.search(line) and not _SORT_BY_VALUE.search(line) and not said:
-                yield path, number, "use std::stable_sort, or say above in a comment why this is a total order"
+                yield path, number, "use sort_stably, or say above in a comment why this is a total order"
+
+
+def ordered_draws(tree: SourceTree) -> Iterator[tuple[str, int, str]]:
+    """Compilers evaluate the arguments of a call in different orders. Braces fix the order."""
+    for path in tree.cpp("src/"):
+        if is_test(path):
+            continue
+        # For each open bracket: its sign, whether an earlier argument draws, and whether any does.
+        brackets: list[tuple[str, bool, bool]] = []
+        for number, line in enumerate(tree.code_lines(path), 1):
+            for word in _DRAW_OR_PUNCTUATION.findall(line):
+                if word in "({[":
+                    brackets.append((word, False, False))
+                elif word in ")}]":
+                    del brackets[-1:]
+                elif word == "," and brackets:
+                    sign, _, draws = brackets[-1]
+                    brackets[-1] = sign, draws, draws
+                elif word != ",":
+                    if any(sign == "(" and earlier for sign, earlier, _ in brackets):
+                        yield path, number, "two arguments of one call draw; give one draw a statement of its own"
+                    brackets = [(sign, earlier, True) for sign, earlier, _ in brackets]
 
 
 def unfinished_marks(tree):

@@ -130,7 +130,7 @@ class Variant {
   }
   void destroy() { static_cast<void>(((index_ == index_of<Types> && (as<Types>()->~Types(), true)) || ...)); }
 
-  alignas(Types...) unsigned char bytes_[std::max({sizeof(Types)...})];
+  alignas(Types...) unsigned char bytes_[std::max({sizeof(Types)...})];  // NOLINT(bugprone-sizeof-expression)
   std::uint8_t index_;
 };
 

@@ -57,8 +57,7 @@ class SampleRequests {
     out.set_key(key());
     if (prng_.chance(1, 10)) out.set_ignore_value(true);
     if (prng_.chance(1, 10)) out.set_ignore_lease(true);
-    if (!out.ignore_value() && !seldom())
-      out.set_value(std::string(prng_.below(3), static_cast<char>('0' + prng_.below(4))));
+    if (!out.ignore_value() && !seldom()) out.set_value(value());
     if (!out.ignore_lease() && prng_.chance(1, 40)) out.set_lease(prng_.between(-1, 300));
     out.set_prev_kv(seldom());
     return out;
@@ -83,7 +82,7 @@ class SampleRequests {
     if (operand == 0) out.set_version(prng_.between(0, 3));
     if (operand == 1) out.set_create_revision(revision());
     if (operand == 2) out.set_mod_revision(revision());
-    if (operand == 3) out.set_value(std::string(prng_.below(3), static_cast<char>('0' + prng_.below(4))));
+    if (operand == 3) out.set_value(value());
     if (operand == 4) out.set_lease(prng_.between(0, 1));
     return out;
   }
@@ -113,6 +112,11 @@ class SampleRequests {
   }
 
  private:
+  std::string value() {
+    const auto digit = static_cast<char>('0' + prng_.below(4));
+    return std::string(prng_.below(3), digit);
+  }
+
   Prng& prng_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/stable_sort.h"
 #include "server/commands/notation.h"
 
 namespace metastore::server::undo {
@@ -61,7 +62,7 @@ void Planner::add(const KeyState* then, const KeyState* now, bool was_deleted_af
 
 Plan Planner::finish() && {
   // Deletions go from the newest key to the oldest, so that no key outlives one that it may refer to.
-  std::ranges::stable_sort(plan_.differences, {}, [](const Difference& one) {
+  sort_stably(plan_.differences, [](const Difference& one) {
     const bool is_deletion = one.change == Change::created;
     return std::pair(is_deletion, is_deletion ? -one.created.value() : one.created.value());
   });

@@ -48,8 +48,10 @@ std::string describe_earlier(const std::vector<Deletion>& deletions, Revision la
     if (one.revision < last) ++by_revision.emplace(one.revision, Sum{&one}).first->second.keys;
   }
   std::vector<Sum> sums;
-  for (auto at = by_revision.rbegin(); at != by_revision.rend(); ++at) sums.push_back(at->second);
-  std::ranges::stable_sort(sums, [](const Sum& a, const Sum& b) { return a.keys > b.keys; });
+  for (const auto& [revision, sum] : by_revision) sums.push_back(sum);
+  // The revisions make it a total order.
+  std::ranges::sort(sums.rbegin(), sums.rend(), {},
+                    [](const Sum& sum) { return std::pair(sum.keys, sum.first->revision); });
   sums.resize(std::min(sums.size(), earlier_deletions_max));
   std::string text = sums.empty() ? "" : "\nThis is the last deletion. The largest earlier ones:\n";
   for (const auto& [first, keys] : sums) {

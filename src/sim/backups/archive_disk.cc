@@ -29,7 +29,8 @@ port::StorageResult<port::Files*> ArchiveDisk::open() {
   if (world_.now() < missing_until_) return port::StorageError{"the directory is missing"};
   if (prng_.chance(1, 6)) worker_->stall_next(draw_length());
   constexpr DiskFault faults[] = {DiskFault::sync_error, DiskFault::write_error, DiskFault::full};
-  if (prng_.chance(3, 4)) files_.break_at(files_.operations() + 1 + prng_.below(400), faults[prng_.below(3)]);
+  const DiskFault fault = faults[prng_.below(3)];
+  if (prng_.chance(3, 4)) files_.break_at(files_.operations() + 1 + prng_.below(400), fault);
   return &files_;
 }
 

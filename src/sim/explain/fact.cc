@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/base64.h"
+#include "core/base/stable_sort.h"
 #include "core/base/utf8.h"
 #include "core/kv/origin.h"
 #include "sim/recordings/texts.h"
@@ -47,7 +48,9 @@ JsonFields& JsonFields::add(const JsonFields& others) {
   return *this;
 }
 
-void sort_by_time(std::vector<Fact>& facts) { sort_stably(facts, &Fact::at); }
+void sort_by_time(std::vector<Fact>& facts) {
+  sort_stably(facts, [](const Fact& fact) { return fact.at; });
+}
 
 std::string lines_of(const Fact& fact) {
   constexpr std::size_t each_end = 5;

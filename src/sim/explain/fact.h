@@ -2,7 +2,6 @@
 #ifndef METASTORE_SIM_EXPLAIN_FACT_H_
 #define METASTORE_SIM_EXPLAIN_FACT_H_
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -40,18 +39,6 @@ struct Fact {
   JsonFields fields = {};
   std::vector<Fact> details = {};
 };
-
-/// libstdc++ 12 builds std::stable_sort on a deprecated function, which clang reports.
-template <typename Item, typename Key>
-void sort_stably(std::vector<Item>& items, Key Item::* key) {
-  std::multimap<Key, Item> sorted;
-  for (Item& item : items) {
-    const Key place = item.*key;
-    sorted.emplace(place, std::move(item));
-  }
-  items.clear();
-  for (auto& [place, item] : sorted) items.push_back(std::move(item));
-}
 
 /// Facts of equal times keep their order.
 void sort_by_time(std::vector<Fact>& facts);

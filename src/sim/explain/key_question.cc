@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/stable_sort.h"
 #include "recorder/block_reader.h"
 #include "sim/recordings/texts.h"
 #include "sim/recordings/turn_text.h"
@@ -193,7 +194,7 @@ void KeyQuestion::add_unsent() {
 }
 
 void KeyQuestion::add_gaps() {
-  sort_stably(stretches_, &Stretch::after);
+  sort_stably(stretches_, [](const Stretch& stretch) { return stretch.after; });
   std::int64_t shown_to = stretches_.empty() ? 0 : stretches_.front().after;
   for (const Stretch& stretch : stretches_) {
     if (stretch.after > shown_to && stretch.began >= window_.from) {
