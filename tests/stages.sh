@@ -145,9 +145,11 @@ stage_build_gcc() {
 stage_build_all() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0 "${all_targets[@]}"; }
 
 # The build compiles many sources as one, and clang-tidy reads them so too: most of the time goes into headers.
+# The findings are repeated at the end, because a failed stage shows only its last lines.
 stage_clang_tidy() {
   run-clang-tidy-19 -quiet -p build/gcc -j "${JOBS:-$(nproc)}" -extra-arg=-Wno-unknown-warning-option \
-    -extra-arg=-Wno-unused-command-line-argument '^(?!.*\.pb\.cc$)' 2>/dev/null
+    -extra-arg=-Wno-unused-command-line-argument '^(?!.*\.pb\.cc$)' 2>/dev/null |
+    awk '{ print; fflush() } / error: / { found = found $0 "\n" } END { printf "%s", found }'
 }
 
 stage_tidy() { tests_in gcc tidy; }

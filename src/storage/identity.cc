@@ -14,7 +14,6 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr std::string_view path = identity_path;
 constexpr std::string_view path_before = "member/identity.tmp";
 constexpr std::string_view version_name = "metastore-identity ";
 constexpr std::uint64_t identity_version = 1;
@@ -59,8 +58,8 @@ std::optional<Identity> decode_identity(std::string_view text) {
 }
 
 StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
-  if (!files.exists(path)) return std::optional<Identity>();
-  StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::read);
+  if (!files.exists(identity_path)) return std::optional<Identity>();
+  StorageResult<std::unique_ptr<port::File>> file = files.open(identity_path, port::OpenMode::read);
   if (!file) return file.error();
   std::string text(size_max, '\0');
   const StorageResult<std::size_t> size = file.value()->read_at(0, text);
@@ -69,12 +68,12 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
   std::string_view rest = text;
   const std::optional<std::uint64_t> version = take_line(rest, version_name, 10);
   if (version && *version > identity_version) {
-    return StorageError{std::string(path) + " has format " + std::to_string(*version) +
+    return StorageError{std::string(identity_path) + " has format " + std::to_string(*version) +
                         ", and this build of metastore knows formats up to " + std::to_string(identity_version) +
                         "; start a newer build on it"};
   }
   const std::optional<Identity> identity = decode_identity(text);
-  if (!identity) return port::damage_error(std::string(path) + " is damaged");
+  if (!identity) return port::damage_error(std::string(identity_path) + " is damaged");
   return identity;
 }
 
@@ -88,7 +87,7 @@ StorageStatus write_identity(port::Files& files, const Identity& identity) {
   const BytesView part = text;
   if (const StorageStatus status = file.value()->write_at(0, {&part, 1}); !status) return status;
   if (const StorageStatus status = file.value()->sync(); !status) return status;
-  if (const StorageStatus status = files.rename(path_before, path); !status) return status;
+  if (const StorageStatus status = files.rename(path_before, identity_path); !status) return status;
   return files.sync_directory("member");
 }
 

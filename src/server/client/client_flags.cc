@@ -45,12 +45,12 @@ std::vector<std::string> variable_values(const ClientFlag& flag, std::span<const
 
 Result<ClientFlags, Exit> ClientFlags::parse(const ClientSyntax& syntax, std::span<const std::string_view> arguments,
                                              std::span<const std::string_view> environment) {
-  std::vector<ClientFlag> rows(syntax.own_flags.begin(), syntax.own_flags.end());
-  rows.insert(rows.end(), std::begin(etcdctl_flags), std::end(etcdctl_flags));
+  std::vector<ClientFlag> known(syntax.own_flags.begin(), syntax.own_flags.end());
+  known.insert(known.end(), std::begin(etcdctl_flags), std::end(etcdctl_flags));
   ClientFlags flags(syntax.command);
-  for (const ClientFlag& flag : rows)
+  for (const ClientFlag& flag : known)
     flags.values_.emplace(flag.name, Values{flag, variable_values(flag, environment)});
-  if (!flags.read(arguments)) return client_help(syntax, rows);
+  if (!flags.read(arguments)) return client_help(syntax, known);
   if (flags.mistake_) return *flags.mistake_;
   return flags;
 }
