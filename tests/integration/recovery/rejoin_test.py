@@ -274,6 +274,7 @@ class Waiting(Rejoining):
         wipe(member)
         member.arguments = [FLAG, "--peer-auto-tls"]
         waits_for(member.start(wait=False), "to answer")
+        wait_until(lambda: "remote error: tls: unknown certificate authority" in member.log())
         self.assertEqual(self.ids, ids(self.cluster.members[0]))
         wipe(member)
         member.arguments = arguments
