@@ -140,8 +140,10 @@ void Machine::boot(std::string_view damaged_path, std::uint64_t configuration) {
     if (disk_->is_corrupt) archive_.is_trusted = false;
   }
   login::CryptoPorts crypto{crypto_, around_.plan.signs_tokens ? &crypto_ : nullptr};
-  crypto.workers.push_back(
-      std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk));
+  auto crypto_worker =
+      std::make_unique<WorkerSim>(around_.world, Prng(around_.plan.seed, "crypto " + boot_name), around_.plan.disk);
+  crypto_worker_ = crypto_worker.get();
+  crypto.workers.push_back(std::move(crypto_worker));
   around_.judge.access().on_boot(number_);
   auto booted =
       server::LocalMember::boot(*options, {.loop = *loop_,
@@ -328,7 +330,7 @@ Instant Machine::calm_down() {
   message_faults_.drop_late();
   if (is_down()) return {};
   return std::max({worker_->end_stalls(), engine_worker_->end_stalls(), fetch_workers_[0]->end_stalls(),
-                   fetch_workers_[1]->end_stalls()});
+                   fetch_workers_[1]->end_stalls(), crypto_worker_->end_stalls()});
 }
 
 void Machine::clear() {

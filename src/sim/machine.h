@@ -269,6 +269,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   WorkerSim* worker_ = nullptr;  ///< Owned by the member, as are the next ones.
   WorkerSim* engine_worker_ = nullptr;
   std::array<WorkerSim*, 2> fetch_workers_{};
+  WorkerSim* crypto_worker_ = nullptr;
   std::optional<server::StoragePorts> idle_storage_;  ///< Owns them if the member stores nothing.
   /// The trace is never read. The recorder runs because it changes what the engine holds at a restart.
   storage::MemoryFiles trace_files_;

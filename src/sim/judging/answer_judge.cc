@@ -33,13 +33,20 @@ void AnswerJudge::on_input(const Input& input) {
 
 void AnswerJudge::on_turn(const Effects& effects) {
   for (const Chunk& chunk : effects.chunks) on_chunk(chunk);
-  for (const StreamEnd& end : effects.stream_ends) on_end(end.id, end.error);
   // A write loses its reply at these limits too. The oracle "refusals" judges them.
   const bool is_full = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
     const Limit limit = limit_of(line);
     return limit == &Limits::held_values_bytes_max || limit == &Limits::ranges_held_bytes ||
            limit == &Limits::memory_bytes_max;
   });
+  for (const StreamEnd& end : effects.stream_ends) {
+    if (is_full && end.error == ErrorCode::reply_lost) {
+      calls_.erase(end.id);
+      unfinished_.erase(end.id);
+    } else {
+      on_end(end.id, end.error);
+    }
+  }
   for (const Reply& reply : effects.replies) {
     const auto* error = get_if<ErrorCode>(&reply.result);
     if (error != nullptr && *error == ErrorCode::reply_lost && !is_full) on_end(reply.id, *error);
