@@ -13,7 +13,6 @@
 namespace metastore::archive {
 namespace {
 
-LogIndex last_index(const Filed& file) { return file.head.last.index; }
 WallTime end_time(const History& history) { return history.files().back().head.last.time; }
 auto series_of(const Filed& file) { return std::tie(file.name.member, file.name.series, file.name.data_id); }
 
@@ -26,7 +25,7 @@ port::StorageResult<Head> head_of(const Filed& file) {
   return reader.value().damaged("its name does not match its head");
 }
 
-/// Takes the series out of `rest` that agree with one of the history, and disagree with none.
+/// Moves one history out of `rest`. A series joins it if it agrees with one of its series, and disagrees with none.
 History gather(std::vector<History>& rest) {
   std::vector<History> taken;
   taken.push_back(std::move(rest.back()));

@@ -29,6 +29,8 @@ struct Filed {
   port::StorageResult<FileReader> open() const { return FileReader::open(*source->files, name.text(), path()); }
 };
 
+inline LogIndex last_index(const Filed& file) { return file.head.last.index; }
+
 /// Points without a gap. Each can be restored from `restorable` on.
 struct Span {
   Stamp first;

@@ -33,7 +33,6 @@ StorageStatus read_entries(const Filed& file) {
 
 /// Compares the state with the files of all members that end here.
 StorageStatus compare_ends(const History& history, const Stamp& stamp) {
-  const auto last_index = [](const Filed& file) { return file.head.last.index; };
   for (const Filed& file : std::ranges::equal_range(history.files(), stamp.index, {}, last_index)) {
     if (file.head.kind == FileKind::base || file.head.last.state_hash == stamp.state_hash) continue;
     return port::StorageError{file.path() + " has another hash after entry " + std::to_string(stamp.index.value()) +

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "core/base/stable_sort.h"
 #include "server/commands/notation.h"
 
 namespace metastore::server::undo {
@@ -49,9 +50,8 @@ std::string describe_earlier(const std::vector<Deletion>& deletions, Revision la
   }
   std::vector<Sum> sums;
   for (const auto& [revision, sum] : by_revision) sums.push_back(sum);
-  // The revisions make it a total order.
-  std::ranges::sort(sums.rbegin(), sums.rend(), {},
-                    [](const Sum& sum) { return std::pair(sum.keys, sum.first->revision); });
+  sort_stably(sums, [](const Sum& sum) { return sum.keys; });
+  std::ranges::reverse(sums);
   sums.resize(std::min(sums.size(), earlier_deletions_max));
   std::string text = sums.empty() ? "" : "\nThis is the last deletion. The largest earlier ones:\n";
   for (const auto& [first, keys] : sums) {

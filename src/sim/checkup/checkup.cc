@@ -89,7 +89,7 @@ bool Checkup::applies(std::string_view section) {
   if (section == "[window]") return plan.uses_sockets && plan.limits.connection_window_bytes < 100'000;
   if (section == "[idle]") return plan.uses_sockets;
   const bool is_roomy = plan.quota_bytes < 0 && plan.limits.request_bytes_max > 50'000;
-  // A drawn queue for a peer that cannot hold these writes together drops them, as a network with faults does.
+  // The large writes take about 100 KB together. A smaller peer queue drops some of them, like a faulty network.
   const bool are_writes_carried =
       machines_.size() == 1 || std::min(plan.limits.peer_urgent_bytes_max, plan.limits.peer_bulk_bytes_max) > 110'000;
   if (section == "[large]") return is_roomy && are_writes_carried && plan.value_bytes_max > 10'000;
