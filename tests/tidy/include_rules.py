@@ -52,13 +52,18 @@ ONLY_IN = [
 ]
 
 
-# The folders of src/api. Each may include only those before it; the gateway itself comes last.
-API_LAYERS = ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2"]
+# The layers inside a folder, lowest first: its subfolders, and "." for its own files. A layer may include only the
+# layers before it. A subfolder with subfolders has a row of its own, such as "core/replica". Tests are exempt.
+LAYERS = {
+    "api": ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2", ".",
+            "testing"],
+}
 
 
-def api_layer(name: str) -> int:
-    folder = name.removeprefix("src/").split("/")[1]
-    return API_LAYERS.index(folder) if folder in API_LAYERS else len(API_LAYERS)
+def layers_of(name: str) -> dict[str, str]:
+    """The layer of a file in each folder above it: {"api": "grpc", "api/grpc": "."} for api/grpc/rpc.h."""
+    parts = [*name.removeprefix("src/").split("/")[:-1], "."]
+    return {"/".join(parts[:depth]): parts[depth] for depth in range(1, len(parts))}
 
 
 def folder_of(path):
@@ -85,8 +90,22 @@ def include_directions(tree):
             target = folder_of("src/" + name)
             if quoted and not any(target == one or target.startswith(one + "/") for one in allowed):
                 yield path, number, f"{source} may not include {name}"
-            elif quoted and source == target == "api" and not is_test(path) and api_layer(name) > api_layer(path):
-                yield path, number, f"a lower layer of api may not include {name}"
+
+
+def include_layers(tree):
+    for path in tree.cpp("src/"):
+        if is_test(path) or is_composition_root(path):
+            continue
+        for folder, layer in layers_of(path).items():
+            if folder not in LAYERS:
+                continue
+            order = LAYERS[folder]
+            if layer not in order:
+                yield path, 1, f"{layer!r} is missing from the row {folder!r} in LAYERS of tests/tidy/include_rules.py"
+                continue
+            for number, name, quoted in includes(tree, path):
+                if quoted and layers_of(name).get(folder) in order[order.index(layer) + 1:]:
+                    yield path, number, f"a lower layer of {folder} may not include {name}"
 
 
 def includes_resolve(tree):

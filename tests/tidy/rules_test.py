@@ -16,7 +16,6 @@ EXAMPLES = {
         ({"src/core/raft/raft.h": '#include "core/kv/method.h"\n'}, "core/raft may not include"),
         ({"src/core/base/bytes.h": '#include "core/raft/types.h"\n'}, "core/base may not include"),
         ({"src/core/replica/replica.cc": '#include "core/host/host.h"\n'}, "core/replica may not include"),
-        ({"src/api/grpc/grpc.cc": '#include "api/http2/frame.h"\n'}, "a lower layer of api"),
         ({"src/api/gateway.cc": '#include "storage/wal.h"\n'}, "api may not include storage/wal.h"),
         ({"src/storage/wal.cc": '#include "net/frame.h"\n'}, "storage may not include"),
         ({"src/server/member.cc": '#include "sim/world/world.h"\n'}, "server may not include"),
@@ -26,6 +25,12 @@ EXAMPLES = {
          "src/core/kv/applier.cc": '#include "core/mvcc/store.h"\n#include "core/proto/rpc.pb.h"\n',
          "src/storage/wal_test.cc": '#include "sim/world/files_sim.h"\n',
          "src/main.cc": '#include "net/network_asio.h"\n'}],
+    "include_layers": [
+        ({"src/api/grpc/grpc.cc": '#include "api/http2/frame.h"\n'}, "a lower layer of api"),
+        ({"src/api/grpc/grpc.cc": '#include "api/gateway.h"\n'}, "a lower layer of api"),
+        ({"src/api/attic/box.cc": ""}, "'attic' is missing from the row 'api'"),
+        {"src/api/gateway.cc": '#include "api/gateway.h"\n#include "api/grpc/grpc.h"\n#include "core/base/time.h"\n',
+         "src/api/grpc/grpc_test.cc": '#include "api/gateway.h"\n'}],
     "includes_resolve": [
         ({"src/core/base/bytes.cc": '#include "bytes.h"\n'}, "no file below src/"),
         {"src/core/base/bytes.cc": '#include "core/base/bytes.h"\n#include "core/proto/rpc.pb.h"\n',
