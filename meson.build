@@ -98,6 +98,7 @@ subdir('src/server')
 # The request path. A linker keeps the first copy of an inline function, so programs name these before all cold code.
 hot_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib, storage_lib, api_lib,
   peer_lib, login_lib]
+subdir('src/explain')
 subdir('src/sim')
 if part in ['all', 'product']
   subdir('src')

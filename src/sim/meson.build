@@ -1,73 +1,81 @@
-# What judges a run. It shares nothing with what it judges but base's identifiers.
-sim_checkers_lib = static_library('sim_checkers',
-  'checkers/backlog.cc', 'checkers/changes.cc', 'checkers/commits.cc', 'checkers/disks.cc', 'checkers/durable_logs.cc',
-  'checkers/elections.cc', 'checkers/leaderless.cc', 'checkers/lease_clocks.cc', 'checkers/liveness.cc',
-  'checkers/log_outline.cc', 'checkers/logs.cc', 'checkers/matches.cc', 'checkers/quorum.cc', 'checkers/replay.cc',
-  'checkers/replies.cc', 'checkers/retention.cc', 'checkers/service.cc', 'checkers/streams.cc', 'history/durability.cc',
-  'history/form.cc', 'history/hashes.cc', 'history/history.cc', 'history/leases.cc', 'history/locks.cc',
-  'history/model.cc', 'history/operation.cc', 'history/refusals.cc', 'history/serializability.cc',
-  'history/watches.cc',
+# The libraries cut across the folders: they group files by level of optimisation, in few unity units.
+
+# The oracles that share nothing with the product but base's identifiers.
+sim_oracles_lib = static_library('sim_oracles',
+  'history/history.cc', 'history/operation.cc',
+  'oracles/calls/backlog.cc', 'oracles/calls/client_refusals.cc', 'oracles/calls/leaderless.cc',
+  'oracles/calls/replies.cc', 'oracles/calls/streams.cc', 'oracles/kv/durability.cc', 'oracles/kv/hashes.cc',
+  'oracles/kv/replay.cc', 'oracles/kv/retention.cc', 'oracles/kv/serializability.cc', 'oracles/lease/lease_clocks.cc',
+  'oracles/lease/leases.cc', 'oracles/liveness/liveness.cc', 'oracles/liveness/quorum.cc',
+  'oracles/liveness/service.cc', 'oracles/lock/locks.cc', 'oracles/membership/changes.cc', 'oracles/models/form.cc',
+  'oracles/models/model.cc', 'oracles/raft/commits.cc', 'oracles/raft/durable_logs.cc', 'oracles/raft/elections.cc',
+  'oracles/raft/log_outline.cc', 'oracles/raft/logs.cc', 'oracles/raft/matches.cc', 'oracles/storage/disks.cc',
+  'oracles/watch/watches.cc',
   include_directories: root_inc, dependencies: seeds_dep)
-sim_checkers_dep = declare_dependency(link_with: sim_checkers_lib, dependencies: [sim_world_dep, base_dep])
-checker_test_sources = files(
-  'checkers/backlog_test.cc', 'checkers/changes_test.cc', 'checkers/checkers_test.cc', 'checkers/commits_test.cc',
-  'checkers/elections_test.cc', 'checkers/leaderless_test.cc', 'checkers/lease_clocks_test.cc',
-  'checkers/liveness_test.cc', 'checkers/logs_test.cc', 'checkers/retention_test.cc', 'checkers/service_test.cc',
-  'checkers/streams_test.cc', 'history/agreement_test.cc', 'history/hashes_test.cc', 'history/leases_test.cc',
-  'history/locks_test.cc', 'history/model_test.cc', 'history/refusals_test.cc', 'history/watches_test.cc',
+sim_oracles_dep = declare_dependency(link_with: sim_oracles_lib, dependencies: [sim_world_dep, base_dep])
+oracle_test_sources = files(
   'world/files_sim_test.cc', 'world/loop_sim_test.cc', 'world/world_test.cc',
+  'oracles/calls/backlog_test.cc', 'oracles/calls/client_refusals_test.cc', 'oracles/calls/leaderless_test.cc',
+  'oracles/calls/replies_test.cc', 'oracles/calls/streams_test.cc', 'oracles/kv/agreement_test.cc',
+  'oracles/kv/hashes_test.cc', 'oracles/kv/replay_test.cc', 'oracles/kv/retention_test.cc',
+  'oracles/kv/serializability_test.cc', 'oracles/lease/lease_clocks_test.cc', 'oracles/lease/leases_test.cc',
+  'oracles/liveness/liveness_test.cc', 'oracles/liveness/service_test.cc', 'oracles/lock/locks_test.cc',
+  'oracles/membership/changes_test.cc', 'oracles/models/model_test.cc', 'oracles/raft/commits_test.cc',
+  'oracles/raft/elections_test.cc', 'oracles/raft/logs_test.cc', 'oracles/raft/matches_test.cc',
+  'oracles/storage/disks_test.cc', 'oracles/watch/watches_test.cc',
 )
 # With all parts, they are in the program of tests/sim.
 if part == 'checked'
-  test('world and checkers', executable('sim_test', checker_test_sources,
-    dependencies: [sim_checkers_dep, doctest_dep]), suite: 'unit', timeout: 120)
+  test('world and oracles', executable('sim_test', oracle_test_sources,
+    dependencies: [sim_oracles_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif
-# Whole runs: the member of production over simulated ports.
 if part != 'threads'
+  # Whole runs: the member of production over simulated ports.
   sim_lib = static_library('sim',
-    'action.cc', 'drawn_limits.cc', 'engine_sim.cc', 'final_phase.cc', 'flags.cc', 'judge.cc', 'machine.cc',
-    'machine_losses.cc', 'plan.cc',
-    'plan_text.cc', 'playing.cc', 'profiles.cc', 'rolling_hash.cc', 'scenario.cc', 'simulation.cc', 'speed_plan.cc',
-    'timeline.cc', 'tuning.cc', 'verdict.cc', 'starting_process.cc',
-    'words.cc', 'access/access_checker.cc', 'access/access_model.cc',
-    'access/auth_workload.cc', 'access/users.cc', 'backups/archive_disk.cc', 'backups/archive_judge.cc',
-    'backups/backup_call.cc', 'backups/backup_client.cc',
-    'backups/restored_cluster.cc', 'checkup/checkup.cc', 'checkup/probe.cc', 'clients/client.cc',
-    'clients/client_call.cc', 'clients/client_transport.cc', 'clients/clients.cc', 'clients/http1_line.cc',
-    'clients/http2_line.cc', 'clients/http_forms.cc', 'clients/lease_client.cc', 'clients/lock_caller.cc',
-    'clients/lock_client.cc', 'clients/recipe_steps.cc', 'clients/request_text.cc', 'clients/traffic.cc',
-    'clients/watcher.cc', 'clients/wire.cc', 'clients/workload.cc', 'faults/deposed_leader.cc',
-    'faults/directory_copies.cc', 'faults/disasters.cc', 'faults/disk_losses.cc',
-    'faults/elect_during_install.cc', 'faults/faults.cc',
-    'faults/interventions.cc', 'faults/leader_transfer.cc', 'faults/message_faults.cc', 'faults/nemesis.cc',
-    'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
-    'faults/stray.cc',
-    'judging/answer_judge.cc', 'judging/handover_judge.cc', 'judging/lease_judge.cc', 'judging/member_judge.cc',
-  'judging/memory_judge.cc',
-    'judging/promptness.cc', 'judging/raft_judge.cc', 'judging/refusal_judge.cc', 'judging/service_judge.cc',
-    'judging/waiter_judge.cc', 'recordings/dialogue.cc', 'recordings/origin.cc', 'recordings/texts.cc',
-    'recordings/turn_text.cc', 'recordings/twin.cc', 'tools/options.cc', 'tools/recovery_table.cc',
-    'tools/report_page.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
+    'world/engine_sim.cc', 'world/rolling_hash.cc',
+    'plan/action.cc', 'plan/drawn_limits.cc', 'plan/origin.cc', 'plan/plan.cc', 'plan/profiles.cc',
+    'plan/request_text.cc', 'plan/settings.cc', 'plan/speed_plan.cc', 'plan/tuning.cc', 'plan/words.cc',
+    'transport/client_call.cc', 'transport/client_transport.cc', 'transport/http1_line.cc', 'transport/http2_line.cc',
+    'transport/http_forms.cc', 'transport/wire.cc',
+    'oracles/archive/archive_disk.cc', 'oracles/archive/archives.cc', 'oracles/archive/restored_cluster.cc',
+    'oracles/auth/access.cc', 'oracles/calls/refusals.cc', 'oracles/calls/whole_responses.cc',
+    'oracles/lease/lease_observer.cc', 'oracles/liveness/promptness.cc', 'oracles/liveness/service_observer.cc',
+    'oracles/lock/recipe_steps.cc', 'oracles/lock/waiters.cc', 'oracles/membership/starting_process.cc',
+    'oracles/memory/memory.cc', 'oracles/models/access_model.cc', 'oracles/raft/raft_observer.cc',
+    'oracles/raft/transfers.cc', 'oracles/suite/member_oracles.cc', 'oracles/suite/oracles.cc', 'oracles/suite/twin.cc',
+    'page/diagram.cc', 'page/report_page.cc',
+    'cluster/disks.cc', 'cluster/flags.cc', 'cluster/launcher.cc', 'cluster/machine.cc', 'cluster/message_faults.cc',
+    'cluster/stray.cc', 'cluster/workers.cc',
+    'clients/auth_workload.cc', 'clients/backup_call.cc', 'clients/backup_client.cc', 'clients/checkup.cc',
+    'clients/client.cc', 'clients/clients.cc', 'clients/lease_client.cc', 'clients/lock_caller.cc',
+    'clients/lock_client.cc', 'clients/probe.cc', 'clients/traffic.cc', 'clients/users.cc', 'clients/watcher.cc',
+    'clients/workload.cc',
+    'faults/deposed_leader.cc', 'faults/directory_copies.cc', 'faults/disasters.cc', 'faults/disk_losses.cc',
+    'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
+    'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
+    'run/final_phase.cc', 'run/scenario.cc', 'run/simulation.cc',
+    'tools/options.cc', 'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
+    'tools/verdict_text.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
-    override_options: 'unity_size=40')
-  sim_oracles_lib = static_library('sim_oracles',
-    'judging/countdown.cc', 'recordings/cluster_judge.cc', 'recordings/ledger.cc', 'recordings/recording_judge.cc',
-    'recordings/reply_judge.cc', 'recordings/watch_judge.cc',
+    override_options: 'unity_size=42')
+  # The oracles of recordings.
+  sim_replay_lib = static_library('sim_replay',
+    'oracles/kv/recorded_cluster.cc', 'oracles/kv/recorded_replies.cc', 'oracles/lease/countdown.cc',
+    'oracles/models/expected_state.cc', 'oracles/suite/recording_oracles.cc', 'oracles/watch/recorded_watches.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, cold_dep])
-  sim_dep = declare_dependency(link_with: [sim_lib, sim_oracles_lib],
-    dependencies: [sim_checkers_dep, member_dep, recorder_dep])
-  explain_lib = static_library('sim_explain',
-    'explain/election_question.cc', 'explain/fact.cc', 'explain/key_question.cc', 'explain/lease_question.cc',
-    'explain/painter.cc', 'explain/slow_question.cc', 'explain/watch_question.cc',
-    dependencies: [sim_dep, cold_dep])
+  sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
+    dependencies: [sim_oracles_dep, member_dep, recorder_dep])
   sim_program_lib = static_library('sim_program',
-    'main.cc', 'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/fork_posix.cc', 'tools/merge_posix.cc',
-    'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc', 'tools/run_bounds_posix.cc',
-    'tools/run_posix.cc', 'tools/scenario_posix.cc', 'tools/shrink_posix.cc', 'tools/speed_posix.cc',
-    'tools/side_by_side_posix.cc', 'tools/swarm_posix.cc', 'tools/explain_posix.cc', 'tools/scenes_posix.cc',
-    link_with: [explain_lib, times_lib], dependencies: [sim_dep, playback_dep, cold_dep])
+    'page/painter.cc',
+    'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/explain_posix.cc', 'tools/fork_posix.cc',
+    'tools/merge_posix.cc', 'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc',
+    'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
+    'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
+    'tools/swarm_posix.cc',
+    'main.cc',
+    link_with: times_lib, dependencies: [sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
     dependencies: [sim_dep, playback_dep], install: true)
 endif
-message_faults_test_source = files('faults/message_faults_test.cc')
-recording_judge_test_source = files('recordings/recording_judge_test.cc')
+# These tests need sim_dep.
+sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/suite/recording_oracles_test.cc')

@@ -95,7 +95,7 @@ class Run:
 def run(seed: int, name: str = "") -> Run:
     done = subprocess.run([FOLDER / Path(SIMULATOR).name, "run", "--seed", str(seed), "--cpu-seconds", CPU_SECONDS],
                           capture_output=True, text=True, errors="replace", env=turned_on(name))
-    last = re.search(r"^(?:PASS .* hash=(\w+)|FAIL .* oracle=(.*) at=|UNDECIDED )", done.stdout, re.MULTILINE)
+    last = re.search(r"^(?:PASS .* hash=(\w+)|FAIL .* oracle=.* name=(\S+)|UNDECIDED )", done.stdout, re.MULTILINE)
     if not last:
         raise RuntimeError(f"seed {seed} has no verdict:\n{done.stderr}")
     return Run(last[1] or "", "" if last[1] else last[2] or "time or memory",

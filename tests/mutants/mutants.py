@@ -42,7 +42,7 @@ def failures(variant: Variant, simulator: Path, seeds: range, *options: str) -> 
         done = run(variant, simulator, "run", "--seed", str(seed), "--cpu-seconds", "30", *options)
         if done.returncode not in (0, 1):
             raise Survived(f"the simulator does not take {' '.join(options)}")
-        if found := re.search(r"^FAIL seed=\d+ oracle=(.*) at=", done.stdout, re.MULTILINE):
+        if found := re.search(r"^FAIL seed=\d+ oracle=.* name=(\S+)", done.stdout, re.MULTILINE):
             yield seed, found[1]
 
 
@@ -56,7 +56,7 @@ def kill_by_scenario(variant: Variant, simulator: Path) -> str:
     done = run(variant, simulator, "run", "--plan", SCENARIOS / variant.scenario)
     if done.returncode != 1 or "\nFAIL " not in done.stdout:
         raise Survived(f"the scenario {variant.scenario} does not fail")
-    found = re.search(r"oracle=(.*) at=", done.stdout)
+    found = re.search(r"oracle=.* name=(\S+)", done.stdout)
     oracle = found[1] if found else "an answer"
     if not variant.profile and oracle != variant.oracle:
         raise Survived(f"the scenario {variant.scenario} fails by {oracle}, not by {variant.oracle}")

@@ -71,7 +71,7 @@ def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path
         moved[path].write_text(text, encoding="utf-8")
     stale = {name: command for target in targets for name, command in _commands(build, target).items()
              if name.endswith(".o") and not _files_read(build)[name].isdisjoint(texts)
-             and not (is_switched and name.startswith("src/sim/"))}
+             and not (is_switched and name.startswith(("src/sim/", "src/explain/")))}
     objects = {name: folder / Path(name).name.removeprefix("meson-generated_") for name in stale}
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
         list(pool.map(lambda name: _compile(build, stale[name], moved, overlay, objects[name], level), stale))

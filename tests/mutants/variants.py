@@ -33,17 +33,29 @@ class Variant:
     profile: str = ""
 
 
+@functools.cache
+def oracle_names() -> dict[str, str]:
+    """The name of each oracle, by its code."""
+    page = (ROOT / "docs/reference/oracles.md").read_text(encoding="utf-8")
+    return {code: name for name, code in re.findall(r"^\| `(.+?)` \| `(.+?)` \|", page, re.MULTILINE)}
+
+
+def read_variant(name: str, text: str) -> Variant:
+    """The file may give the code of its oracle in place of the name."""
+    variant = Variant(name, **tomllib.loads(text))
+    return dataclasses.replace(variant, oracle=oracle_names().get(variant.oracle, variant.oracle))
+
+
 def all_variants() -> list[Variant]:
-    return [Variant(path.stem, **tomllib.loads(path.read_text(encoding="utf-8")))
-            for path in sorted(FOLDER.glob("*.toml"))]
+    return [read_variant(path.stem, path.read_text(encoding="utf-8")) for path in sorted(FOLDER.glob("*.toml"))]
 
 
 @functools.cache
 def product_sources() -> dict[Path, str]:
-    """Tests and the simulator are left out: a variant is a bug of the product."""
+    """Tests, the simulator and `explain` are left out: a variant is a bug of the product."""
     paths = sorted(path for path in (ROOT / "src").rglob("*") if path.suffix in (".h", ".cc"))
     return {path: path.read_text(encoding="utf-8") for path in paths
-            if not path.stem.endswith("_test") and ROOT / "src/sim" not in path.parents}
+            if not path.stem.endswith("_test") and {ROOT / "src/sim", ROOT / "src/explain"}.isdisjoint(path.parents)}
 
 
 def changed_sources(changes: list[dict[str, str]], sources: dict[Path, str]) -> dict[Path, str]:

@@ -1,4 +1,7 @@
-// Logins and permissions of one whole member without faults. Each request is alone, so O7 allows exactly one answer.
+// Logins and permissions of one whole member without faults. Each request is alone, so auth/exact-permissions allows
+// exactly one answer.
+#include "sim/oracles/auth/access.h"
+
 #include <doctest/doctest.h>
 
 #include <cstdlib>
@@ -6,10 +9,9 @@
 #include "core/base/field_codec.h"
 #include "core/kv/message.h"
 #include "server/member.h"
-#include "sim/access/access_checker.h"
-#include "sim/access/auth_workload.h"
-#include "sim/clients/wire.h"
+#include "sim/clients/auth_workload.h"
 #include "sim/clients/workload.h"
+#include "sim/transport/wire.h"
 #include "sim/world/crypto_sim.h"
 
 namespace metastore::sim {
@@ -81,7 +83,7 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
   }
 
   CountedHashes hashes;
-  AccessChecker checker{Config().token_ttl};
+  AccessOracle oracle{Config().token_ttl};
   std::string seen;  ///< All inputs and effects, once it is not empty.
 
  private:
@@ -96,11 +98,11 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
     for (const StreamEnd& end : ends) endings_.emplace(end.id, Bytes());
   }
   void on_input(const Input& input) override {
-    checker.on_input(1, input, member_->replica());
+    oracle.on_input(1, input, member_->replica());
     if (Encoder out(seen); !seen.empty()) write_value(out, input);
   }
   void on_effects(const Effects& effects) override {
-    checker.on_effects(1, loop_.now(), effects, member_->replica());
+    oracle.on_effects(1, loop_.now(), effects, member_->replica());
     if (Encoder out(seen); !seen.empty()) write_value(out, effects);
   }
   void member_failed(const port::StorageError& error) override { FAIL(error.message); }
@@ -143,7 +145,7 @@ void run_users(std::uint64_t seed, int requests, Counts& counts) {
   Prng prng(seed, "test");
   LoneMember member(seed % 3 == 0);
   std::vector<port::Credentials> credentials(users + 1);
-  for (accounts.begin_set_up(); requests > 0 && member.checker.complaint().empty();) {
+  for (accounts.begin_set_up(); requests > 0 && member.oracle.complaint().empty();) {
     if (accounts.is_setting_up() || prng.chance(1, 30)) {
       member.call(accounts.draw_change());
       continue;
@@ -166,8 +168,8 @@ void run_users(std::uint64_t seed, int requests, Counts& counts) {
     }
     --requests;
   }
-  REQUIRE_MESSAGE(member.checker.complaint() == "", "seed ", seed);
-  member.checker.count(counts);
+  REQUIRE_MESSAGE(member.oracle.complaint() == "", "seed ", seed);
+  member.oracle.count(counts);
 }
 
 }  // namespace

@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "sim/plan.h"
-#include "sim/simulation.h"
+#include "sim/plan/plan.h"
+#include "sim/run/simulation.h"
 
 namespace metastore::sim {
 namespace {

@@ -10,7 +10,7 @@ from pathlib import Path
 import hunt
 
 SIMULATOR = Path(sys.argv.pop(1)).resolve()
-# Reads are never answered, so each seed fails by O8.
+# Reads are never answered, so each seed fails by liveness/quorum-serves.
 STUCK = ("--members", "1", "--set", "limit reads_pending_max=0")
 
 

@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 SOURCES = Path(__file__).resolve().parents[2] / "src"
-NOT_THE_PURE_PRODUCT = r"/src/sim/|/build/|_(posix|asio|openssl|lmdb)\."
+NOT_THE_PURE_PRODUCT = r"/src/(sim|explain)/|/build/|_(posix|asio|openssl|lmdb)\."
 
 
 def table(report: str) -> str:

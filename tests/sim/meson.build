@@ -1,15 +1,17 @@
 # Scenarios and power losses in the simulated world.
 # One program, because the simulator's headers take longer to compile than these tests.
-runs = executable('runs_test', checker_test_sources, message_faults_test_source, recording_judge_test_source,
-  'access_test.cc', 'determinism_test.cc', 'power_loss_test.cc', 'scenarios_test.cc', 'snapshot_crash_test.cc',
-  'swap_test.cc', 'verdicts_test.cc',
-  dependencies: [sim_dep, script_dep, doctest_dep])
-foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_judge', 'scenarios',
+runs = executable('runs_test', oracle_test_sources, sim_member_test_sources,
+  'access_test.cc', 'determinism_test.cc', 'power_loss_test.cc', 'reference_test.cc', 'scenarios_test.cc',
+  'snapshot_crash_test.cc', 'swap_test.cc', 'verdicts_test.cc',
+  dependencies: [sim_dep, script_dep, doctest_dep], override_options: 'unity_size=48')
+foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_oracles', 'scenarios',
   'snapshot_crash', 'swap', 'verdicts']
   test(name, runs, args: '--source-file=*/@0@_test.cc'.format(name), suite: 'unit', timeout: 300)
 endforeach
-test('world and checkers', runs, args: '--source-file=*/sim/checkers/*,*/sim/history/*,*/sim/world/*', suite: 'unit',
-  timeout: 120)
+test('world and oracles', runs, suite: 'unit', timeout: 120,
+  args: ['--source-file=*/sim/oracles/*,*/sim/world/*', '--source-file-exclude=*/recording_oracles_test.cc'])
+# `./dev bless` finds this test by the folder among its arguments.
+test('simulator reference', runs, args: ['--source-file=*/reference_test.cc', 'docs/reference/'], suite: 'unit')
 test('power loss, 20 seeds', runs, args: '--source-file=*power_loss_test.cc',
   env: ['METASTORE_POWER_LOSS_SEEDS=20'], suite: 'deep', timeout: 300)
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',

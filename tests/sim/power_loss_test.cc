@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "sim/plan.h"
-#include "sim/simulation.h"
+#include "sim/plan/plan.h"
+#include "sim/run/simulation.h"
 
 namespace metastore::sim {
 namespace {
@@ -55,7 +55,8 @@ TEST_CASE("a power loss at every file operation of a run, boot and recovery incl
       plan.crash_operations = {operation, 1 + (operation * 7 + seed) % recovery_operations};
       const Report report = Simulation(plan).run();
       REQUIRE_MESSAGE(!report.violation, "seed " << seed << ", power cut at file operations " << operation << " and "
-                                                 << plan.crash_operations[1] << ": " << report.violation->oracle << " "
+                                                 << plan.crash_operations[1] << ": "
+                                                 << oracle_name(report.violation->oracle) << " "
                                                  << report.violation->message);
       const std::uint64_t cuts = report.counts.of("fault: power off at a file operation");
       // The operations are counted from the boot on. Before it, the process only reads its directory.

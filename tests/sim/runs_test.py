@@ -17,7 +17,7 @@ PASS_LINE = re.compile(
     r"hash=([0-9a-f]{32})")
 
 
-# Reads are never answered, so each seed fails by O8.
+# Reads are never answered, so each seed fails by liveness/quorum-serves.
 STUCK = ("--set", "limit reads_pending_max=0")
 
 
@@ -57,7 +57,8 @@ class Runs(unittest.TestCase):
         commands = re.findall(r"^  reproduce: \./dev sim (.*)$", result.stdout, re.MULTILINE)
         self.assertEqual(sorted(commands), [f"--seed {seed} --members 3 --calm --set 'limit reads_pending_max=0'"
                                             for seed in (4, 5)])
-        failure = re.search(r"^FAIL seed=4 oracle=O8 at=.*\n.*\n", result.stdout, re.MULTILINE)[0]
+        failure = re.search(r"^FAIL seed=4 oracle=O8 at=\S+ name=liveness/quorum-serves\n.*\n", result.stdout,
+                            re.MULTILINE)[0]
         self.assertIn(failure, run("run", *shlex.split(min(commands))).stdout)
 
     def test_without_seeds_a_swarm_stops_at_the_first_failure_and_makes_it_small(self):

@@ -2,10 +2,10 @@
 // that a drawn run, printed as a scenario and read again, is the same run.
 #include <doctest/doctest.h>
 
-#include "sim/scenario.h"
+#include "sim/plan/words.h"
+#include "sim/run/scenario.h"
 #include "sim/tools/shrink.h"
 #include "sim/tools/text_file_posix.h"
-#include "sim/words.h"
 #include "tests/script/script.h"
 
 namespace metastore::sim {
@@ -57,7 +57,7 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
   CHECK(actions > 1'000);
 }
 
-TEST_CASE("a scenario is the run that the shrinker has judged") {
+TEST_CASE("a scenario is the run that the shrinker has checked") {
   const std::string text =
       read_text_file(METASTORE_ROOT "/tests/sim/scenarios/refused_campaign_is_told_first.txt").value();
   std::string wrong;
@@ -66,15 +66,15 @@ TEST_CASE("a scenario is the run that the shrinker has judged") {
   for (const Command& command : commands) story.execute(command.words, command.input);
 
   const WrittenRun run = read_written_run(text, wrong).value();
-  Simulation judged(run.plan);
-  judged.play(run.actions);
-  judged.conclude();
-  CHECK(judged.run().hash == story.simulation()->report().hash);
+  Simulation checked(run.plan);
+  checked.play(run.actions);
+  checked.conclude();
+  CHECK(checked.run().hash == story.simulation()->report().hash);
 }
 
 /// Decides that a run fails if it kills a member after two certain puts, with keys=3, and with an odd seed for the
 /// noise.
-struct ScriptJudge {
+struct ScriptRunner {
   std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>& runs) {
     for (std::size_t i = 0; i < runs.size(); ++i) {
       std::string lines;
@@ -102,14 +102,14 @@ TEST_CASE("a failing run is minimized: what it needs stays, in order") {
     run.actions.push_back({Instant() + Duration::seconds(i), *parse_action(split_words(put), reason)});
     if (i % 10 == 5) run.actions.push_back({run.actions.back().at, Kill{1}});
   }
-  ScriptJudge judge;
-  REQUIRE(judge.first_failing({run}));
-  const ShrinkableRun small = Shrinker(run, judge).shrink();
+  ScriptRunner runner;
+  REQUIRE(runner.first_failing({run}));
+  const ShrinkableRun small = Shrinker(run, runner).shrink();
   CHECK(small.events() == 2);
   CHECK(small.faults() == 1);
   CHECK(small.settings == std::vector<std::string>{"keys=3"});
-  CHECK(judge.first_failing({small}));
-  CHECK(judge.steps > 3);
+  CHECK(runner.first_failing({small}));
+  CHECK(runner.steps > 3);
 }
 
 std::vector<Action> actions_of(const std::vector<std::string>& lines) {
@@ -124,7 +124,7 @@ std::vector<Action> actions_of(const std::vector<std::string>& lines) {
 }
 
 /// Decides that a run fails if it reads the revision of its last put.
-struct RevisionJudge : ScriptJudge {
+struct RevisionRunner : ScriptRunner {
   std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>& runs) {
     for (std::size_t i = 0; i < runs.size(); ++i) {
       std::int64_t revision = 1;
@@ -144,9 +144,9 @@ TEST_CASE("the revisions in a run are lowered when earlier writes are removed") 
   for (int i = 0; i < 40; ++i) lines.push_back("put k" + std::to_string(i) + " client=1");
   lines.push_back("range k1 revision=41 client=1");
   const ShrinkableRun run{.settings = {}, .actions = actions_of(lines), .seed = 1};
-  RevisionJudge judge;
-  REQUIRE(judge.first_failing({run}));
-  const ShrinkableRun small = Shrinker(run, judge).shrink();
+  RevisionRunner runner;
+  REQUIRE(runner.first_failing({run}));
+  const ShrinkableRun small = Shrinker(run, runner).shrink();
   REQUIRE(small.actions.size() == 2);
   CHECK(get_as<Get>(get_as<Ask>(small.actions[1].kind).request).revision == 2);
 }

@@ -12,7 +12,7 @@
 
 #include "core/base/prng.h"
 #include "core/replica/snapshots/state_rows.h"
-#include "sim/engine_sim.h"
+#include "sim/world/engine_sim.h"
 #include "sim/world/files_sim.h"
 #include "storage/recovery.h"
 

@@ -16,7 +16,7 @@
 #include "backup/snapshot_writer.h"
 #include "core/kv/message.h"
 #include "core/replica/members/conf_change.h"
-#include "sim/engine_sim.h"
+#include "sim/world/engine_sim.h"
 #include "sim/world/files_sim.h"
 #include "storage/recovery.h"
 

@@ -1,16 +1,16 @@
-// The checkers that judge a whole run must reject these: O8 a run without any answer, O11 a member whose disk was
-// damaged from outside. And a run must not be undecided because its own history fills the memory.
+// The oracles of a whole run must reject a run without any answer, and a member whose disk was damaged from outside.
+// And a run must not be undecided because its own history fills the memory.
 #include <doctest/doctest.h>
 
 #include <set>
 
-#include "sim/machine.h"
-#include "sim/simulation.h"
+#include "sim/cluster/machine.h"
+#include "sim/run/simulation.h"
 
 namespace metastore::sim {
 namespace {
 
-TEST_CASE("O8 rejects a run in which no answer arrives after the faults have ended") {
+TEST_CASE("liveness/quorum-serves rejects a run in which no answer arrives after the faults have ended") {
   Plan plan = draw_plan(1, 1, "single");
   plan.operations = 3;
   plan.uses_sockets = true;
@@ -25,10 +25,12 @@ TEST_CASE("O8 rejects a run in which no answer arrives after the faults have end
   // The bound grows with the delay of the network, so the limit for the length of a run ends it.
   const Report report = Simulation(plan).run();
   REQUIRE(report.violation);
-  CHECK(report.violation->oracle == "O8");
+  CHECK(report.violation->oracle == Oracle::quorum_serves);
 }
 
-TEST_CASE("O8 rejects a run whose writes commit too late for their client, although other answers arrive") {
+TEST_CASE(
+    "liveness/quorum-serves rejects a run whose writes commit too late for their client, although other answers "
+    "arrive") {
   Plan plan = without_faults(draw_plan(1, 1, "single"));
   plan.operations = 3;
   plan.uses_sockets = false;
@@ -65,10 +67,10 @@ TEST_CASE("the memory of a run grows with the records that watchers receive, not
 /// A machine with a member that has been running for a while.
 struct Rig {
   Rig() {
-    machine.boot();
+    machine.launcher().boot();
     REQUIRE_FALSE(machine.is_down());
     step(1000);
-    REQUIRE_FALSE(judge.violation());
+    REQUIRE_FALSE(oracles.violation());
   }
   void step(int times) {
     for (int i = 0; i < times; ++i) {
@@ -78,9 +80,9 @@ struct Rig {
   }
   /// Returns "" if there was no violation so far.
   std::string verdict() const {
-    if (!judge.violation()) return "";
-    CHECK(judge.violation()->oracle == "O11");
-    return judge.violation()->message;
+    if (!oracles.violation()) return "";
+    CHECK(oracles.violation()->oracle == Oracle::boots_or_refuses);
+    return oracles.violation()->message;
   }
 
   const Plan plan = draw_plan(1, 1, "single");
@@ -88,20 +90,21 @@ struct Rig {
   NetworkSim network{world, Prng(1, "network"), plan.network};
   std::vector<port::Credentials> credentials{1};
   ClientTransport transport{world, plan, nullptr, 1, credentials};
-  Judge judge{plan, Duration::seconds(100)};
+  Oracles oracles{plan, Duration::seconds(100)};
   History history;
   RollingHash hash;
   TraceLog trace{false};
-  Machine machine{{plan, world, network, judge, history, hash, trace}, transport, 1};
+  Machine machine{{plan, world, network, oracles, history, hash, trace}, transport, 1};
 };
 
-TEST_CASE("O11 accepts a refused boot if it names the damaged file, and rejects any other refusal") {
+TEST_CASE(
+    "storage/boots-or-refuses accepts a refused boot if it names the damaged file, and rejects any other refusal") {
   for (const std::string_view damaged : {"member/identity", "member/other", ""}) {
     CAPTURE(damaged);
     Rig rig;
     rig.machine.kill();
     rig.machine.files().set_contents("member/identity", "nonsense");
-    rig.machine.boot(damaged);
+    rig.machine.launcher().boot(damaged);
     CHECK(rig.machine.is_down());
     CHECK(rig.verdict().starts_with("a boot was refused") == (damaged != "member/identity"));
   }
@@ -111,7 +114,7 @@ struct Tick final : port::Task {
   void run() override {}
 };
 
-TEST_CASE("O11 rejects a member that keeps running on a failed disk, or that retries") {
+TEST_CASE("storage/boots-or-refuses rejects a member that keeps running on a failed disk, or that retries") {
   for (const bool is_tried_again : {false, true}) {
     Rig rig;
     {

@@ -24,7 +24,8 @@ MAY_INCLUDE = {
     "api": ["core"],
     "login": ["core", "net"],
     "server": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login"],
-    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
+    "explain": ["core", "recorder", "api", "server"],
+    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "explain"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or
@@ -55,6 +56,9 @@ ONLY_IN = [
 # The layers inside a folder, lowest first: its subfolders, and "." for its own files. A layer may include only the
 # layers before it. A subfolder with subfolders has a row of its own, such as "core/replica". Tests are exempt.
 LAYERS = {
+    "sim": ["world", "history", "plan", "transport", "oracles", "page", "cluster", "clients", "faults", "run", "tools"],
+    "sim/oracles": [".", "models", "raft", "membership", "storage", "liveness", "calls", "auth", "kv", "watch", "lease",
+                    "lock", "memory", "archive", "suite"],
     "api": ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2", ".",
             "testing"],
 }

@@ -15,7 +15,7 @@ if get_option('optimization') == '2'
   test('core is pure', python, suite: 'tidy',
     args: [purity, files('purity_core.txt'), '--known', proto_lib, api_lib, sha256_lib,
       '--own', core_libs, storage_lib, backup_lib, archive_lib, recorder_lib, trace_reader_lib, build_id_lib,
-      peer_lib, login_lib, member_lib, sim_world_lib, sim_checkers_lib, sim_lib, sim_oracles_lib])
+      peer_lib, login_lib, member_lib, sim_world_lib, sim_oracles_lib, sim_lib, sim_replay_lib, explain_lib])
   # The API runs in the simulator too, and nghttp2 with it.
   test('api is pure', python, suite: 'tidy',
     args: [purity, files('purity_api.txt'), '--own', api_lib, '--known', proto_lib, core_libs,

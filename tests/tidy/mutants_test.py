@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """The wrong variants of tests/mutants: each applies to this tree and says what it is, and each oracle has one."""
 
-import re
 import sys
 import unittest
 from pathlib import Path
@@ -10,7 +9,16 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "mutants"))
 from generated import mutants_in
 from mutants import rotation
 from switches import can_switch, switched
-from variants import ROOT, SCENARIOS, STORIES, DoesNotApply, all_variants, changed_sources, product_sources
+from variants import (
+    SCENARIOS,
+    STORIES,
+    DoesNotApply,
+    all_variants,
+    changed_sources,
+    oracle_names,
+    product_sources,
+    read_variant,
+)
 
 VARIANTS = all_variants()
 
@@ -34,11 +42,17 @@ class Variants(unittest.TestCase):
                 self.assertTrue(not variant.story or (STORIES / variant.story).is_file())
                 self.assertTrue(not variant.scenario or (SCENARIOS / variant.scenario).is_file())
 
+    def test_each_names_an_oracle_of_the_table(self):
+        self.assertEqual(set(), {one.oracle for one in VARIANTS} - {*oracle_names().values(), "an answer", ""})
+
+    def test_a_released_code_stands_for_its_name(self):
+        variant = read_variant("X", 'fault = "f"\ntrigger = "t"\nchange = []\noracle = "O5"')
+        self.assertEqual("watch/no-missed-event", variant.oracle)
+
     def test_each_rotation_has_every_oracle_and_each_variant_has_its_turn(self):
-        table = (ROOT / "docs/simulator_reference.md").read_text().split("\n| oracle |")[1].split("\n\n")[0]
-        # O9 explains a failure of O8, and never fails by itself.
-        oracles = set(re.findall(r"^\| (.+?) \|", table, re.MULTILINE)) - {"O9"}
-        self.assertIn("O7", oracles)
+        # This oracle needs --twice, and the house rules ban the code that it would find.
+        oracles = set(oracle_names().values()) - {"run/repeats-exactly"}
+        self.assertIn("auth/exact-permissions", oracles)
         seen = set()
         for turn in range(len(VARIANTS)):
             sample = rotation(VARIANTS, turn)

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/clients/client_transport.h"
 #include "sim/clients/lock_client.h"
-#include "sim/clients/wire.h"
-#include "sim/history/refusals.h"
+#include "sim/oracles/calls/client_refusals.h"
+#include "sim/transport/client_transport.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 namespace {
@@ -131,7 +131,7 @@ void Client::ask_as_told() {
 
 void Client::begin(Request request, Duration patience) {
   operation_ = &stage_.history.begin(id_, transport_->number(), std::move(request), stage_.world.now());
-  stage_.judge.on_invoked(*operation_);
+  stage_.oracles.on_invoked(*operation_);
   patience_ticket_ = stage_.world.after(patience + grace, finishing_);
   const std::string message = encode_request(operation_->request);
   operation_->request_bytes = api::open_call_bytes + message.size();
@@ -141,7 +141,8 @@ void Client::begin(Request request, Duration patience) {
 
 void Client::record(Operation& operation) {
   const Instant now = stage_.world.now();
-  if (!call_->fault().empty()) stage_.judge.fail({"protocol", now, call_->fault() + ": " + describe(operation)});
+  if (!call_->fault().empty())
+    stage_.oracles.fail({Oracle::valid_protocol, now, call_->fault() + ": " + describe(operation)});
   if (!call_->is_over() || call_->error()) {
     final_errors_ += stage_.is_final;
     return stage_.history.end_failed(operation, call_->error().value_or(""), now);
@@ -151,7 +152,8 @@ void Client::record(Operation& operation) {
   std::string message;
   for (const std::string& part : call_->take_messages()) message += part;
   std::optional<Response> response = decode_response(operation.request, message);
-  if (!response) return stage_.judge.fail({"protocol", now, "a response cannot be decoded: " + describe(operation)});
+  if (!response)
+    return stage_.oracles.fail({Oracle::valid_protocol, now, "a response cannot be decoded: " + describe(operation)});
   stage_.history.end_done(operation, std::move(*response), now);
   learn(operation);
 }
@@ -164,8 +166,8 @@ void Client::finish() {
   call_.reset();
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client " + std::to_string(id_), describe(operation));
   stage_.workload.learn(operation);
-  stage_.judge.on_returned(operation);
-  stage_.judge.take(check_refusal(stage_.history, operation, gateway_terms(stage_.plan)));
+  stage_.oracles.on_returned(operation);
+  stage_.oracles.take(check_refusal(stage_.history, operation, gateway_terms(stage_.plan)));
   if (lock_client_ != nullptr) lock_client_->on_answer(operation);
   if (is_told()) return ask_as_told();
   if (role_ != Role::writer || operation.ending != Ending::unknown) return pause();

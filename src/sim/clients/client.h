@@ -1,5 +1,5 @@
 // One simulated client. It pauses, sends one request, waits for the answer or gives up, and records the result. The
-// surveyor is a client too: it reads the revisions that no reply explains, so that the checkers learn the outcome of
+// surveyor is a client too: it reads the revisions that no reply explains, so that the oracles learn the outcome of
 // requests that were not answered.
 #ifndef METASTORE_SIM_CLIENTS_CLIENT_H_
 #define METASTORE_SIM_CLIENTS_CLIENT_H_
@@ -12,12 +12,12 @@
 #include "core/base/bytes.h"
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
-#include "sim/clients/client_call.h"
 #include "sim/clients/workload.h"
 #include "sim/history/history.h"
-#include "sim/judge.h"
-#include "sim/plan.h"
+#include "sim/oracles/suite/oracles.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
+#include "sim/transport/client_call.h"
 #include "sim/world/calling.h"
 #include "sim/world/trace_log.h"
 #include "sim/world/world.h"
@@ -34,7 +34,7 @@ struct Stage {
   World& world;
   History& history;
   Workload& workload;
-  Judge& judge;
+  Oracles& oracles;
   TraceLog& trace;
   ActionLog& actions;
   std::uint64_t operations_left = 0;
@@ -43,7 +43,7 @@ struct Stage {
   bool is_final = false;
   Instant final_since = {};
   /// How long all leases that may end must be left alone until they have ended. Later requests may renew them, but do
-  /// not extend this time, because O8 sets its bound when the faults end.
+  /// not extend this time, because liveness/quorum-serves sets its bound when the faults end.
   Duration silence = {};
   bool writes_on = false;  ///< The writer goes on writing after its first success.
   /// When the first write or linearizable read that was sent since then was answered.

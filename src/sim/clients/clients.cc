@@ -10,7 +10,7 @@ Clients::Clients(Stage& stage, ClientTransports& transports, const std::vector<s
       auditor(stage, transports, Client::Role::auditor, stage.plan.all_clients() + 1),
       writer(stage, transports, Client::Role::writer, stage.plan.all_clients() + 2) {}
 
-void Clients::add_numbered(Stage& stage, ClientTransports& transports, LeaderTransfer& leader_transfer) {
+void Clients::add_numbered(Stage& stage, ClientTransports& transports) {
   const Plan& plan = stage.plan;
   for (std::uint64_t id = 0; id <= plan.all_clients(); ++id) {
     const Client::Role role = id == 0              ? Client::Role::surveyor
@@ -24,9 +24,10 @@ void Clients::add_numbered(Stage& stage, ClientTransports& transports, LeaderTra
   for (std::uint64_t id = 1; id <= plan.all_lease_clients(); ++id) {
     lease_clients.push_back(std::make_unique<LeaseClient>(stage, transports, id));
   }
-  if (plan.leader_transfers > 0) {
-    leader_transfer.begin({plain.back().get(), lease_clients.back().get(), plan.all_lease_clients()});
-  }
+}
+
+void Clients::add_lock_clients(Stage& stage, ClientTransports& transports) {
+  const Plan& plan = stage.plan;
   for (std::uint64_t id = 1; id <= plan.lock_clients; ++id) {
     const std::uint64_t watcher = plan.watchers + id;
     const std::uint64_t lease_client = plan.lease_clients + id;

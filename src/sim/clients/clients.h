@@ -6,13 +6,12 @@
 #include <memory>
 #include <vector>
 
-#include "sim/access/users.h"
-#include "sim/backups/backup_client.h"
+#include "sim/clients/backup_client.h"
 #include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
 #include "sim/clients/lock_client.h"
+#include "sim/clients/users.h"
 #include "sim/clients/watcher.h"
-#include "sim/faults/leader_transfer.h"
 
 namespace metastore::sim {
 
@@ -20,7 +19,9 @@ struct Clients {
   Clients(Stage& stage, ClientTransports& transports, const std::vector<std::unique_ptr<Machine>>& machines);
 
   /// Creates the numbered clients, once the machines exist. Leader transfers get the last ones.
-  void add_numbered(Stage& stage, ClientTransports& transports, LeaderTransfer& leader_transfer);
+  void add_numbered(Stage& stage, ClientTransports& transports);
+  /// Requires: add_numbered() was called.
+  void add_lock_clients(Stage& stage, ClientTransports& transports);
   const Client& surveyor() const { return *plain.front(); }
   /// Whether all but the surveyor have their answers.
   bool are_idle() const;

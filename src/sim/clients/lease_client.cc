@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "sim/clients/client_transport.h"
-#include "sim/clients/wire.h"
+#include "sim/transport/client_transport.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 namespace {
@@ -73,11 +73,13 @@ void LeaseClient::perform(const CloseLeaseClient&) {
 }
 
 void LeaseClient::take_news() {
-  if (!call_->fault().empty()) stage_.judge.fail({"O10", stage_.world.now(), name_ + ": " + call_->fault()});
+  if (!call_->fault().empty())
+    stage_.oracles.fail({Oracle::within_limits, stage_.world.now(), name_ + ": " + call_->fault()});
   for (const std::string& bytes : call_->take_messages()) {
     const auto message = decode_keep_alive(bytes);
     if (!message || asked_.empty() || asked_.front()->lease != message->lease) {
-      return stage_.judge.fail({"O6", stage_.world.now(), name_ + ": a reply to another keep-alive than the next one"});
+      return stage_.oracles.fail(
+          {Oracle::expires_on_time, stage_.world.now(), name_ + ": a reply to another keep-alive than the next one"});
     }
     KeepAlive& asked = *std::exchange(asked_.front(), nullptr);
     asked_.pop_front();

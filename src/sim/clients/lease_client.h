@@ -10,9 +10,9 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/client_call.h"
+#include "sim/plan/action.h"
+#include "sim/transport/client_call.h"
 #include "sim/world/calling.h"
 #include "sim/world/world.h"
 

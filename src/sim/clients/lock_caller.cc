@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "server/logging/log_lines.h"
-#include "sim/clients/client_transport.h"
-#include "sim/clients/wire.h"
+#include "sim/transport/client_transport.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 
@@ -43,7 +43,8 @@ void LockCaller::end_record() {
 
 void LockCaller::take_news() {
   const Instant now = stage_.world.now();
-  if (!call_->fault().empty()) stage_.judge.fail({"O10", now, action_text(last_) + ": " + call_->fault()});
+  if (!call_->fault().empty())
+    stage_.oracles.fail({Oracle::within_limits, now, action_text(last_) + ": " + call_->fault()});
   for (const std::string& bytes : call_->take_messages()) {
     const LockMessage message = decode_lock_message(last_.kind, bytes);
     has_succeeded_ = true;
@@ -55,7 +56,7 @@ void LockCaller::take_news() {
       former_create_revision_ = std::exchange(own_.create_revision, message.holder->create_revision);
     }
     if ((is_campaign || last_.kind == CallLockService::Kind::lock) && message.holder->key != own_.key) {
-      stage_.judge.fail({"locks", now, action_text(last_) + " got the key " + message.holder->key});
+      stage_.oracles.fail({Oracle::one_holder, now, action_text(last_) + " got the key " + message.holder->key});
     }
     if (report_ == nullptr) report_ = &stage_.history.begin_report({last_.name, message.revision, now});
     report_->holders.push_back(*message.holder);

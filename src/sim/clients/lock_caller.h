@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/host/port/loop.h"
-#include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/client_call.h"
+#include "sim/plan/action.h"
+#include "sim/transport/client_call.h"
 #include "sim/world/calling.h"
 
 namespace metastore::sim {

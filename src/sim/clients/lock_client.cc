@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/clients/client_transport.h"
+#include "sim/transport/client_transport.h"
 
 namespace metastore::sim {
 namespace {

@@ -13,11 +13,11 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
 #include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
 #include "sim/clients/lock_caller.h"
 #include "sim/clients/watcher.h"
+#include "sim/plan/action.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
 #include "sim/world/world.h"

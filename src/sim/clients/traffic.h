@@ -13,7 +13,7 @@
 #include "core/base/prng.h"
 #include "core/base/time.h"
 #include "sim/history/history.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
 
 namespace metastore::sim {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/clients/client_transport.h"
 #include "sim/clients/lock_client.h"
-#include "sim/clients/wire.h"
+#include "sim/transport/client_transport.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 namespace {
@@ -155,16 +155,16 @@ void Watcher::perform(const OpenStream& open) {
 
 void Watcher::perform(const AddWatch& add) {
   if (!has_stream() || watches_asked_ == watches_a_stream_max) return;
-  WatchSession& session = stage_.judge.begin_watch({.watcher = id_,
-                                                    .opened = stage_.world.now(),
-                                                    .keys = add.keys,
-                                                    .asked_start = add.start,
-                                                    .wants_previous = add.wants_previous,
-                                                    .without_puts = add.without_puts,
-                                                    .without_deletes = add.without_deletes,
-                                                    .wants_fragments = add.wants_fragments,
-                                                    .wants_progress = add.wants_progress,
-                                                    .asked_id = add.id});
+  WatchSession& session = stage_.oracles.begin_watch({.watcher = id_,
+                                                      .opened = stage_.world.now(),
+                                                      .keys = add.keys,
+                                                      .asked_start = add.start,
+                                                      .wants_previous = add.wants_previous,
+                                                      .without_puts = add.without_puts,
+                                                      .without_deletes = add.without_deletes,
+                                                      .wants_fragments = add.wants_fragments,
+                                                      .wants_progress = add.wants_progress,
+                                                      .asked_id = add.id});
   ++watches_asked_;
   watches_.push_back({&session, {}});
   call_->send(encode_watch(session));
@@ -208,7 +208,7 @@ void Watcher::act() {
     }
     is_slow = false;
     if (!has_concluded()) decide(AskProgress{id_});
-    judge_silence();
+    check_silence();
   } else if (prng_.chance(1, 40)) {
     return decide(CloseStream{id_});
   } else if (prng_.chance(1, 20)) {
@@ -224,7 +224,7 @@ void Watcher::act() {
   decide(ReadStream{id_, !is_slow});
 }
 
-void Watcher::judge_silence() {
+void Watcher::check_silence() {
   const auto wants_progress = [](const Watch& watch) { return watch.session->wants_progress; };
   if (!has_concluded() || std::ranges::none_of(watches_, wants_progress)) return;
   // An interval with events has no notification. The third one covers jitter and slow clocks.
@@ -232,7 +232,8 @@ void Watcher::judge_silence() {
   const Duration bound = plan.watch_progress_interval * 3 +
                          (plan.disk.work_max + plan.disk.stall + plan.network.delay_max) * 4 + concluded_pause;
   if (stage_.world.now() <= std::max(heard_at_, stage_.final_since) + bound) return;
-  stage_.judge.fail({"O5", stage_.world.now(), name_ + ": no progress notification for three intervals"});
+  stage_.oracles.fail(
+      {Oracle::no_missed_event, stage_.world.now(), name_ + ": no progress notification for three intervals"});
 }
 
 void Watcher::close() {
@@ -254,12 +255,14 @@ Watcher::Watch* Watcher::find(std::int64_t id) {
 }
 
 void Watcher::take_news() {
-  if (!call_->fault().empty()) stage_.judge.fail({"O10", stage_.world.now(), name_ + ": " + call_->fault()});
+  if (!call_->fault().empty())
+    stage_.oracles.fail({Oracle::within_limits, stage_.world.now(), name_ + ": " + call_->fault()});
   bool has_events = false;
   for (const std::string& bytes : call_->take_messages()) {
-    auto message = decode_watch_message(bytes, stage_.judge.watched_records());
+    auto message = decode_watch_message(bytes, stage_.oracles.watched_records());
     if (!message.has_value()) {
-      return stage_.judge.fail({"protocol", stage_.world.now(), name_ + ": a response that does not decode"});
+      return stage_.oracles.fail(
+          {Oracle::valid_protocol, stage_.world.now(), name_ + ": a response that does not decode"});
     }
     has_events = has_events || !message->events.empty();
     on_message(std::move(*message));
@@ -282,11 +285,12 @@ void Watcher::on_message(WatchMessage message) {
   heard_at_ = stage_.world.now();
   // Only the response that ends a watch for a compaction has no revision.
   if (message.revision != 0 && message.revision < revision_) {
-    return stage_.judge.fail({"O5", stage_.world.now(), name_ + ": the revision in the headers of a stream falls"});
+    return stage_.oracles.fail(
+        {Oracle::no_missed_event, stage_.world.now(), name_ + ": the revision in the headers of a stream falls"});
   }
   revision_ = std::max(revision_, message.revision);
   const auto wrong = [&](const std::string& what) {
-    stage_.judge.fail({"O5", stage_.world.now(), name_ + ": " + what});
+    stage_.oracles.fail({Oracle::no_missed_event, stage_.world.now(), name_ + ": " + what});
   };
   if (fragments_ && (message.watch_id != fragments_->watch_id || message.revision != fragments_->revision ||
                      message.events.empty())) {

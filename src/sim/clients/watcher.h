@@ -1,7 +1,7 @@
 // A simulated client that watches. It opens a stream with one or several watches and reads what it receives, sometimes
 // slowly, so that the member has to wait. It asks for progress, cancels watches, disconnects, and continues on the same
 // member or another one. At the end of a run, it asks for progress until it has received everything. It records all it
-// receives for the watch checker.
+// receives for the watch oracle.
 #ifndef METASTORE_SIM_CLIENTS_WATCHER_H_
 #define METASTORE_SIM_CLIENTS_WATCHER_H_
 
@@ -13,10 +13,10 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
 #include "sim/clients/client.h"
-#include "sim/clients/client_call.h"
-#include "sim/clients/watch_session.h"
+#include "sim/history/watch_session.h"
+#include "sim/plan/action.h"
+#include "sim/transport/client_call.h"
 #include "sim/world/calling.h"
 #include "sim/world/world.h"
 
@@ -73,7 +73,7 @@ class Watcher final : private port::Task {
   void make_mistake();
   void act();
   /// Once the faults have ended, a watch that has caught up must get the progress that it asked for.
-  void judge_silence();
+  void check_silence();
   void close();
   bool has_stream() const { return call_ != nullptr && !call_->is_over(); }
   void take_news();

@@ -116,7 +116,7 @@ Put Workload::draw_put(std::string key) {
   keep_some(put);
   if (prng_.below(100) >= plan_.leased_percent || history_.leases().empty()) return put;
   if (!put.keeps_lease) put.lease = draw_lease();
-  // Most of them avoid the keys that other checkers watch for losses.
+  // Most of them avoid the keys that other oracles watch for losses.
   if (prng_.chance(2, 3)) put.key.insert(0, "leased ");
   return put;
 }

@@ -1,5 +1,5 @@
 // Draws the clients' requests by the plan's mix, over few keys, so that clients compete for them. Every value is
-// written only once, so that a checker can tell which write produced it.
+// written only once, so that an oracle can tell which write produced it.
 #ifndef METASTORE_SIM_CLIENTS_WORKLOAD_H_
 #define METASTORE_SIM_CLIENTS_WORKLOAD_H_
 
@@ -12,7 +12,7 @@
 #include "core/base/prng.h"
 #include "sim/clients/traffic.h"
 #include "sim/history/history.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace metastore::sim {
 

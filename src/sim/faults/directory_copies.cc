@@ -47,7 +47,7 @@ bool DirectoryCopies::is_possible(const UseCopy& use) const {
   using enum UseCopy::Kind;
   const Machine& machine = *machines_[use.member - 1];
   if (use.kind == stop) return true;
-  if (machine.is_down() || !machine.has_working_disk() || !machine.is_on_own_disk()) return false;
+  if (machine.is_down() || !machine.disks().is_working() || !machine.disks().is_on_own_disk()) return false;
   return use.kind == take ||
          (use.member == copied_ && machine.id() == copied_id_ && (use.kind == start || can_lose_log(machine)));
 }
@@ -56,10 +56,10 @@ bool DirectoryCopies::can_lose_log(const Machine& machine) const {
   const raft::Raft& raft = machine.replica().raft();
   // An entry of its term on every disk also ends all campaigns that it may have voted in.
   return machines_.size() >= 3 && std::ranges::all_of(machines_, [&](const auto& other) {
-           return !other->is_in_doubt() && !other->holds_vote_for(machine.id()) &&
+           return !other->disks().is_in_doubt() && !other->holds_vote_for(machine.id()) &&
                   raft.mark_at(raft.last_index()).term == raft.term() &&
                   (other.get() == &machine ||
-                   stage_.judge.durable_logs().holds(other->id(), raft.last_index(), raft.term()));
+                   stage_.oracles.raft().durable_logs.holds(other->id(), raft.last_index(), raft.term()));
          });
 }
 
@@ -78,7 +78,7 @@ void DirectoryCopies::perform(const UseCopy& use) {
       ++rollbacks_;
       copied_ = 0;
       machine.roll_back(copy_);
-      stage_.judge.elections().on_rollback(machine.id(), copied_in_);
+      stage_.oracles.raft().elections.on_rollback(machine.id(), copied_in_);
       return nemeses_[use.member - 1]->on_down();
     case UseCopy::Kind::start:
       copied_ = 0;
@@ -97,7 +97,7 @@ void DirectoryCopies::start_clone(const Machine& original) {
   clone_.reset();
   clone_files_.emplace(Prng(plan.seed, name)).copy_from(copy_);
   clone_ = std::make_unique<Stray>(plan, stage_.world, network_.at(plan.machines() + 1), *clone_files_, name);
-  server::MemberOptions options = original.flags(settings_of(plan, 0)).member;
+  server::MemberOptions options = original.launcher().flags(settings_of(plan, 0)).member;
   options.peer_addresses = {};
   ASSERT(clone_->boot(options).ok());
 }
@@ -113,10 +113,12 @@ void DirectoryCopies::see(const Machine& machine) {
   if (!hears_original(machine)) witnesses_.erase(machine.id());
   if (hears_original(machine) &&
       machine.peer_link().answering(original_)->run_id == clone_->peer_link().self().run_id) {
-    stage_.judge.fail({"copies", stage_.world.now(), "a process with other peer URLs gets the messages of a member"});
+    stage_.oracles.fail(
+        {Oracle::no_stale_copy, stage_.world.now(), "a process with other peer URLs gets the messages of a member"});
   }
   if (!witnesses_.contains(machine.id()) || !clone_->is_admitted_by(machine.id())) return;
-  stage_.judge.fail({"copies", stage_.world.now(), "a second process is admitted while the first one answers"});
+  stage_.oracles.fail(
+      {Oracle::no_stale_copy, stage_.world.now(), "a second process is admitted while the first one answers"});
 }
 
 void DirectoryCopies::count(Counts& counts) const {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "sim/clients/client.h"
+#include "sim/cluster/stray.h"
 #include "sim/faults/nemesis.h"
-#include "sim/faults/stray.h"
 
 namespace metastore::sim {
 

@@ -46,7 +46,7 @@ Disasters::~Disasters() { world_.cancel(ticket_); }
 void Disasters::retire() {
   world_.cancel(ticket_);
   for (std::size_t i = 0; i < machines_.size(); ++i) {
-    if (!machines_[i]->is_on_own_disk()) nemeses_[i]->perform(SwapDisk{});
+    if (!machines_[i]->disks().is_on_own_disk()) nemeses_[i]->perform(SwapDisk{});
   }
 }
 

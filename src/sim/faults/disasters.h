@@ -15,10 +15,10 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
+#include "sim/cluster/machine.h"
 #include "sim/faults/nemesis.h"
 #include "sim/faults/partitions.h"
-#include "sim/machine.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
 #include "sim/world/trace_log.h"
 #include "sim/world/world.h"

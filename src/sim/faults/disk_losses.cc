@@ -12,7 +12,7 @@ constexpr std::uint64_t format_line_bytes = 21;
 constexpr std::uint64_t head_offset = 40;
 
 bool is_whole(const std::unique_ptr<Machine>& machine) {
-  return !machine->is_admitted() || (!machine->is_in_doubt() && machine->has_run());
+  return !machine->is_admitted() || (!machine->disks().is_in_doubt() && machine->disks().has_run());
 }
 
 }  // namespace
@@ -62,12 +62,12 @@ void DiskLosses::undo() {
       act({number, is_varied ? wipe : give_back});
     } else {
       // Under a member that has booted, a mount has no effect.
-      act({number, !machine.has_run() && (is_varied || machine.has_stray()) ? give_back : mount});
+      act({number, !machine.disks().has_run() && (is_varied || machine.disks().has_stray()) ? give_back : mount});
     }
   }
   // With stale flags, a second cluster has another id, and only an operator finds it.
   const std::uint64_t number = stage_.plan.tuning.stale_flags;
-  if (number != 0 && stage_.plan.members > 1 && machines_[number - 1]->has_stray()) act({number, wipe});
+  if (number != 0 && stage_.plan.members > 1 && machines_[number - 1]->disks().has_stray()) act({number, wipe});
 }
 
 bool DiskLosses::make_mistake() {
@@ -113,8 +113,9 @@ void DiskLosses::on_first_boot(std::uint64_t number) {
   const Plan& plan = stage_.plan;
   if (plan.is_scripted || is_spent() || !mistakes_.empty()) return;
   const auto is_other_whole = [&](const auto& one) { return one == machines_[number - 1] || is_whole(one); };
-  if (machines_[number - 1]->is_in_doubt()) operator_.hurry();
-  if (machines_[number - 1]->is_in_doubt() || !std::ranges::all_of(machines_, is_other_whole) || !prng_.chance(1, 4))
+  if (machines_[number - 1]->disks().is_in_doubt()) operator_.hurry();
+  if (machines_[number - 1]->disks().is_in_doubt() || !std::ranges::all_of(machines_, is_other_whole) ||
+      !prng_.chance(1, 4))
     return;
   newcomer_ = number;
   stage_.world.cancel(ticket_);
@@ -143,12 +144,13 @@ void DiskLosses::lose(std::uint64_t number) {
   last_ = number;
   // Without a word, so that the peers notice it late.
   if (prng_.chance(1, 4)) nemeses_[number - 1]->suffer(PowerOff{number});
-  if (machine.has_wiped_disk() && prng_.chance(1, 3)) return decide({number, give_back});
+  if (machine.disks().has_wiped_disk() && prng_.chance(1, 3)) return decide({number, give_back});
   const std::optional<Flip> flip = prng_.chance(1, 2) ? draw_flip(machine.files(), prng_) : std::nullopt;
-  const bool may_damage = flip && flip->path.starts_with("member/") && !machine.is_waiting() &&
+  const bool may_damage = flip && flip->path.starts_with("member/") && !machine.launcher().is_waiting() &&
                           (!flip->path.ends_with("identity") || flip->offset >= format_line_bytes) &&
-                          !machine.has_stray() && damages() < 3;
-  const bool may_lose_log = machine.has_run() && !machine.is_waiting() && !machine.is_damaged() && damages() < 3;
+                          !machine.disks().has_stray() && damages() < 3;
+  const bool may_lose_log =
+      machine.disks().has_run() && !machine.launcher().is_waiting() && !machine.disks().is_damaged() && damages() < 3;
   const LoseDisk::Kind kind = may_lose_log && prng_.chance(1, 3) ? wipe_log : prng_.chance(1, 2) ? wipe : wipe_member;
   may_damage ? decide({number, damage, *flip}) : decide({number, kind});
   if (may_damage && prng_.chance(1, 2)) nemeses_[number - 1]->suffer(Kill{number});
@@ -156,10 +158,10 @@ void DiskLosses::lose(std::uint64_t number) {
 
 bool DiskLosses::can_spare(const Machine& machine) const {
   // The first founder would rightly begin again under its id, and the oracles know only one cluster.
-  const auto has_run = [](const auto& one) { return one->has_run(); };
-  if (machine.has_run() && std::ranges::count_if(machines_, has_run) == 1) return false;
-  const auto in_doubt = static_cast<std::uint64_t>(
-      std::ranges::count_if(machines_, [&](const auto& one) { return one.get() == &machine || one->is_in_doubt(); }));
+  const auto has_run = [](const auto& one) { return one->disks().has_run(); };
+  if (machine.disks().has_run() && std::ranges::count_if(machines_, has_run) == 1) return false;
+  const auto in_doubt = static_cast<std::uint64_t>(std::ranges::count_if(
+      machines_, [&](const auto& one) { return one.get() == &machine || one->disks().is_in_doubt(); }));
   if (stage_.plan.newcomers == 0) return in_doubt <= (stage_.plan.members - 1) / 2;
   return in_doubt == 1 && can_spare_among_changes(machine);
 }
@@ -187,8 +189,8 @@ void DiskLosses::perform(const LoseDisk& loss) {
   using enum LoseDisk::Kind;
   Machine& machine = *machines_[loss.member - 1];
   mistakes_.erase(loss.member);
-  const bool lacks_disk = (loss.kind == give_back || loss.kind == mount) && !machine.has_wiped_disk();
-  const bool is_too_late = loss.kind == mount && (machine.has_run() || machine.has_stray());
+  const bool lacks_disk = (loss.kind == give_back || loss.kind == mount) && !machine.disks().has_wiped_disk();
+  const bool is_too_late = loss.kind == mount && (machine.disks().has_run() || machine.disks().has_stray());
   if (!stage_.plan.tuning.rejoins || !machine.is_admitted() || lacks_disk || is_too_late) return;
   if (stage_.trace.is_wanted()) stage_.trace.add(stage_.world.now(), "fate", action_text(loss));
   ++losses_[static_cast<std::size_t>(loss.kind)];
@@ -196,17 +198,18 @@ void DiskLosses::perform(const LoseDisk& loss) {
       machines_, [](const auto& one) { return !one->is_down() && one->members().replacement().has_value(); });
   if (loss.kind == unmount || loss.kind == damage_briefly || loss.kind == force_by_mistake)
     mistakes_[loss.member] = loss.kind;
-  if (loss.kind == damage || loss.kind == damage_briefly) return machine.damage(loss.flip);
-  if (loss.kind == mount) return machine.mount();
-  if (loss.kind == undo_damage && !machine.is_down()) return machine.undo_damage();
-  machine.end_start();
+  if (loss.kind == damage || loss.kind == damage_briefly) return machine.disks().damage(loss.flip);
+  if (loss.kind == mount) return machine.disks().mount();
+  if (loss.kind == undo_damage && !machine.is_down()) return machine.disks().undo_damage();
+  machine.launcher().end_start();
   if (!machine.is_down()) machine.kill();
-  if (loss.kind == undo_damage) machine.undo_damage();
-  if (loss.kind == corrupt) machine.corrupt();
-  if (loss.kind == give_back) machine.give_back();
-  if (loss.kind == wipe_log) machine.wipe_log();
-  if (loss.kind == force_by_mistake) machine.force_by_mistake();
-  if (loss.kind == wipe || loss.kind == unmount || loss.kind == wipe_member) machine.wipe(loss.kind != wipe_member);
+  if (loss.kind == undo_damage) machine.disks().undo_damage();
+  if (loss.kind == corrupt) machine.disks().corrupt();
+  if (loss.kind == give_back) machine.disks().give_back();
+  if (loss.kind == wipe_log) machine.disks().wipe_log();
+  if (loss.kind == force_by_mistake) machine.disks().force_by_mistake();
+  if (loss.kind == wipe || loss.kind == unmount || loss.kind == wipe_member)
+    machine.disks().wipe(loss.kind != wipe_member);
   nemeses_[loss.member - 1]->on_down();
 }
 
@@ -215,7 +218,7 @@ void DiskLosses::retire() {
   stage_.world.cancel(ticket_);
   undo();
   for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
-    if (machines_[number - 1]->is_damaged()) nemeses_[number - 1]->perform(Kill{number});
+    if (machines_[number - 1]->disks().is_damaged()) nemeses_[number - 1]->perform(Kill{number});
   }
 }
 

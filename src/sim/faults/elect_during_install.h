@@ -12,12 +12,12 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
+#include "sim/cluster/machine.h"
 #include "sim/faults/leader_transfer.h"
 #include "sim/faults/nemesis.h"
 #include "sim/faults/operator.h"
-#include "sim/machine.h"
-#include "sim/plan.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
 #include "sim/world/world.h"
 

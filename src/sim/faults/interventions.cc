@@ -12,8 +12,8 @@ namespace metastore::sim {
 namespace {
 
 bool is_sound(const Machine& machine) {
-  return !machine.is_down() && machine.has_working_disk() && machine.is_on_own_disk() && machine.has_data() &&
-         machine.status().is_published &&
+  return !machine.is_down() && machine.disks().is_working() && machine.disks().is_on_own_disk() &&
+         machine.disks().has_data() && machine.status().is_published &&
          raft::contains(raft::all_members(machine.replica().raft().conf_state()), machine.id());
 }
 
@@ -43,7 +43,7 @@ void Interventions::run() {
 
 void Interventions::perform(const ForceCluster& force) {
   Machine& survivor = *machines_[force.member - 1];
-  if (!is_sound(survivor) || !stage_.judge.durable_logs().holds_all_committed(survivor.id())) return;
+  if (!is_sound(survivor) || !stage_.oracles.raft().durable_logs.holds_all_committed(survivor.id())) return;
   stage_.trace.add(stage_.world.now(), "operator", action_text(force));
   ++forced_;
   for (const auto& machine : machines_) {
@@ -51,9 +51,9 @@ void Interventions::perform(const ForceCluster& force) {
     if (machine.get() != &survivor && machine->is_admitted()) machine->give_up();
   }
   survivor.kill();
-  survivor.force();
-  stage_.judge.elections().on_forced();
-  stage_.judge.logs().on_forced();
+  survivor.disks().set_forced(true);
+  stage_.oracles.raft().elections.on_forced();
+  stage_.oracles.raft().logs.on_forced();
   nemeses_[force.member - 1]->on_down();
 }
 
@@ -61,7 +61,8 @@ bool Interventions::convert(FilesSim& files) {
   constexpr std::string_view releases[] = {"3.5", "3.6", "3.7"};
   const auto fail = [&](const port::StorageError& error) {
     if (error.kind == port::StorageError::Kind::too_early) return false;
-    stage_.judge.fail({"O11", stage_.world.now(), "a directory cannot be converted: " + error.message});
+    stage_.oracles.fail(
+        {Oracle::boots_or_refuses, stage_.world.now(), "a directory cannot be converted: " + error.message});
     return false;
   };
   EnginesSim engines(files);
@@ -86,7 +87,7 @@ void Interventions::perform(const Convert& action) {
   }
   stage_.trace.add(stage_.world.now(), "operator", action_text(action));
   ++converted_;
-  stage_.judge.elections().on_converted();
+  stage_.oracles.raft().elections.on_converted();
   for (const auto& [i, copy] : copies) {
     machines_[i]->drop_late_messages();
     machines_[i]->kill();

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "sim/clients/client.h"
+#include "sim/cluster/machine.h"
 #include "sim/faults/nemesis.h"
-#include "sim/machine.h"
 
 namespace metastore::sim {
 

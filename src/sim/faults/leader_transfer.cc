@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/kv/method.h"
-#include "sim/clients/client_transport.h"
-#include "sim/clients/wire.h"
+#include "sim/transport/client_transport.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 namespace {

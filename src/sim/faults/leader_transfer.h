@@ -11,11 +11,11 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
 #include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
+#include "sim/cluster/machine.h"
 #include "sim/faults/partitions.h"
-#include "sim/machine.h"
+#include "sim/plan/action.h"
 #include "sim/world/counts.h"
 #include "sim/world/world.h"
 

@@ -103,7 +103,7 @@ void Nemesis::mend() {
 
 void Nemesis::retire() {
   is_retired_ = true;
-  machine_.end_start();
+  machine_.launcher().end_start();
   // The draws from here on must not depend on the course of the run.
   prng_ = Prng(plan_.seed, name_ + " at the end");
   if (plan_.crash_operations.empty()) machine_.files().power_off_at(0);
@@ -180,9 +180,9 @@ void Nemesis::boot() {
 void Nemesis::perform(const Boot& boot) {
   if (!machine_.is_down() || !machine_.is_admitted()) return;
   boot_ = boot;
-  machine_.start(started_, boot.configuration);
+  machine_.launcher().start(started_, boot.configuration);
   // Another boot kills the process that waits.
-  if (machine_.is_waiting() && !is_spent() && oddities_.chance(1, 2)) {
+  if (machine_.launcher().is_waiting() && !is_spent() && oddities_.chance(1, 2)) {
     ++strikes_;
     schedule(plan_.fault_interval_max);
   }
@@ -194,14 +194,14 @@ void Nemesis::finish_boot() {
   if (boot_.power_off_after > 0) {
     machine_.files().power_off_at(machine_.files().operations() + boot_.power_off_after);
   }
-  const Machine::Booted booted = start(boot_);
-  if (booted == Machine::Booted::again) return machine_.start(started_, boot_.configuration);
-  if (booted == Machine::Booted::goes_on) return;
+  const Launcher::Booted booted = start(boot_);
+  if (booted == Launcher::Booted::again) return machine_.launcher().start(started_, boot_.configuration);
+  if (booted == Launcher::Booted::goes_on) return;
   if (boot_.configuration > 0) ++counts_.reconfigured;
   if (!machine_.is_down()) {
     if (broken_ == Rest::disk) fail_again();
     if (!is_spent()) schedule(plan_.fault_interval_max);
-  } else if (machine_.has_working_disk()) {
+  } else if (machine_.disks().is_working()) {
     // The start was refused. An init system tries again.
     schedule(plan_.election_timeout * 2);
   } else {
@@ -211,23 +211,23 @@ void Nemesis::finish_boot() {
   }
 }
 
-Machine::Booted Nemesis::start(const Boot& boot) {
+Launcher::Booted Nemesis::start(const Boot& boot) {
   const std::optional<Damage> damage = boot.flip        ? flip(*boot.flip)
                                        : boot.misplaced ? misplace(*boot.misplaced)
                                                         : std::nullopt;
-  if (!damage) return machine_.boot();
+  if (!damage) return machine_.launcher().boot();
   DamageCounts& counts = boot.flip ? counts_.flips : counts_.misplaced;
   ++counts.done;
-  const Machine::Booted booted = machine_.boot(damage->path);
+  const Launcher::Booted booted = machine_.launcher().boot(damage->path);
   undo(*damage);
   if (!machine_.is_down()) {
     ++counts.accepted;
-  } else if (machine_.has_working_disk() && machine_.is_admitted()) {
+  } else if (machine_.disks().is_working() && machine_.is_admitted()) {
     note("the damage is repaired");
     ++(damage->path.starts_with("member/wal/") ? counts.log_refused
        : is_of_engine(damage->path)            ? counts.engine_refused
                                                : counts.identity_refused);
-    return machine_.boot();
+    return machine_.launcher().boot();
   }
   return booted;
 }

@@ -12,9 +12,9 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
-#include "sim/machine.h"
-#include "sim/plan.h"
+#include "sim/cluster/machine.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
 #include "sim/world/world.h"
 
@@ -23,7 +23,7 @@ namespace metastore::sim {
 /// Boots on files that had been damaged while the member was down.
 struct DamageCounts {
   std::uint64_t done = 0;
-  std::uint64_t accepted = 0;  ///< The member was started in spite of the damage; other checkers judge its answers.
+  std::uint64_t accepted = 0;  ///< The member was started in spite of the damage; other oracles check its answers.
   std::uint64_t log_refused = 0;
   std::uint64_t engine_refused = 0;
   std::uint64_t identity_refused = 0;
@@ -99,7 +99,7 @@ class Nemesis final : private port::Task {
     std::optional<Flip> flip;  ///< Set if only this bit differs.
   };
 
-  Machine::Booted start(const Boot& boot);
+  Launcher::Booted start(const Boot& boot);
   /// Returns none if there is no such place, or nothing would change.
   std::optional<Damage> flip(const Flip& flip);
   std::optional<Damage> misplace(const Misplaced& misplaced);

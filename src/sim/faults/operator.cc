@@ -6,7 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/kv/method.h"
-#include "sim/clients/wire.h"
+#include "sim/transport/wire.h"
 
 namespace metastore::sim {
 namespace {
@@ -119,7 +119,7 @@ void Operator::perform(const ChangeMembers& change) {
   if (!transport.is_open() || is_addition == machine.is_admitted() || transport.network() != nullptr) return;
   // A change could take the majority that a replacement needs to begin.
   const auto awaits_removal = [&](const auto& one) {
-    return one->is_in_doubt() && !one->is_known_as_replaced_by(*machines_[change.member - 1]);
+    return one->disks().is_in_doubt() && !one->is_known_as_replaced_by(*machines_[change.member - 1]);
   };
   if (plan_.disk_losses > 0 && std::ranges::any_of(machines_, awaits_removal)) return;
   during_replacement_ += machines_[change.member - 1]->members().replacement().has_value();
@@ -201,7 +201,7 @@ void Operator::look() {
 }
 
 bool Operator::can_never_start(const Machine& machine) const {
-  return machine.is_admitted() && machine.is_down() && !machine.has_data() && best() != nullptr &&
+  return machine.is_admitted() && machine.is_down() && !machine.disks().has_data() && best() != nullptr &&
          best()->members().removed().contains(machine.id()) && !machine.was_replaced();
 }
 

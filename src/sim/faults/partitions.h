@@ -11,8 +11,8 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/loop.h"
-#include "sim/action.h"
-#include "sim/plan.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
 #include "sim/world/network_sim.h"
 #include "sim/world/trace_log.h"

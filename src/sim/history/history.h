@@ -1,5 +1,5 @@
 // Records every request and answer of the clients, in the order of the requests, and what the surveyor read at
-// revisions that no reply explains. The checkers judge this history; it judges nothing itself.
+// revisions that no reply explains. The oracles check this history; it checks nothing itself.
 #ifndef METASTORE_SIM_HISTORY_HISTORY_H_
 #define METASTORE_SIM_HISTORY_HISTORY_H_
 
@@ -76,7 +76,7 @@ class History {
   /// States of a member in which it refuses calls. Its own member table says whether it is a learner.
   enum class Spell : std::uint8_t { learner, overloaded, stopping };
 
-  /// Clients 1 to `user_clients` act as users, whose requests may be denied. O7 judges that.
+  /// Clients 1 to `user_clients` act as users, whose requests may be denied. auth/exact-permissions checks that.
   explicit History(std::uint64_t user_clients = 0, bool is_complete = true)
       : user_clients_(user_clients), is_complete_(is_complete) {}
   /// False in a fork, which lacks the requests of the recorded clients. No revision is surveyed then.

@@ -1,4 +1,4 @@
-// Requests and answers of the simulator's clients, in types of their own. The checkers use these and never the core's
+// Requests and answers of the simulator's clients, in types of their own. The oracles use these and never the core's
 // types, so that they share no code with what they check. wire.h converts them to and from protobuf messages.
 #ifndef METASTORE_SIM_HISTORY_OPERATION_H_
 #define METASTORE_SIM_HISTORY_OPERATION_H_

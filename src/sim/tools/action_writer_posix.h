@@ -6,7 +6,7 @@
 #include <cstdio>
 
 #include "core/host/port/loop.h"
-#include "sim/scenario.h"
+#include "sim/run/scenario.h"
 
 namespace metastore::sim {
 

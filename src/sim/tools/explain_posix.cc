@@ -3,14 +3,14 @@
 #include <map>
 
 #include "api/calls/store_messages.h"
-#include "sim/explain/key_question.h"
-#include "sim/explain/lease_question.h"
-#include "sim/explain/slow_question.h"
-#include "sim/explain/watch_question.h"
-#include "sim/recordings/texts.h"
+#include "explain/key_question.h"
+#include "explain/lease_question.h"
+#include "explain/slow_question.h"
+#include "explain/texts.h"
+#include "explain/watch_question.h"
+#include "sim/plan/words.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/scenes_posix.h"
-#include "sim/words.h"
 
 namespace metastore::sim {
 namespace {
@@ -52,9 +52,9 @@ class Asked {
     if (has("--client") && !has("--watch") && !has("--slower-than"))
       return "--client goes with --watch or --slower-than";
     if (has("--lease") && leases().empty())
-      return "--lease " + shown(value("--lease")) + " is not the id of a lease, such as 694d77aa9e38260f";
+      return "--lease " + explain::shown(value("--lease")) + " is not the id of a lease, such as 694d77aa9e38260f";
     if (has("--slower-than") && !parse_duration(value("--slower-than")))
-      return "--slower-than " + shown(value("--slower-than")) + " is not a duration, such as 100ms or 1.5s";
+      return "--slower-than " + explain::shown(value("--slower-than")) + " is not a duration, such as 100ms or 1.5s";
     return "";
   }
 
@@ -77,12 +77,12 @@ class Hearing {
 
   /// The answer of the first question that has one.
   template <typename Question>
-  std::vector<Fact> ask(std::vector<Question> questions) {
-    while (const std::optional<Scene> scene = scenes_.next()) {
+  std::vector<explain::Fact> ask(std::vector<Question> questions) {
+    while (const std::optional<explain::Scene> scene = scenes_.next()) {
       note(*scene);
       for (Question& question : questions) question.see(*scene);
     }
-    std::vector<Fact> facts;
+    std::vector<explain::Fact> facts;
     for (Question& question : questions) {
       if (facts.empty()) facts = question.answer();
     }
@@ -91,9 +91,9 @@ class Hearing {
   const std::map<std::uint64_t, std::vector<Recorded>>& recorded() const { return recorded_; }
 
  private:
-  void note(const Scene& scene) {
-    if (scene.kind == Scene::Kind::anchor) recorded_[scene.trace].push_back({scene.name, scene.at.wall});
-    if (scene.kind != Scene::Kind::end) return;
+  void note(const explain::Scene& scene) {
+    if (scene.kind == explain::Scene::Kind::anchor) recorded_[scene.trace].push_back({scene.name, scene.at.wall});
+    if (scene.kind != explain::Scene::Kind::end) return;
     recorded_[scene.trace].back().to = scene.at.wall;
     recorded_[scene.trace].back().ending = scene.ending_text;
   }
@@ -102,47 +102,50 @@ class Hearing {
   std::map<std::uint64_t, std::vector<Recorded>> recorded_;
 };
 
-std::vector<Fact> answer(const Asked& asked, Window window, Hearing& hearing) {
-  if (asked.has("--elections")) return hearing.ask<ElectionQuestion>({ElectionQuestion(window)});
+std::vector<explain::Fact> answer(const Asked& asked, explain::Window window, Hearing& hearing) {
+  if (asked.has("--elections")) return hearing.ask<explain::ElectionQuestion>({explain::ElectionQuestion(window)});
   if (asked.has("--watch")) {
-    const WatchQuestion::Subject subject{asked.keys("--key"), asked.value("--client"), asked.keys("--watch")};
-    return hearing.ask<WatchQuestion>({WatchQuestion(subject, window)});
+    const explain::WatchQuestion::Subject subject{asked.keys("--key"), asked.value("--client"), asked.keys("--watch")};
+    return hearing.ask<explain::WatchQuestion>({explain::WatchQuestion(subject, window)});
   }
   if (asked.has("--key"))
-    return hearing.ask<KeyQuestion>({KeyQuestion(*asked.keys("--key"), window, !asked.has("--json"))});
+    return hearing.ask<explain::KeyQuestion>(
+        {explain::KeyQuestion(*asked.keys("--key"), window, !asked.has("--json"))});
   if (const auto limit = parse_duration(asked.value("--slower-than")))
-    return hearing.ask<SlowQuestion>({SlowQuestion(*limit, asked.value("--client"), window)});
-  std::vector<LeaseQuestion> questions;
+    return hearing.ask<explain::SlowQuestion>({explain::SlowQuestion(*limit, asked.value("--client"), window)});
+  std::vector<explain::LeaseQuestion> questions;
   for (const LeaseId id : asked.leases()) questions.emplace_back(id, window);
   return hearing.ask(std::move(questions));
 }
 
-void print_text(const SideBySide& traces, const Hearing& hearing, const std::vector<Fact>& facts) {
-  for (const Fact& fact : facts) std::fputs(lines_of(fact).c_str(), stdout);
+void print_text(const SideBySide& traces, const Hearing& hearing, const std::vector<explain::Fact>& facts) {
+  for (const explain::Fact& fact : facts) std::fputs(explain::lines_of(fact).c_str(), stdout);
   std::puts(facts.empty() ? "Nothing in these recordings answers that.\n" : "");
   for (const auto& [trace, runs] : hearing.recorded()) {
     const Duration shift = traces.tracks()[trace - 1].replayer->shift();
-    const std::string moved = shift > Duration() ? " (its clock is moved by +" + span_text(shift) + ")" : "";
+    const std::string moved = shift > Duration() ? " (its clock is moved by +" + explain::span_text(shift) + ")" : "";
     for (const Hearing::Recorded& run : runs) {
-      std::printf("%s is recorded from %s to %s%s, and then %s\n", run.member.c_str(), wall_text(run.from).c_str(),
-                  wall_text(run.to).c_str(), moved.c_str(), run.ending.c_str());
+      std::printf("%s is recorded from %s to %s%s, and then %s\n", run.member.c_str(),
+                  explain::wall_text(run.from).c_str(), explain::wall_text(run.to).c_str(), moved.c_str(),
+                  run.ending.c_str());
     }
   }
 }
 
 /// One fact in each line.
-void print_json(const SideBySide& traces, const Hearing& hearing, const std::vector<Fact>& facts) {
+void print_json(const SideBySide& traces, const Hearing& hearing, const std::vector<explain::Fact>& facts) {
   std::fputs("{\"facts\":[", stdout);
-  for (const Fact& fact : facts) std::printf("%s\n%s", &fact == facts.data() ? "" : ",", json_of(fact).c_str());
+  for (const explain::Fact& fact : facts)
+    std::printf("%s\n%s", &fact == facts.data() ? "" : ",", explain::json_of(fact).c_str());
   std::vector<std::string> recordings;
   for (const auto& [trace, runs] : hearing.recorded()) {
     for (const Hearing::Recorded& run : runs) {
-      JsonFields fields;
+      explain::JsonFields fields;
       fields.text("member", run.member).instant("from", run.from).instant("to", run.to).text("ending", run.ending);
       recordings.push_back(fields.span("clock_shift", traces.tracks()[trace - 1].replayer->shift()).object());
     }
   }
-  std::printf("],\n%s\n", JsonFields().list("recordings", recordings).object().substr(1).c_str());
+  std::printf("],\n%s\n", explain::JsonFields().list("recordings", recordings).object().substr(1).c_str());
 }
 
 }  // namespace
@@ -158,17 +161,17 @@ int explain_traces(const Options& options) {
   std::optional<SideBySide> traces = SideBySide::open(observing, nullptr);
   if (!traces) return 2;
   Scenes scenes(*traces);
-  const std::optional<Window> window = scenes.window(options);
+  const std::optional<explain::Window> window = scenes.window(options);
   if (!window) return 2;
   Hearing hearing(scenes);
-  const std::vector<Fact> facts = answer(asked, *window, hearing);
+  const std::vector<explain::Fact> facts = answer(asked, *window, hearing);
   asked.has("--json") ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);
   int status = 0;
   for (const SideBySide::Track& track : traces->tracks()) {
     if (track.replayer->is_exact()) continue;
     std::fprintf(stderr, "%s: %s, so the answer may lack something. `replay` says more; the build %s recorded it\n",
                  options.traces[track.number - 1].c_str(), track.replayer->verdict().c_str(),
-                 visible(track.replayer->playback().head().build).c_str());
+                 explain::visible(track.replayer->playback().head().build).c_str());
     status = 1;
   }
   return status;

@@ -1,12 +1,12 @@
 // `fork`: replays a trace up to a moment, and lets the simulator go on from there.
 #include <chrono>
 
-#include "sim/recordings/origin.h"
+#include "sim/plan/origin.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
 #include "sim/tools/replayer_posix.h"
 #include "sim/tools/run_bounds_posix.h"
-#include "sim/verdict.h"
+#include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
 namespace {
@@ -56,10 +56,10 @@ int run_fork(const Options& options) {
   const auto began = std::chrono::steady_clock::now();
   const auto stop = StopAt::parse(options.stop_at);
   const auto faults = read_faults(options.faults_path);
-  ClusterJudge cluster;
+  RecordedClusterOracle cluster;
   auto replayer = stop && faults ? Replayer::open(options.traces[0], {}, stdout) : nullptr;
   if (replayer == nullptr) return 2;
-  replayer->judge_with(cluster);
+  replayer->check_with(cluster);
   std::optional<Origin> origin = replay_to_origin(*replayer, *stop);
   if (replayer->finding()) {
     replayer->say(replayer->verdict() + " " + replayer->place());
@@ -68,7 +68,7 @@ int run_fork(const Options& options) {
   if (!origin && replayer->differs())
     return refuse_fork("this build leaves the trace before --at; fork at event " + std::to_string(replayer->event()));
   if (!origin) return refuse_fork("the trace has no complete turn at or after --at " + options.stop_at);
-  replayer->say_judged();
+  replayer->say_checked();
   replayer->say("forked at " + replayer->place() +
                 " revision=" + std::to_string(origin->replica->status().revision.value()));
   replayer.reset();

@@ -1,8 +1,8 @@
 // `merge`: replays several traces in the order of their wall clocks, and writes the page that shows them.
-#include "sim/explain/painter.h"
-#include "sim/recordings/texts.h"
+#include "explain/texts.h"
+#include "sim/page/painter.h"
+#include "sim/page/report_page.h"
 #include "sim/tools/commands_posix.h"
-#include "sim/tools/report_page.h"
 #include "sim/tools/scenes_posix.h"
 #include "sim/tools/text_file_posix.h"
 #include "sim/world/trace_log.h"
@@ -12,21 +12,21 @@ namespace metastore::sim {
 int merge_traces(const Options& options) {
   std::optional<SideBySide> traces = SideBySide::open(options, stdout);
   if (!traces) return 2;
-  traces->judge();
+  traces->check();
   Scenes scenes(*traces);
-  const std::optional<Window> window = scenes.window(options);
+  const std::optional<explain::Window> window = scenes.window(options);
   if (!window) return 2;
-  Timeline timeline(traces->tracks().front().replayer->playback().replica()->config().heartbeat_interval / 2);
-  Painter painter(timeline, *window);
+  Diagram diagram(traces->tracks().front().replayer->playback().replica()->config().heartbeat_interval / 2);
+  Painter painter(diagram, *window);
   std::string title;
   for (const SideBySide::Track& track : traces->tracks()) {
     const recorder::Head& head = track.replayer->playback().head();
-    painter.introduce(track.number, head.member, shown(head.name));
-    title += (title.empty() ? "" : ", ") + shown(head.name);
+    painter.introduce(track.number, head.member, explain::shown(head.name));
+    title += (title.empty() ? "" : ", ") + explain::shown(head.name);
   }
   std::optional<WallTime> began;
   std::set<std::uint64_t> drawn_findings;
-  while (const std::optional<Scene> scene = scenes.next()) {
+  while (const std::optional<explain::Scene> scene = scenes.next()) {
     if (!began) began = scene->at.wall;
     if (Instant() + (scene->at.wall - *began) >= options.until) break;
     const std::optional<Finding>& finding = traces->tracks()[scene->trace - 1].replayer->finding();
@@ -34,23 +34,23 @@ int merge_traces(const Options& options) {
     painter.see(*scene, is_new ? &*finding : nullptr);
   }
   painter.finish();
-  if (timeline.moments().empty()) {
+  if (diagram.moments().empty()) {
     std::fprintf(stderr, "nothing is recorded between --from and --to; the traces begin at %s\n",
-                 wall_text(*began).c_str());
+                 explain::wall_text(*began).c_str());
     return 2;
   }
   std::string verdicts;
   bool is_exact = true;
   for (const SideBySide::Track& track : traces->tracks()) {
-    track.replayer->say_judged();
+    track.replayer->say_checked();
     verdicts += track.replayer->verdict() + " " + track.replayer->place() + " clock=+" +
-                seconds_text(Instant() + track.replayer->shift()) + "\n";
+                seconds_text(Instant() + track.replayer->shift()) + track.replayer->name_field() + "\n";
     is_exact = is_exact && track.replayer->is_exact();
   }
   const std::string path = options.output_path.empty() ? "report.html" : options.output_path;
-  if (!write_text_file(path, report_page(timeline, title, is_exact ? "BIT-EXACT" : "FAIL: " + verdicts, verdicts)))
+  if (!write_text_file(path, report_page(diagram, title, is_exact ? "BIT-EXACT" : "FAIL: " + verdicts, verdicts)))
     return 2;
-  std::printf("%sREPORT to=%s moments=%zu\n", verdicts.c_str(), path.c_str(), timeline.moments().size());
+  std::printf("%sREPORT to=%s moments=%zu\n", verdicts.c_str(), path.c_str(), diagram.moments().size());
   return is_exact ? 0 : 1;
 }
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/scenario.h"
+#include "sim/run/scenario.h"
 #include "sim/tools/options.h"
 #include "sim/tools/text_file_posix.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/profiles.h"
-#include "sim/words.h"
+#include "sim/plan/profiles.h"
+#include "sim/plan/words.h"
 
 namespace metastore::sim {
 namespace {

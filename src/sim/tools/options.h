@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace metastore::sim {
 

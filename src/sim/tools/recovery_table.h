@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/simulation.h"
+#include "sim/run/simulation.h"
 
 namespace metastore::sim {
 

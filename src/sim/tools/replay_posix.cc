@@ -1,4 +1,4 @@
-// `replay`: runs one trace again and judges it, up to its end, a difference, an assertion or --until.
+// `replay`: runs one trace again and checks it, up to its end, a difference, an assertion or --until.
 #include <unistd.h>
 
 #include <csignal>
@@ -49,10 +49,10 @@ int replay_trace(const Options& options) {
   if (options.traces.size() != 1) std::fputs("replay takes one trace; merge takes several\n", stderr);
   const auto stop = StopAt::parse(options.stop_at);
   if (!stop || options.traces.size() != 1) return 2;
-  ClusterJudge cluster;
+  RecordedClusterOracle cluster;
   const auto replayer = Replayer::open(options.traces[0], options, options.is_dump_wanted ? stderr : stdout);
   if (replayer == nullptr) return 2;
-  replayer->judge_with(cluster);
+  replayer->check_with(cluster);
   replaying = replayer.get();
   replay_options = &options;
   std::signal(SIGTRAP, on_break_without_debugger);
@@ -68,8 +68,8 @@ int replay_trace(const Options& options) {
   if (options.is_dump_wanted) dump_state();
   const bool is_missed = !is_reached && !options.stop_at.empty();
   if (is_missed) replayer->say("the replay ends before --until " + options.stop_at);
-  replayer->say_judged();
-  replayer->say(replayer->verdict() + " " + replayer->place());
+  replayer->say_checked();
+  replayer->say(replayer->verdict() + " " + replayer->place() + replayer->name_field());
   return !replayer->has_begun() ? 2 : replayer->is_exact() && !is_missed ? 0 : 1;
 }
 

@@ -2,11 +2,11 @@
 
 #include <csignal>
 
+#include "explain/texts.h"
+#include "explain/turn_text.h"
 #include "recorder/digest.h"
 #include "server/commands/times_posix.h"
-#include "sim/recordings/texts.h"
-#include "sim/recordings/turn_text.h"
-#include "sim/words.h"
+#include "sim/plan/words.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {
@@ -44,7 +44,7 @@ Replayer::Found Replayer::next() {
   if (found == Found::anchor) {
     say_anchor();
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
-    begin_judging();
+    begin_checking();
   }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
@@ -56,36 +56,36 @@ Replayer::Found Replayer::next() {
   return found;
 }
 
-void Replayer::judge_with(ClusterJudge& cluster, std::uint64_t source) {
+void Replayer::check_with(RecordedClusterOracle& cluster, std::uint64_t source) {
   if (options_.skips_oracles) return;
   cluster_ = &cluster;
   source_ = source;
-  if (has_begun()) begin_judging();
+  if (has_begun()) begin_checking();
 }
 
-void Replayer::begin_judging() {
+void Replayer::begin_checking() {
   if (cluster_ == nullptr || finding_) return;
-  if (judge_) judged_ = judged_ + judge_->judged();
-  judge_.emplace(*playback_->replica(), dialogue_, Stamp{wall_now(), playback_->now(), playback_->events()}, *cluster_,
-                 source_);
+  if (oracles_) checked_ = checked_ + oracles_->checked();
+  oracles_.emplace(*playback_->replica(), dialogue_, explain::Stamp{wall_now(), playback_->now(), playback_->events()},
+                   *cluster_, source_);
 }
 
-void Replayer::judge(const Effects& effects, const Stamp& first) {
-  if (!judge_ || finding_) return;
-  finding_ = judge_->on_turn(playback_->turn().inputs, effects, first);
+void Replayer::check(const Effects& effects, const explain::Stamp& first) {
+  if (!oracles_ || finding_) return;
+  finding_ = oracles_->on_turn(playback_->turn().inputs, effects, first);
   if (!finding_) return;
-  judge_.reset();
+  oracles_.reset();
   const std::string event = std::to_string(event_);
-  say("violation of " + std::string(finding_->oracle) + " on " + shown(playback_->head().name) + " at " +
-      wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
+  say("violation of " + oracle_code(finding_->oracle) + " on " + explain::shown(playback_->head().name) + " at " +
+      explain::wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
       "\n  stop there: gdb -ex run --args metastore-sim replay " + shell_word(path_) + " --break " + event);
 }
 
-void Replayer::say_judged() const {
-  if (!judge_) return;
-  const RecordingJudge::Judged judged = judged_ + judge_->judged();
-  say("the oracles pass on " + shown(playback_->head().name) + ": entries=" + std::to_string(judged.entries) +
-      " replies=" + std::to_string(judged.replies) + " watch_events=" + std::to_string(judged.events));
+void Replayer::say_checked() const {
+  if (!oracles_) return;
+  const RecordingOracles::Checked checked = checked_ + oracles_->checked();
+  say("the oracles pass on " + explain::shown(playback_->head().name) + ": entries=" + std::to_string(checked.entries) +
+      " replies=" + std::to_string(checked.replies) + " watch_events=" + std::to_string(checked.events));
 }
 
 void Replayer::say_anchor() {
@@ -93,7 +93,7 @@ void Replayer::say_anchor() {
   if (!began_) began_ = head.wall_now;
   say("anchor of " + head.name + " (" + raft::describe(head.member) + "), run " +
       std::to_string(head.incarnation.value()) + ", revision " + std::to_string(head.revision.value()) + ", " +
-      wall_text(head.wall_now) + (playback_->replica()->config().is_redacted ? ", redacted" : ""));
+      explain::wall_text(head.wall_now) + (playback_->replica()->config().is_redacted ? ", redacted" : ""));
   if (head.build == recorder::build_id()) return;
   say("it was recorded by " + recorder::build_text(head.build) + ", and this is " + std::string(recorder::build_id()) +
       ": turns may differ");
@@ -109,23 +109,23 @@ Effects Replayer::step(std::uint64_t last_event) {
     if (event_ >= last_event) return effects;
     if (++event_ % events_between_progress == 0)
       std::fprintf(stderr, "%s, %s\n", place().c_str(), playback_->progress().c_str());
-    if (prints) print("event " + std::to_string(event_) + ": " + input_text(input, replica));
+    if (prints) print("event " + std::to_string(event_) + ": " + explain::input_text(input, replica));
     if (event_ == options_.break_event) std::raise(SIGTRAP);
     replica.step(input, effects);
   }
   ++turns_;
-  const Stamp first{wall_now(), playback_->now(), playback_->first_event()};
+  const explain::Stamp first{wall_now(), playback_->now(), playback_->first_event()};
   dialogue_.on_turn(replica, turn.inputs, effects, first);
   differs_ = turn.is_finished && recorder::digest_of(effects) != turn.digest;
   if (differs_) {
     say("turn " + std::to_string(turns_) + " is the first whose effects differ from the recorded ones. Here it was:");
     std::uint64_t number = playback_->first_event();
     for (const Input& input : turn.inputs)
-      print("event " + std::to_string(number++) + ": " + input_text(input, replica));
+      print("event " + std::to_string(number++) + ": " + explain::input_text(input, replica));
   }
-  if (prints || differs_) print(effects_text(effects, dialogue_));
+  if (prints || differs_) print(explain::effects_text(effects, dialogue_));
   if (!turn.is_finished) say("the member failed in turn " + std::to_string(turns_) + ", and this build completes it");
-  judge(effects, first);
+  check(effects, first);
   return effects;
 }
 
@@ -134,7 +134,7 @@ Duration Replayer::elapsed() const {
 }
 
 std::string Replayer::verdict() const {
-  if (finding_) return "VIOLATED oracle=" + std::string(finding_->oracle);
+  if (finding_) return "VIOLATED oracle=" + oracle_code(finding_->oracle);
   return differs_ ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR";
 }
 
@@ -148,7 +148,7 @@ void Replayer::say(const std::string& line) const {
 }
 
 void Replayer::print(std::string_view lines) const {
-  const std::string prefix = wall_text(wall_now()) + " " + playback_->head().name + " > ";
+  const std::string prefix = explain::wall_text(wall_now()) + " " + playback_->head().name + " > ";
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "recorder/playback_posix.h"
-#include "sim/recordings/recording_judge.h"
+#include "sim/oracles/suite/recording_oracles.h"
 #include "sim/tools/options.h"
 
 namespace metastore::sim {
@@ -30,12 +30,12 @@ class Replayer {
   /// Prints an error and returns null if there is no trace. Findings go to `out`, unless that is null.
   static std::unique_ptr<Replayer> open(const std::string& path, const Options& options, std::FILE* out);
 
-  /// Turns the oracles on, unless the options skip them. They judge up to their first finding. `source` numbers the
+  /// Turns the oracles on, unless the options skip them. They check up to their first finding. `source` numbers the
   /// traces of `cluster` from 1 on. Requires: no turn was stepped.
-  void judge_with(ClusterJudge& cluster, std::uint64_t source = 1);
+  void check_with(RecordedClusterOracle& cluster, std::uint64_t source = 1);
   const std::optional<Finding>& finding() const { return finding_; }
   /// Says what the oracles have checked, if they found nothing.
-  void say_judged() const;
+  void say_checked() const;
 
   /// After a difference, the trace ends.
   Found next();
@@ -44,7 +44,7 @@ class Replayer {
 
   recorder::Playback& playback() { return *playback_; }
   /// What clients asked and got at the last anchor, or in the last whole turn.
-  const Dialogue& dialogue() const { return dialogue_; }
+  const explain::Dialogue& dialogue() const { return dialogue_; }
   /// Moves the member's wall clock, to line it up with those of others.
   void shift_clock(Duration shift) { shift_ = shift; }
   Duration shift() const { return shift_; }
@@ -60,6 +60,8 @@ class Replayer {
   bool is_exact() const { return !differs_ && damages_ == 0 && has_begun() && !finding_; }
   /// "BIT-EXACT", or what is wrong.
   std::string verdict() const;
+  /// The last field of the verdict's line, such as " name=watch/no-missed-event". Empty without a finding.
+  std::string name_field() const { return finding_ ? " name=" + oracle_name(finding_->oracle) : ""; }
   /// "member=m1 turns=5 event=12 at=0.5s".
   std::string place() const;
   void say(const std::string& line) const;
@@ -67,17 +69,17 @@ class Replayer {
  private:
   Duration elapsed() const;
   void say_anchor();
-  void begin_judging();
-  void judge(const Effects& effects, const Stamp& first);
+  void begin_checking();
+  void check(const Effects& effects, const explain::Stamp& first);
   void print(std::string_view lines) const;
 
   std::unique_ptr<recorder::Playback> playback_;
-  Dialogue dialogue_;
+  explain::Dialogue dialogue_;
   std::string path_;
-  ClusterJudge* cluster_ = nullptr;
+  RecordedClusterOracle* cluster_ = nullptr;
   std::uint64_t source_ = 0;
-  std::optional<RecordingJudge> judge_;
-  RecordingJudge::Judged judged_;  ///< Before the last anchor.
+  std::optional<RecordingOracles> oracles_;
+  RecordingOracles::Checked checked_;  ///< Before the last anchor.
   std::optional<Finding> finding_;
   Duration shift_;
   Options options_;

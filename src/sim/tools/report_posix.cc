@@ -6,10 +6,11 @@
 #include <cstdio>
 #include <string>
 
-#include "sim/simulation.h"
+#include "sim/page/report_page.h"
+#include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
-#include "sim/tools/report_page.h"
+#include "sim/tools/run_painter.h"
 #include "sim/tools/text_file_posix.h"
 #include "sim/world/trace_log.h"
 
@@ -18,16 +19,16 @@ namespace {
 
 /// A page that must be written even if an assertion ends the process.
 struct Unwritten {
-  Timeline& timeline;
+  Diagram& diagram;
   const Simulation& simulation;
   std::string title;
   std::string plan;
   std::string path;
 
   bool write(const std::string& verdict) const {
-    if (!write_text_file(path, report_page(timeline, title, verdict, plan))) return false;
-    std::printf("REPORT to=%s moments=%zu happenings=%zu arrows=%zu %s\n", path.c_str(), timeline.moments().size(),
-                timeline.happenings().size(), timeline.arrows().size(), verdict.c_str());
+    if (!write_text_file(path, report_page(diagram, title, verdict, plan))) return false;
+    std::printf("REPORT to=%s moments=%zu happenings=%zu arrows=%zu %s\n", path.c_str(), diagram.moments().size(),
+                diagram.happenings().size(), diagram.arrows().size(), verdict.c_str());
     return true;
   }
 };
@@ -36,23 +37,23 @@ Unwritten* unwritten = nullptr;
 void on_abort(int) {
   // The assertion failed in this thread, between two complete statements, so the data in memory is consistent.
   const std::string verdict = "FAIL assertion at " + seconds_text(unwritten->simulation.now());
-  unwritten->timeline.on_violation(verdict);
-  unwritten->timeline.end_moment(unwritten->simulation.now(), unwritten->simulation.events());
+  unwritten->diagram.on_violation(verdict);
+  unwritten->diagram.end_moment(unwritten->simulation.now(), unwritten->simulation.events());
   unwritten->write(verdict);
   std::fflush(nullptr);
   ::_exit(1);
 }
 
-class ActionsToTimeline final : public port::Task {
+class ActionsToDiagram final : public port::Task {
  public:
-  explicit ActionsToTimeline(Timeline& timeline) : timeline_(timeline) {}
+  explicit ActionsToDiagram(Diagram& diagram) : diagram_(diagram) {}
   void set(Simulation& simulation) { simulation_ = &simulation; }
   void run() override {
-    for (const Action& action : simulation_->take_actions()) timeline_.on_action(action.kind);
+    for (const Action& action : simulation_->take_actions()) diagram_.on_action(action.kind);
   }
 
  private:
-  Timeline& timeline_;
+  Diagram& diagram_;
   Simulation* simulation_ = nullptr;
 };
 
@@ -65,20 +66,21 @@ int report_run(const Options& options) {
 }
 
 int write_report(const Options& options, const WrittenRun& run) {
-  Timeline timeline;
-  ActionsToTimeline actions(timeline);
-  Simulation simulation(run.plan, false, &actions, &timeline);
+  Diagram diagram;
+  RunPainter painter(diagram);
+  ActionsToDiagram actions(diagram);
+  Simulation simulation(run.plan, false, &actions, &diagram);
   actions.set(simulation);
   begin(simulation, run);
-  Unwritten page{timeline, simulation, name_of(options), describe(run.plan),
+  Unwritten page{diagram, simulation, name_of(options), describe(run.plan),
                  options.output_path.empty() ? "report.html" : options.output_path};
   unwritten = &page;
   std::signal(SIGABRT, on_abort);
-  while (simulation.step() && simulation.now() < options.until) timeline.after_step(simulation);
-  timeline.after_step(simulation);
+  while (simulation.step() && simulation.now() < options.until) painter.after_step(simulation);
+  painter.after_step(simulation);
   std::signal(SIGABRT, SIG_DFL);
   const auto& violation = simulation.violation();
-  const std::string verdict = violation ? "FAIL " + std::string(violation->oracle) + " at " +
+  const std::string verdict = violation ? "FAIL " + oracle_code(violation->oracle) + " at " +
                                               seconds_text(violation->at) + ": " + violation->message
                               : simulation.is_over() ? "PASS"
                                                      : "stopped at " + seconds_text(simulation.now());

@@ -12,8 +12,8 @@
 #include <new>
 #include <thread>
 
-#include "sim/verdict.h"
-#include "sim/words.h"
+#include "sim/plan/words.h"
+#include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
 namespace {

@@ -2,10 +2,10 @@
 #include <chrono>
 #include <cstdio>
 
-#include "sim/simulation.h"
+#include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/run_bounds_posix.h"
-#include "sim/verdict.h"
+#include "sim/tools/verdict_text.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {

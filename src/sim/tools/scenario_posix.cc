@@ -5,11 +5,11 @@
 #include <cstdio>
 #include <string>
 
-#include "sim/scenario.h"
+#include "sim/run/scenario.h"
 #include "sim/tools/action_writer_posix.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/text_file_posix.h"
-#include "sim/verdict.h"
+#include "sim/tools/verdict_text.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {

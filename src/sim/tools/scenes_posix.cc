@@ -1,7 +1,7 @@
 #include "sim/tools/scenes_posix.h"
 
+#include "explain/texts.h"
 #include "server/commands/times_posix.h"
-#include "sim/recordings/texts.h"
 
 namespace metastore::sim {
 namespace {
@@ -12,7 +12,8 @@ constexpr Duration frozen_min = Duration::milliseconds(50);
 /// A time of day means the one that is nearest to `near`.
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
   if (const auto time = server::parse_time(text)) return time;
-  const auto time = server::parse_time(wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
+  const auto time =
+      server::parse_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
   if (!time) return std::nullopt;
   const Duration day = Duration::seconds(86'400);
   return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);
@@ -20,8 +21,8 @@ std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) 
 
 }  // namespace
 
-std::optional<Window> Scenes::window(const Options& options) const {
-  Window window;
+std::optional<explain::Window> Scenes::window(const Options& options) const {
+  explain::Window window;
   for (const auto& [name, end] : {std::pair("--from", &window.from), std::pair("--to", &window.to)}) {
     const auto given = options.asked.find(name);
     if (given == options.asked.end()) continue;
@@ -29,7 +30,7 @@ std::optional<Window> Scenes::window(const Options& options) const {
     if (!time) {
       std::fprintf(stderr,
                    "%s %s is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00 or 10:00:00 (UTC)\n",
-                   name, shown(given->second).c_str());
+                   name, explain::shown(given->second).c_str());
       return std::nullopt;
     }
     *end = *time;
@@ -39,18 +40,18 @@ std::optional<Window> Scenes::window(const Options& options) const {
   return std::nullopt;
 }
 
-std::optional<Scene> Scenes::next() {
+std::optional<explain::Scene> Scenes::next() {
   while (ready_.empty()) {
     SideBySide::Track* const track = traces_.next();
     for (const SideBySide::Track& other : traces_.tracks()) {
       if (other.found == Replayer::Found::end)
-        end_run(runs_[other.number - 1], Scene::Ending::unrecorded, "is no longer recorded");
+        end_run(runs_[other.number - 1], explain::Scene::Ending::unrecorded, "is no longer recorded");
     }
     if (track == nullptr) break;
     take(*track);
   }
   if (ready_.empty()) return std::nullopt;
-  Scene scene = std::move(ready_.front());
+  explain::Scene scene = std::move(ready_.front());
   ready_.pop_front();
   return scene;
 }
@@ -61,31 +62,32 @@ void Scenes::take(SideBySide::Track& track) {
   recorder::Playback& playback = replayer.playback();
   Run& run = runs_[track.number - 1];
   const std::string& text = playback.text();
-  if (track.found == cut) return end_run(run, Scene::Ending::cut, "is killed, or its trace has a gap");
-  if (track.found == running) return end_run(run, Scene::Ending::unrecorded, "runs on");
+  if (track.found == cut) return end_run(run, explain::Scene::Ending::cut, "is killed, or its trace has a gap");
+  if (track.found == running) return end_run(run, explain::Scene::Ending::unrecorded, "runs on");
   if (track.found == skipped)
-    return end_run(run, Scene::Ending::unrecorded, "has a gap in its trace: " + visible(text));
-  if (track.found == damage) return end_run(run, Scene::Ending::unrecorded, "has a damaged trace: " + visible(text));
-  if (track.found == note && text == "stop") return end_run(run, Scene::Ending::stopped, "stops");
+    return end_run(run, explain::Scene::Ending::unrecorded, "has a gap in its trace: " + explain::visible(text));
+  if (track.found == damage)
+    return end_run(run, explain::Scene::Ending::unrecorded, "has a damaged trace: " + explain::visible(text));
+  if (track.found == note && text == "stop") return end_run(run, explain::Scene::Ending::stopped, "stops");
   if (track.found == note && (text == "assertion" || text == "crash" || text == "error"))
-    return end_run(run, Scene::Ending::failed, "fails (" + text + ")");
-  if (track.found == note) run.note = visible(text);
+    return end_run(run, explain::Scene::Ending::failed, "fails (" + text + ")");
+  if (track.found == note) run.note = explain::visible(text);
   // An unfinished turn would end this process too.
   if (track.found != anchor && (track.found != turn || !playback.turn().is_finished)) return;
-  Scene scene{.kind = track.found == anchor ? Scene::Kind::anchor : Scene::Kind::turn,
-              .trace = track.number,
-              .member = playback.head().member,
-              .name = shown(playback.head().name),
-              .at = {replayer.wall_now(), playback.now(), playback.events()},
-              .replica = playback.replica().get(),
-              .dialogue = &replayer.dialogue(),
-              .disk = playback.disk()};
+  explain::Scene scene{.kind = track.found == anchor ? explain::Scene::Kind::anchor : explain::Scene::Kind::turn,
+                       .trace = track.number,
+                       .member = playback.head().member,
+                       .name = explain::shown(playback.head().name),
+                       .at = {replayer.wall_now(), playback.now(), playback.events()},
+                       .replica = playback.replica().get(),
+                       .dialogue = &replayer.dialogue(),
+                       .disk = playback.disk()};
   if (track.found == anchor) {
-    end_run(run, Scene::Ending::unrecorded, "is no longer recorded");
+    end_run(run, explain::Scene::Ending::unrecorded, "is no longer recorded");
     run.wake_at = Instant::never();
   } else {
     effects_ = replayer.step();
-    if (replayer.differs()) return end_run(run, Scene::Ending::differs, "replays with other effects");
+    if (replayer.differs()) return end_run(run, explain::Scene::Ending::differs, "replays with other effects");
     scene.inputs = playback.turn().inputs;
     scene.effects = &effects_;
     const Instant due = std::max(std::exchange(run.wake_at, effects_.wake_at), run.last.at.now);
@@ -97,9 +99,9 @@ void Scenes::take(SideBySide::Track& track) {
   ready_.push_back(std::move(scene));
 }
 
-void Scenes::end_run(Run& run, Scene::Ending ending, std::string text) {
+void Scenes::end_run(Run& run, explain::Scene::Ending ending, std::string text) {
   if (!std::exchange(run.is_running, false)) return;
-  ready_.push_back({.kind = Scene::Kind::end,
+  ready_.push_back({.kind = explain::Scene::Kind::end,
                     .trace = run.last.trace,
                     .member = run.last.member,
                     .name = run.last.name,

@@ -5,7 +5,7 @@
 
 #include <deque>
 
-#include "sim/explain/scene.h"
+#include "explain/scene.h"
 #include "sim/tools/side_by_side_posix.h"
 
 namespace metastore::sim {
@@ -15,24 +15,24 @@ class Scenes {
   explicit Scenes(SideBySide& traces) : traces_(traces), runs_(traces.tracks().size()) {}
 
   /// None after the last one. What it points to is valid until the next call.
-  std::optional<Scene> next();
+  std::optional<explain::Scene> next();
   /// From --from and --to. Prints an error and returns none if they are invalid.   Requires: before next().
-  std::optional<Window> window(const Options& options) const;
+  std::optional<explain::Window> window(const Options& options) const;
 
  private:
   struct Run {
     bool is_running = false;
-    Scene last;  ///< Its pointers are stale.
+    explain::Scene last;  ///< Its pointers are stale.
     Instant wake_at = Instant::never();
     std::string note;
   };
 
   void take(SideBySide::Track& track);
-  void end_run(Run& run, Scene::Ending ending, std::string text);
+  void end_run(Run& run, explain::Scene::Ending ending, std::string text);
 
   SideBySide& traces_;
   std::vector<Run> runs_;
-  std::deque<Scene> ready_;
+  std::deque<explain::Scene> ready_;
   Effects effects_;
 };
 

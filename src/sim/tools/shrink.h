@@ -1,6 +1,6 @@
 // Minimizes a failing run: removes actions and settings as long as the rest still fails in the same way. Each removal
 // also changes the random numbers for disks and networks, so a smaller run is tried with several seeds for this noise.
-// Runs are only data here. The caller's `Judge` executes them and decides what "the same way" means.
+// Runs are only data here. The caller's `Runner` executes them and decides what "the same way" means.
 // Source: ddmin of Zeller and Hildebrandt, 2002, without its tests of subsets: complements find the same in fewer runs.
 #ifndef METASTORE_SIM_TOOLS_SHRINK_H_
 #define METASTORE_SIM_TOOLS_SHRINK_H_
@@ -13,20 +13,20 @@
 #include <vector>
 
 #include "core/base/variant.h"
-#include "sim/drawn_limits.h"
-#include "sim/scenario.h"
+#include "sim/plan/drawn_limits.h"
+#include "sim/plan/words.h"
+#include "sim/run/scenario.h"
 #include "sim/tools/simpler_run.h"
-#include "sim/words.h"
 
 namespace metastore::sim {
 
-/// `Judge` has three functions. `std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>&)` returns
+/// `Runner` has three functions. `std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>&)` returns
 /// the index of a run that fails in the same way. Once `bool is_late()` returns true, nothing more is tried. `void
 /// tell(const ShrinkableRun&)` is called with each new smallest run.
-template <typename Judge>
+template <typename Runner>
 class Shrinker {
  public:
-  Shrinker(ShrinkableRun run, Judge& judge) : best_(std::move(run)), judge_(judge) {}
+  Shrinker(ShrinkableRun run, Runner& runner) : best_(std::move(run)), runner_(runner) {}
 
   /// Requires: the run fails. The returned run fails too.
   ShrinkableRun shrink() {
@@ -34,7 +34,7 @@ class Shrinker {
     take_away_members();
     take_away_noise();
     take_away_actors();
-    while (!judge_.is_late()) {
+    while (!runner_.is_late()) {
       const std::size_t before = size();
       take_away_actions(true);
       unfold_transactions(true);
@@ -69,7 +69,7 @@ class Shrinker {
 
   /// Tries short beginnings of the run first, because a run takes longer the more actions it has.
   void take_away_tail() {
-    for (bool has_shrunk = true; has_shrunk && !judge_.is_late();) {
+    for (bool has_shrunk = true; has_shrunk && !runner_.is_late();) {
       has_shrunk = false;
       for (std::size_t parts = 32; parts > 1 && !has_shrunk; parts /= 2) {
         ShrinkableRun smaller = best_;
@@ -81,7 +81,7 @@ class Shrinker {
 
   /// A failure that needed many members often happens with few.
   void take_away_members() {
-    for (std::uint64_t left = 1; left <= 3 && !judge_.is_late(); ++left) {
+    for (std::uint64_t left = 1; left <= 3 && !runner_.is_late(); ++left) {
       const auto smaller = with_members(best_, left);
       if (smaller && try_run(*smaller)) return;
     }
@@ -201,7 +201,7 @@ class Shrinker {
       const std::string name = best_.settings[i].substr(0, sign);
       // No seed draws a lower value, because the cluster could not work with it.
       const std::uint64_t low = lowest_drawn(name.substr(name.find(' ') + 1));
-      while (!judge_.is_late()) {
+      while (!runner_.is_late()) {
         const auto value = parse_count(best_.settings[i].substr(sign + 1));
         const bool is_limit = name.starts_with("limit ") && value > low;
         const bool is_noise = name.ends_with("_permille") && value < 500u;
@@ -237,7 +237,7 @@ class Shrinker {
     const std::size_t chunk_min = count / parts_max_ + 1;
     for (std::size_t chunk = count; chunk >= chunk_min; chunk = chunk == 1 ? 0 : (chunk + 1) / 2) {
       // Starts at the end, because nothing depends on the last actions.
-      for (std::size_t end = count; end > 0 && !judge_.is_late();) {
+      for (std::size_t end = count; end > 0 && !runner_.is_late();) {
         const std::size_t begin = end > chunk ? end - chunk : 0;
         if (try_run(without(begin, end))) {
           count -= end - begin;
@@ -260,15 +260,15 @@ class Shrinker {
       candidates.push_back(*lowered);
       candidates.back().seed += i;
     }
-    const auto failing = judge_.first_failing(candidates);
+    const auto failing = runner_.first_failing(candidates);
     if (!failing) return false;
     best_ = std::move(candidates[*failing]);
-    judge_.tell(best_);
+    runner_.tell(best_);
     return true;
   }
 
   ShrinkableRun best_;
-  Judge& judge_;
+  Runner& runner_;
   std::optional<ShrinkableRun> lowered_;  ///< An alternative to try together with the next run.
   std::size_t parts_max_ = 8;
   std::uint64_t seeds_min_ = 8;  ///< How many seeds for the noise to try with a run of few actions.

@@ -1,19 +1,20 @@
 // `shrink`: records a failing run in a child process and removes what is not needed for the failure.
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <string>
 #include <utility>
 
-#include "sim/scenario.h"
+#include "sim/plan/words.h"
+#include "sim/run/scenario.h"
 #include "sim/tools/action_writer_posix.h"
 #include "sim/tools/children_posix.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/shrink.h"
 #include "sim/tools/text_file_posix.h"
-#include "sim/words.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {
@@ -27,18 +28,24 @@ constexpr std::uint64_t seconds_max = 300;
 
 /// How a run failed.
 struct Failure {
-  std::string oracle;  ///< "" if it did not fail.
+  std::string oracle;  ///< Its code; "" if the run did not fail.
   std::string message;
   Instant at = Instant::never();  ///< never() if unknown.
+
+  /// A run that does not end has no oracle, and its code is its name.
+  std::string name() const {
+    const OracleRow* const row = std::ranges::find(oracle_table, std::string_view(oracle), &OracleRow::code);
+    return row == std::end(oracle_table) ? oracle : std::string(row->name);
+  }
 };
 
-/// Two runs fail in the same way if the same checker reports them. Assertions and O8 cover many different bugs, so
-/// their messages must be equal as well. For O8 only the part that names the missing step counts, without the phase and
-/// without the verdict of O9.
+/// Two runs fail in the same way if the same oracle reports them. Assertions and liveness/quorum-serves cover many
+/// different bugs, so their messages must be equal as well. For liveness/quorum-serves only the part that names the
+/// missing step counts, without the phase and without the note on recoverability.
 bool is_same_way(const Failure& a, const Failure& b) {
   const auto words = [](const Failure& failure) -> std::string {
-    if (failure.oracle == "assertion") return failure.message;
-    if (failure.oracle != "O8") return "";
+    if (failure.oracle == oracle_code(Oracle::no_failed_assertion)) return failure.message;
+    if (failure.oracle != oracle_code(Oracle::quorum_serves)) return "";
     const std::size_t owed = failure.message.find(", but ");
     const std::size_t begin = owed == std::string::npos ? 0 : owed;
     return failure.message.substr(begin, failure.message.find(" (", begin) - begin);
@@ -55,14 +62,14 @@ std::string after(const std::string& text, std::string_view mark) {
 
 Failure failure_of(const ChildEnd& end) {
   if (end.is_late) return {"late", "it does not end"};
-  if (end.is_killed) return {"assertion", after(end.output, "assertion failed: ")};
+  if (end.is_killed) return {oracle_code(Oracle::no_failed_assertion), after(end.output, "assertion failed: ")};
   const auto at = parse_duration(after(end.output, "\nAT "));
   return {after(end.output, "\nORACLE "), after(end.output, "\nMESSAGE "), at ? Instant() + *at : Instant::never()};
 }
 
 void write_failure(const Report& report, std::FILE* out) {
   if (!report.violation) return;
-  std::fprintf(out, "\nORACLE %s\nMESSAGE %s\nAT %s\n", std::string(report.violation->oracle).c_str(),
+  std::fprintf(out, "\nORACLE %s\nMESSAGE %s\nAT %s\n", oracle_code(report.violation->oracle).c_str(),
                report.violation->message.c_str(), duration_text(report.violation->at - Instant()).c_str());
 }
 
@@ -81,9 +88,9 @@ std::string output_path(const Options& options) {
 }
 
 /// Executes the smaller runs and prints how small they have become.
-class ChildJudge {
+class ChildRunner {
  public:
-  ChildJudge(Failure failure, const Options& options)
+  ChildRunner(Failure failure, const Options& options)
       : failure_(std::move(failure)), options_(options), began_(Clock::now()) {}
 
   std::optional<std::size_t> first_failing(const std::vector<ShrinkableRun>& runs) {
@@ -191,28 +198,28 @@ int shrink_run(const Options& options) {
   if (!found) return 2;
   auto& [run, failure] = *found;
   const std::string origin = name_of(options);
-  std::fprintf(stderr, "%s fails by %s: %s\n", origin.c_str(), failure.oracle.c_str(), failure.message.c_str());
+  std::fprintf(stderr, "%s fails by %s: %s\n", origin.c_str(), failure.name().c_str(), failure.message.c_str());
   ShrinkableRun whole{.settings = settings(run.plan), .actions = std::move(run.actions), .seed = run.plan.seed};
   std::erase_if(whole.settings, [](const std::string& line) { return line.starts_with("seed="); });
-  ChildJudge judge(failure, options);
-  judge.tell(whole);
+  ChildRunner runner(failure, options);
+  runner.tell(whole);
   // Actions after the violation did not cause it.
   ShrinkableRun beginning = whole;
   std::erase_if(beginning.actions, [&](const Action& action) { return action.at > failure.at; });
-  if (judge.first_failing({beginning})) {
+  if (runner.first_failing({beginning})) {
     whole = std::move(beginning);
-  } else if (!judge.first_failing({whole})) {
+  } else if (!runner.first_failing({whole})) {
     std::fprintf(stderr, "the run no longer fails once it is written down\n");
     return 1;
   }
-  const ShrinkableRun small = Shrinker(whole, judge).shrink();
+  const ShrinkableRun small = Shrinker(whole, runner).shrink();
   const std::string about =
-      "Minimized from " + origin + ", which failed by " + judge.failure().oracle + ":\n" + judge.failure().message;
+      "Minimized from " + origin + ", which failed by " + runner.failure().name() + ":\n" + runner.failure().message;
   const std::string path = output_path(options);
   if (!write_text_file(path, scenario_text(about, *small.plan(), small.actions))) return 1;
-  std::printf("SHRUNK to=%s oracle=%s events=%zu faults=%zu settings=%zu runs=%zu seconds=%.1f\n", path.c_str(),
-              judge.failure().oracle.c_str(), small.events(), small.faults(), small.settings.size(), judge.runs(),
-              judge.seconds());
+  std::printf("SHRUNK to=%s oracle=%s events=%zu faults=%zu settings=%zu runs=%zu seconds=%.1f name=%s\n", path.c_str(),
+              runner.failure().oracle.c_str(), small.events(), small.faults(), small.settings.size(), runner.runs(),
+              runner.seconds(), runner.failure().name().c_str());
   return 0;
 }
 

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "sim/recordings/texts.h"
+#include "explain/texts.h"
 
 namespace metastore::sim {
 namespace {
@@ -93,7 +93,7 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
     std::string why;
     while (!track.replayer->has_begun() && track.found != Replayer::Found::end) {
       track.found = track.replayer->next();
-      if (!track.replayer->playback().text().empty()) why = ": " + visible(track.replayer->playback().text());
+      if (!track.replayer->playback().text().empty()) why = ": " + explain::visible(track.replayer->playback().text());
     }
     if (!track.replayer->has_begun()) {
       std::fprintf(stderr, "%s has no usable anchor%s\n", path.c_str(), why.c_str());
@@ -104,9 +104,9 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
   return all;
 }
 
-void SideBySide::judge() {
-  cluster_ = std::make_unique<ClusterJudge>(clock_error_);
-  for (const Track& track : tracks_) track.replayer->judge_with(*cluster_, track.number);
+void SideBySide::check() {
+  cluster_ = std::make_unique<RecordedClusterOracle>(clock_error_);
+  for (const Track& track : tracks_) track.replayer->check_with(*cluster_, track.number);
 }
 
 SideBySide::Track* SideBySide::next() {

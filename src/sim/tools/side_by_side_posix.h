@@ -22,14 +22,14 @@ class SideBySide {
   static std::optional<SideBySide> open(const Options& options, std::FILE* out);
 
   /// Turns on the oracles of each member, and those across members. Requires: next() was not called.
-  void judge();
+  void check();
   /// The track with the earliest finding; null at the end of all. The caller steps a turn, unless it is unfinished.
   Track* next();
   const std::vector<Track>& tracks() const { return tracks_; }
 
  private:
   Duration clock_error_;
-  std::unique_ptr<ClusterJudge> cluster_;
+  std::unique_ptr<RecordedClusterOracle> cluster_;
   std::vector<Track> tracks_;
   Track* last_ = nullptr;
 };

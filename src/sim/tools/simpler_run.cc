@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sim/scenario.h"
+#include "sim/run/scenario.h"
 
 namespace metastore::sim {
 namespace {

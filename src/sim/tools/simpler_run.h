@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/action.h"
-#include "sim/plan.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
 
 namespace metastore::sim {
 

@@ -1,13 +1,13 @@
 // `run --speed`: a fixed profile that is the same for every version. It has three members, all kinds of faults, ten
-// minutes of simulated time, enough requests for 50 answers a simulated second, all checkers and the hash. Afterwards
+// minutes of simulated time, enough requests for 50 answers a simulated second, all oracles and the hash. Afterwards
 // it measures the same members idle.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 
-#include "sim/simulation.h"
+#include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
-#include "sim/verdict.h"
+#include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
 namespace {

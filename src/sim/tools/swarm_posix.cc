@@ -20,12 +20,12 @@
 #include <utility>
 #include <vector>
 
-#include "sim/simulation.h"
+#include "sim/plan/words.h"
+#include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/swarm_table.h"
-#include "sim/verdict.h"
-#include "sim/words.h"
+#include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
 namespace {
@@ -64,7 +64,8 @@ void run_swarm_seed(const Options& options, std::FILE* out) {
   const Plan plan = drawn_plan(options);
   Report report = Simulation(plan).run();
   if (options.is_twice && !report.violation && Simulation(plan).run().hash != report.hash) {
-    report.violation = {"determinism", Instant() + report.simulated, "a second run in this process has another hash"};
+    report.violation = {Oracle::repeats_exactly, Instant() + report.simulated,
+                        "a second run in this process has another hash"};
   }
   std::fputs(SwarmTable::lines_of(*options.seed, report).c_str(), out);
   if (report.violation) {

@@ -4,7 +4,7 @@
 #include <numeric>
 #include <optional>
 
-#include "sim/words.h"
+#include "sim/plan/words.h"
 
 namespace metastore::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/simulation.h"
+#include "sim/run/simulation.h"
 #include "sim/tools/recovery_table.h"
 
 namespace metastore::sim {

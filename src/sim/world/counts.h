@@ -1,5 +1,5 @@
-// How often each fault happened in a run, and how much each checker judged. Every part of the simulator adds its own
-// rows. A row that stays zero in a whole swarm is an error: that fault or checker did nothing.
+// How often each fault happened in a run, and how much each oracle checked. Every part of the simulator adds its own
+// rows. A row that stays zero in a whole swarm is an error: that fault or oracle did nothing.
 #ifndef METASTORE_SIM_WORLD_COUNTS_H_
 #define METASTORE_SIM_WORLD_COUNTS_H_
 

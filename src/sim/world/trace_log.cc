@@ -1,7 +1,5 @@
 #include "sim/world/trace_log.h"
 
-#include "core/base/overloaded.h"
-
 namespace metastore::sim {
 
 std::string seconds_text(Instant at) {
@@ -9,14 +7,6 @@ std::string seconds_text(Instant at) {
   std::string fraction = std::to_string(microseconds % 1'000'000);
   fraction.insert(0, 6 - fraction.size(), '0');
   return std::to_string(microseconds / 1'000'000) + "." + fraction + "s";
-}
-
-std::string line_text(const LogLine& line) {
-  const Overloaded value_text{[](const std::string& text) { return text; },
-                              [](auto number) { return std::to_string(number); }};
-  std::string text(line.message);
-  for (const LogField& field : line.fields) text += " " + std::string(field.key) + "=" + visit(value_text, field.value);
-  return text;
 }
 
 void TraceLog::add(Instant at, std::string_view who, std::string_view what) {

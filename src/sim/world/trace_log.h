@@ -6,15 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include "core/base/log_line.h"
 #include "core/base/time.h"
 
 namespace metastore::sim {
 
 /// "12.000345s": virtual time since the run's beginning.
 std::string seconds_text(Instant at);
-/// The message, and name=value for each field.
-std::string line_text(const LogLine& line);
 
 class TraceLog {
  public:

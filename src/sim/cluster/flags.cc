@@ -1,0 +1,64 @@
+#include "sim/cluster/flags.h"
+
+#include "sim/oracles/archive/archive_disk.h"
+#include "sim/plan/origin.h"
+
+namespace metastore::sim {
+namespace {
+
+std::string name_on(std::uint64_t machine) { return "m" + std::to_string(machine); }
+
+server::MemberOptions options_of(const Plan& plan, const MemberSettings& settings, const Start& start) {
+  server::MemberOptions options;
+  options.config.name = name_on(start.machine);
+  options.config.client_urls = {"http://127.0.0.1:" + std::to_string(client_port(start.machine))};
+  options.config.heartbeat_interval = settings.heartbeat_interval;
+  options.config.election_timeout = settings.election_timeout;
+  options.config.checkpoint_interval = settings.checkpoint_interval;
+  options.config.watch_progress_interval = plan.watch_progress_interval;
+  options.config.limits = options.sessions.limits = settings.limits;
+  options.config.quota_bytes = plan.quota_bytes;
+  options.config.retention = {.period = plan.retention_period, .revisions = plan.retention_revisions};
+  const Tuning& tuning = plan.tuning;
+  options.config.advances_first_election = tuning.advances_first_election;
+  options.config.compaction_pause = tuning.compaction_pause;
+  options.config.checkpoint_records = tuning.checkpoint_records;
+  options.config.corruption_checks = {tuning.checks_at_start, tuning.check_interval, tuning.compaction_check_interval};
+  options.config.is_unhealthy_in_defragment = tuning.is_unhealthy_in_defragment;
+  options.config.prefers_revocations = tuning.prefers_revocations;
+  options.config.has_fast_keep_alives = tuning.has_fast_keep_alives;
+  if (start.is_older) {
+    options.config.version = published_version(plan.has_users() ? CommandLevel::auth : CommandLevel::first_release);
+  }
+  options.config.keeps_copies = true;
+  options.config.is_redacted = plan.origin != nullptr && plan.origin->is_redacted;
+  options.config.token_ttl = plan.token_ttl;
+  options.logins = {.trusts_common_names = true, .signed_token_ttl = plan.token_ttl};
+  options.config.has_eager_progress = tuning.has_eager_progress;
+  options.config.heals_quota = tuning.heals_quota;
+  options.config.pre_vote = !tuning.skips_pre_vote;
+  options.config.strict_reconfig_check = !tuning.skips_reconfig_check;
+  options.config.replaces_members = tuning.rejoins;
+  options.config.max_learners = tuning.max_learners;
+  options.tuning.defragment_bytes_min = tuning.defragments_at_start ? 1 : 0;
+  options.tuning.archive = draw_archive_options(plan);
+  if (start.machine != plan.undialable) options.peer_addresses = {{"127.0.0.1", peer_port(start.machine)}};
+  options.client_addresses = {{"127.0.0.1", client_port(start.machine)}};
+  return options;
+}
+
+}  // namespace
+
+server::Configuration configuration_of(const Plan& plan, const MemberSettings& settings, const Start& start) {
+  server::Configuration configuration;
+  configuration.member = options_of(plan, settings, start);
+  configuration.advertise_peer_urls = {peer_url_of(start.machine)};
+  configuration.cluster_token = cluster_token;
+  configuration.starts_new_cluster = start.founds;
+  for (std::uint64_t number = 1; number <= (start.founds ? plan.members : plan.machines()); ++number) {
+    configuration.initial_cluster.push_back({name_on(number), {peer_url_of(number)}});
+  }
+  return configuration;
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,24 @@
+// What an operator's flags say to the member on one machine. The product's bootstrap takes it from there.
+#ifndef METASTORE_SIM_CLUSTER_FLAGS_H_
+#define METASTORE_SIM_CLUSTER_FLAGS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "server/flags/configuration.h"
+#include "sim/plan/addresses.h"
+#include "sim/plan/plan.h"
+
+namespace metastore::sim {
+
+struct Start {
+  std::uint64_t machine = 0;
+  bool founds = false;    ///< It is an initial member, and has no data.
+  bool is_older = false;  ///< It knows fewer commands.
+};
+
+server::Configuration configuration_of(const Plan& plan, const MemberSettings& settings, const Start& start);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_CLUSTER_FLAGS_H_

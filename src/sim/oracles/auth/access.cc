@@ -1,0 +1,190 @@
+#include "sim/oracles/auth/access.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/timekeeper.h"
+#include "core/base/overloaded.h"
+
+namespace metastore::sim {
+namespace {
+
+using CallerKind = auth::Caller::Kind;
+
+constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::permission_denied,
+                                 ErrorCode::invalid_auth_token, ErrorCode::auth_old_revision};
+
+bool denies(Ruling ruling) { return std::find(std::begin(denials), std::end(denials), ruling) != std::end(denials); }
+std::string words_of(Ruling ruling) { return ruling ? std::string(name(*ruling)) : "success"; }
+
+/// The other clients of a run have this certificate. It permits everything at all times.
+bool is_root_certificate(const auth::Caller& caller) {
+  return caller.name.view() == "root" && caller.proven_at == auth::ageless;
+}
+
+Ruling answer_of_watch(const Chunk& chunk) {
+  if (chunk.parts.empty()) return std::nullopt;
+  for (const ErrorCode denial : denials) {
+    if (chunk.parts.front().view().find(text(denial)) != BytesView::npos) return denial;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void AccessOracle::complain(std::string what) {
+  if (complaint_.empty()) complaint_ = std::move(what);
+}
+
+void AccessOracle::on_input(std::uint64_t machine, const Input& input, const Replica& replica) {
+  View& view = machines_[machine];
+  const Overloaded visitor{
+      [&](const ClientRequest& request) {
+        // No client gets its response.
+        if (archive::is_own_read(request.id)) return;
+        if (request.message.view().find(password_mark) != BytesView::npos) complain("a password has reached the core");
+        begin(view, view.calls[request.id] = {request.method, request.caller}, input.now, request.message.view(),
+              replica);
+      },
+      [&](const StreamOpened& stream) { view.calls[stream.id] = {stream.method, stream.caller}; },
+      [&](const StreamRequest& request) {
+        const auto call = view.calls.find(request.id);
+        if (call != view.calls.end() && !call->second.wish)
+          begin(view, call->second, input.now, request.message.view(), replica);
+      },
+      [&](const StreamClosed& closed) { end(view, closed.id, input.now, ErrorCode::stopped); },
+      [&](const ImageInstalled&) { view.lost_up_to = applied_; },
+      [](const auto&) {},
+  };
+  visit(visitor, input.event);
+}
+
+void AccessOracle::begin(View& view, Call& call, Instant now, BytesView message, const Replica& replica) {
+  const auth::Caller& caller = call.caller;
+  if (is_root_certificate(caller)) {
+    call.rulings = {Ruling()};
+    return;
+  }
+  call.wish = wish_of(call.method, message);
+  const LogIndex applied = replica.status().applied_index;
+  if (caller.kind == CallerKind::token) {
+    const auto user = model_at(std::max(applied, LogIndex(caller.proven_at))).user_of(caller.name.view());
+    const auto use = view.tokens.find(caller.proven_at);
+    const auto shares_it = [&](const auto& other) { return &other.second != &call && other.second.caller == caller; };
+    const bool has_expired = use != view.tokens.end() && now > use->second.latest + token_ttl_ &&
+                             std::ranges::none_of(view.calls, shares_it);
+    // The token proves its user at some revision from the member's current one on.
+    if (user && !has_expired) call.principals = {{*user, model_at(applied).revision()}, {*user, auth::ageless}};
+  } else if (caller.kind != CallerKind::bad_token && now < caller.expires_at) {
+    call.principals = {{std::string(caller.name.view()), caller.proven_at}};
+  }
+  call.wish->is_ordered ? consider(call, model_at(applied_), applier_.lessor())
+                        : consider(call, model_at(applied), replica.lessor());
+}
+
+void AccessOracle::consider(Call& call, const AccessModel& model, const lease::Lessor& leases) {
+  if (!model.is_enabled() || !call.wish->needs_user) call.rulings.insert(Ruling());
+  for (const Principal& principal : call.principals) call.rulings.insert(model.rule(principal, *call.wish, leases));
+}
+
+void AccessOracle::follow(const raft::Entry& entry) {
+  if (entry.type != raft::EntryType::normal || entry.data.empty()) return;
+  const std::optional<LoggedRequest> request = logged_request(entry.data.view());
+  Ruling expected;
+  if (request)
+    expected =
+        model_at(entry.index).rule(request->principal, wish_of(request->method, request->message), applier_.lessor());
+  if (expected) denied_entries_.insert(entry.index);
+  const bool is_auth = request && kv::is_auth(request->method);
+  if (is_auth && !expected) {
+    AccessModel next = model_at(entry.index);
+    expected = next.execute(request->method, request->message);
+    if (!expected) models_.emplace(entry.index, std::move(next));
+  }
+  const Result<Bytes> reply = applier_.apply(entry.data.view(), {}, Instant()).reply;
+  applier_.compact_some(100);
+  const Ruling got = reply ? Ruling() : reply.error();
+  // Alarms are checked before permissions.
+  const bool is_checked =
+      got != ErrorCode::no_space && got != ErrorCode::corrupt && (is_auth || expected || denies(got));
+  if (is_checked && got != expected) {
+    complain("entry " + std::to_string(entry.index.value()) + " ends in " + words_of(got) + ", the model says " +
+             words_of(expected));
+  }
+  for (auto& [machine, view] : machines_) {
+    for (auto& [id, call] : view.calls) {
+      if (call.wish && call.wish->is_ordered) consider(call, model_at(entry.index), applier_.lessor());
+    }
+  }
+}
+
+void AccessOracle::on_effects(std::uint64_t machine, Instant now, const Effects& effects, const Replica& replica) {
+  View& view = machines_[machine];
+  const LogIndex applied = replica.status().applied_index;
+  for (; applied_ < applied; applied_ = applied_.next()) follow(replica.raft().entry(applied_.next()));
+  const AccessModel& model = model_at(applied);
+  if (replica.accounts().revision() != model.revision() || replica.accounts().is_enabled() != model.is_enabled()) {
+    complain("member " + std::to_string(machine) + " has other users or roles than the model after entry " +
+             std::to_string(applied.value()));
+  }
+  for (auto change = models_.upper_bound(view.applied); change != models_.upper_bound(applied); ++change) {
+    view.tokens[change->first.value()] = {now, now};
+  }
+  if (std::exchange(view.applied, applied) != applied) {
+    for (auto& [id, call] : view.calls) {
+      if (call.wish && !call.wish->is_ordered) consider(call, model, replica.lessor());
+    }
+  }
+  for (const Reply& reply : effects.replies) {
+    const auto* error = get_if<ErrorCode>(&reply.result);
+    end(view, reply.id, now, error == nullptr ? Ruling() : *error);
+  }
+  for (const Chunk& chunk : effects.chunks) {
+    if (view.calls.contains(chunk.id)) end(view, chunk.id, now, answer_of_watch(chunk));
+  }
+  for (const StreamEnd& ended : effects.stream_ends) end(view, ended.id, now, ended.error.value_or(ErrorCode::stopped));
+}
+
+bool AccessOracle::may_be_bad(const View& view, const auth::Caller& caller, Instant now) const {
+  if (caller.kind != CallerKind::token) return caller.kind == CallerKind::bad_token || now >= caller.expires_at;
+  if (!model_at(std::max(view.applied, LogIndex(caller.proven_at))).user_of(caller.name.view())) return true;
+  const auto use = view.tokens.find(caller.proven_at);
+  return use != view.tokens.end() &&
+         (LogIndex(caller.proven_at) <= view.lost_up_to || now > use->second.earliest + token_ttl_);
+}
+
+void AccessOracle::end(View& view, RequestId id, Instant now, Ruling answer) {
+  const auto found = view.calls.extract(id);
+  if (found.empty()) return;
+  const Call& call = found.mapped();
+  const auto use = view.tokens.find(call.caller.proven_at);
+  if (call.caller.kind == CallerKind::token && !call.principals.empty() && use != view.tokens.end())
+    use->second.latest = now;
+  if (answer && !denies(answer)) return;
+  if (call.wish) ++answers_[answer];
+  if (call.rulings.contains(answer)) return;
+  // A member without authentication ignores a bad token, so its request is anonymous when it is applied.
+  if ((answer == ErrorCode::invalid_auth_token || answer == ErrorCode::user_empty) &&
+      may_be_bad(view, call.caller, now))
+    return;
+  // These two can also be about the user that the request names.
+  const bool may_be_result =
+      kv::is_auth(call.method) && (answer == ErrorCode::user_not_found || answer == ErrorCode::user_empty);
+  if (may_be_result && call.rulings.contains(Ruling())) return;
+  std::string expected = call.rulings.empty() ? " invalid_auth_token" : "";
+  for (const Ruling& ruling : call.rulings) expected += " " + words_of(ruling);
+  complain("request " + std::to_string(id.value()) + ", " + std::string(kv::name(call.method)) + ", ends in " +
+           words_of(answer) + "; the model allows" + expected);
+}
+
+void AccessOracle::count(Counts& counts) const {
+  const auto add = [&](Ruling answer) {
+    const auto found = answers_.find(answer);
+    counts.add("judged: O7 calls of users, " + words_of(answer), found == answers_.end() ? 0 : found->second);
+  };
+  add(Ruling());
+  for (const ErrorCode denial : denials) add(denial);
+  counts.add("judged: O7 entries denied", denied_entries_.size());
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,57 @@
+// The oracle calls/whole-responses: a client that keeps reading gets its whole answer. A message that has begun is
+// continued as soon as the client has read what was sent, and the disk has returned its values. It is given up only if
+// its call ends, if a snapshot replaces the store, or if compactions have released more than pinned_bytes_max that is
+// not freed.
+#ifndef METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
+#define METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sim/oracles/subject.h"
+
+namespace metastore::sim {
+
+class WholeResponseOracle {
+ public:
+  explicit WholeResponseOracle(const Subject& subject) : subject_(subject) {}
+
+  void on_booted();
+  void on_input(const Input& input);
+  void on_turn(const Effects& effects);
+  void count(Counts& counts) const;
+
+ private:
+  struct Call {
+    std::optional<kv::Method> stream;  ///< None for a unary call.
+    std::uint64_t bytes_left = 0;      ///< Of the message under way.
+    std::uint64_t undrained_bytes = 0;
+    std::uint64_t freed_before = 0;  ///< By the store, when the stream was opened.
+  };
+
+  /// Whether this call itself lacks a value, and the disk is at work.
+  bool awaits_fetch(RequestId id) const;
+  bool awaits_credit(RequestId id) const;
+  void on_chunk(const Chunk& chunk);
+  void on_end(RequestId id, std::optional<ErrorCode> error);
+  void fail(RequestId id, const std::string& what);
+
+  const Subject& subject_;
+  std::map<RequestId, Call> calls_;
+  std::set<RequestId> unfinished_;  ///< The calls that are within a message.
+  bool has_installed_ = false;      ///< In this turn.
+  std::uint64_t freed_bytes_ = 0;   ///< By the store, before this turn.
+  std::uint64_t replies_in_parts_ = 0;
+  std::uint64_t events_in_parts_ = 0;
+  bool was_memory_full_ = false;
+  std::uint64_t given_up_ = 0;
+  std::uint64_t fetches_ = 0;  ///< Under way.
+  std::uint64_t fetched_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_

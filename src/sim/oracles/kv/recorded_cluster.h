@@ -1,0 +1,48 @@
+// The oracles that span runs and members. A term has one leader (raft/one-leader-one-log). The same entries lead to the
+// same state (kv/members-agree). A linearizable read sees each revision that any client had been told before
+// (kv/no-lost-write). Turns must be shown in the order of their wall clocks.
+#ifndef METASTORE_SIM_ORACLES_KV_RECORDED_CLUSTER_H_
+#define METASTORE_SIM_ORACLES_KV_RECORDED_CLUSTER_H_
+
+#include <deque>
+#include <map>
+
+#include "sim/oracles/finding.h"
+#include "sim/oracles/kv/replay.h"
+
+namespace metastore::sim {
+
+class RecordedClusterOracle {
+ public:
+  /// A reply with the newest revision so far.
+  struct Told {
+    std::int64_t revision = 0;
+    WallTime at;
+    std::string member;
+    explain::Dialogue::Call call;
+  };
+
+  /// `clock_error`: by how much the wall clocks of two recordings may differ.
+  explicit RecordedClusterOracle(Duration clock_error = Duration()) : clock_error_(clock_error) {}
+
+  /// `source` numbers the recordings from 1 on.
+  std::optional<Finding> on_turn(std::uint64_t source, const Replica& replica, const ReplicaStatus& status);
+  void on_told(std::uint64_t source, const Replica& replica, const explain::Dialogue::Line& line,
+               std::int64_t revision);
+  /// The newest revision that a client knew for certain before `asked`. Null if there is none. The pointer stays valid.
+  const Told* known_before(std::uint64_t source, const Replica& replica, WallTime asked);
+
+ private:
+  struct Cluster {
+    ReplayOracle states;
+    std::map<Term, std::pair<MemberId, std::string>> leaders;
+    std::map<std::uint64_t, std::deque<Told>> told;  ///< By source. Revisions and times rise.
+  };
+
+  const Duration clock_error_;
+  std::map<ClusterId, Cluster> clusters_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_KV_RECORDED_CLUSTER_H_

@@ -1,0 +1,62 @@
+// Checks the replies of a recorded member. A write is answered as its entry has ended in the expected state, and a read
+// with what the expected state had at the reply's revision (kv/strictly-serializable). A linearizable read is not stale
+// (kv/no-lost-write). A caller is served if and only if it may be (auth/exact-permissions).
+#ifndef METASTORE_SIM_ORACLES_KV_RECORDED_REPLIES_H_
+#define METASTORE_SIM_ORACLES_KV_RECORDED_REPLIES_H_
+
+#include <map>
+
+#include "sim/oracles/kv/recorded_cluster.h"
+#include "sim/oracles/models/expected_state.h"
+
+namespace metastore::sim {
+
+class RecordedReplyOracle {
+ public:
+  RecordedReplyOracle(const ExpectedState& expected_state, RecordedClusterOracle& cluster, std::uint64_t source)
+      : expected_state_(expected_state), cluster_(cluster), source_(source) {}
+
+  /// These two come before the expected state follows the turn.
+  void on_inputs(const Replica& replica, std::span<const Input> inputs, const explain::Stamp& first);
+  void on_asked(const Replica& replica, const explain::Dialogue::Line& line);
+  void on_applied(RequestId id, ExpectedState::Result result);
+  std::optional<Finding> on_answered(const Replica& replica, const explain::Dialogue::Line& line);
+  void on_left(RequestId id) { open_.erase(id); }
+  /// The expected state has skipped entries, so the calls under way cannot be checked.
+  void forget_calls() { open_.clear(); }
+  std::uint64_t checked() const { return checked_; }
+
+ private:
+  struct Open {
+    std::int64_t revision = 0;  ///< The expected state's, when the request came. So is the next.
+    std::int64_t compacted = 0;
+    const RecordedClusterOracle::Told* known = nullptr;
+    std::optional<ExpectedState::Result> applied = {};
+  };
+
+  static std::string check_write(const Request& request, const ExpectedState::Result& applied,
+                                 const Response& response);
+  std::string check_refusal(const Request& request, const Open& open, ErrorCode error) const;
+  std::string check_freshness(const explain::Dialogue::Call& call, const Open& open, const Response& response) const;
+  std::string check_read(const Request& request, const Open& open, const Response& response) const;
+  std::string check_time_to_live(const TimeToLive& asked, const TimeToLiveReply& reply) const;
+
+  const ExpectedState& expected_state_;
+  RecordedClusterOracle& cluster_;
+  const std::uint64_t source_;
+  std::map<RequestId, Open> open_;
+  /// The last event at which the member could learn that it is up to date: a message, or any of the only voter.
+  std::uint64_t informed_at_ = 0;
+  bool was_alone_ = true;
+  std::uint64_t checked_ = 0;
+};
+
+/// What is wrong if the member serves the call, or denies it for lack of a permission; "" if nothing is. `asked`: the
+/// event of its request.
+std::string check_access(const ExpectedState& expected_state, const Replica& replica,
+                         const explain::Dialogue::Call& call, BytesView request, const explain::Stamp& asked,
+                         bool is_denied);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_KV_RECORDED_REPLIES_H_

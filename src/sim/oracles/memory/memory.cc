@@ -1,0 +1,117 @@
+#include "sim/oracles/memory/memory.h"
+
+namespace metastore::sim {
+
+void MemoryOracles::on_input(const Input& input) {
+  const Event& event = input.event;
+  if (const auto* call = get_if<ClientRequest>(&event)) run_.open.insert(call->id);
+  if (const auto* stream = get_if<StreamOpened>(&event)) run_.open.insert(stream->id);
+  if (const auto* closed = get_if<StreamClosed>(&event)) run_.open.erase(closed->id);
+  run_.has_served = run_.has_served || !run_.open.empty();
+  if (const auto* request = get_if<ClientRequest>(&event)) {
+    run_.connections.emplace(request->id, request->caller.connection);
+  } else if (const auto* opened = get_if<StreamOpened>(&event); opened && opened->method == kv::Method::snapshot) {
+    run_.connections.emplace(opened->id, opened->caller.connection);
+  } else if (const auto* charged = get_if<MemoryCharged>(&event); charged && charged->use == Use::answers) {
+    run_.answers_bytes = charged->bytes;
+  } else if (const auto* told = get_if<ConnectionFull>(&event)) {
+    told->is_full ? void(run_.full.insert(told->connection)) : void(run_.full.erase(told->connection));
+    run_.waits.erase(told->connection);
+  } else if (holds_alternative<Fetched>(event)) {
+    // Its answer may begin at once, before later inputs of this turn take the credit away.
+    run_.was_fetched = true;
+  }
+}
+
+void MemoryOracles::on_turn(const Effects& effects) {
+  check_total();
+  const auto& queue = subject_.replica().calls().scheduler.queue();
+  std::erase_if(run_.waits, [&](const auto& wait) { return !queue.contains({wait.first, wait.second.ticket}); });
+  for (const Chunk& chunk : effects.chunks) {
+    if (const auto call = run_.connections.find(chunk.id); call != run_.connections.end())
+      check_part(call->second, chunk);
+  }
+  for (const Reply& reply : effects.replies) run_.connections.erase(reply.id);
+  for (const Reply& reply : effects.replies) run_.open.erase(reply.id);
+  for (const StreamEnd& end : effects.stream_ends) run_.open.erase(end.id);
+  check_pools();
+  note_waits();
+  run_.was_fetched = false;
+}
+
+void MemoryOracles::check_pools() {
+  const auto check = [this](std::string_view pool, std::uint64_t held) {
+    if (held > 0)
+      fail(Oracle::no_leak, "the clients have left, and " + std::string(pool) + " still has " + std::to_string(held));
+  };
+  const api::Gateway& gateway = subject_.member->gateway();
+  run_.was_connected = run_.was_connected || !gateway.is_unused();
+  if (gateway.is_unused() && std::exchange(run_.was_connected, false)) {
+    ++idle_gateways_;
+    for (const api::Pool pool : api::all_pools)
+      check("the gateway's pool " + std::to_string(static_cast<int>(pool)), gateway.budget().bytes(pool));
+  }
+  // A fork begins with calls that this oracle has not seen.
+  if (!run_.open.empty() || subject_.plan.origin != nullptr) return;
+  const Calls& calls = subject_.replica().calls();
+  // The member's own proposals wait there too. The oracle calls/one-reply finds a client's request that stays.
+  if (!calls.waiting.empty()) return;
+  idle_replicas_ += std::exchange(run_.has_served, false);
+  check("the use 'calls'", calls.held_bytes());
+  check("the use 'watchers'", subject_.replica().memory().charged(Use::watchers));
+  check("the use 'reads'", calls.large_answers.held_bytes());
+}
+
+void MemoryOracles::check_total() {
+  const Replica& replica = subject_.replica();
+  const Memory& memory = replica.memory();
+  full_turns_ += replica.is_memory_full();
+  const mvcc::Store& store = replica.store();
+  const std::uint64_t stored = memory.charged(Use::store) + memory.charged(Use::cache) + memory.charged(Use::reads) +
+                               store.values().missing_bytes();
+  if (replica.has_store() && stored + 16'384 < store.encoded_bytes())
+    fail(Oracle::stays_in_budget, "the store has more than is charged");
+  if (memory.total() <= memory.limit_bytes()) return;
+  std::string uses;
+  for (std::size_t use = 0; use < use_names.size(); ++use)
+    uses.append(" ").append(use_names[use]).append("=").append(std::to_string(memory.charged(static_cast<Use>(use))));
+  fail(Oracle::stays_in_budget, "the limit of " + std::to_string(memory.limit_bytes()) + " is exceeded:" + uses);
+}
+
+void MemoryOracles::check_part(std::uint64_t connection, const Chunk& chunk) {
+  const Limits& limits = subject_.replica().config().limits;
+  if (run_.was_fetched && chunk.message_bytes > 0) return;
+  if (run_.full.contains(connection) ||
+      run_.answers_bytes >= std::min(limits.clients_bytes_max, subject_.replica().memory().limit_bytes() / 5))
+    fail(Oracle::waits_for_credit, "call " + std::to_string(chunk.id.value()) + " gets a part without credit");
+  // A new answer may begin ahead of the queue.
+  if (chunk.message_bytes > 0 && !chunk.is_of_backup) return;
+  std::uint64_t bytes = 0;
+  for (const Bytes& part : chunk.parts) bytes += part.size();
+  for (auto& [waiting, wait] : run_.waits) {
+    if (waiting == connection) continue;
+    ++contested_parts_;
+    // A connection owes at most 17 rounds for one large record.
+    if ((wait.others_bytes[connection] += std::min(bytes, grant_bytes(limits))) > 20 * grant_bytes(limits))
+      fail(Oracle::fair_share,
+           "connection " + std::to_string(waiting) + " waits while " + std::to_string(connection) + " gets 20 grants");
+  }
+}
+
+void MemoryOracles::note_waits() {
+  const Scheduler& scheduler = subject_.replica().calls().scheduler;
+  for (const auto& [place, grant] : scheduler.queue()) {
+    if (!run_.full.contains(place.first)) run_.waits.try_emplace(place.first, Wait{place.second});
+    if (!scheduler.has_credit(place.first)) promptness_.on_queued(subject_.id, grant.id);
+  }
+}
+
+void MemoryOracles::count(Counts& counts) const {
+  counts.add("judged: fairness, parts while others wait", contested_parts_);
+  counts.add("judged: pools, replicas without clients", idle_replicas_);
+  counts.add("judged: pools, gateways without clients", idle_gateways_);
+  if (subject_.plan.limits.memory_bytes_max < memory_bytes_min)
+    counts.add("judged: memory, turns of a full member", full_turns_);
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,84 @@
+// What a recorded member must hold, according to the independent models of keys and of users. It begins with the
+// member's state at an anchor, and then executes each command that the member applies. Both must come to the same
+// result. The other oracles of a recording compare what clients were told with this expected state.
+#ifndef METASTORE_SIM_ORACLES_MODELS_EXPECTED_STATE_H_
+#define METASTORE_SIM_ORACLES_MODELS_EXPECTED_STATE_H_
+
+#include <deque>
+#include <map>
+#include <set>
+
+#include "sim/oracles/finding.h"
+#include "sim/oracles/models/access_model.h"
+#include "sim/oracles/models/lease_log.h"
+#include "sim/oracles/models/model.h"
+
+namespace metastore::sim {
+
+class ExpectedState {
+ public:
+  struct Change : Model::Change {
+    Instant applied;  ///< Or the time of the anchor or snapshot that brought it.
+  };
+  struct Lease {
+    std::int64_t ttl_seconds = 0;
+    std::set<std::string> keys = {};
+  };
+  /// What the client of a command must be told.
+  struct Result {
+    Ruling error;
+    std::optional<Request> request = {};  ///< None if the model does not know its kind.
+    Response response = {};
+  };
+
+  /// Takes the member's state as true: at an anchor, or after a turn with a snapshot.
+  void adopt(const Replica& replica, const explain::Stamp& at);
+  /// Whether the models can execute the command. Otherwise the turn must end in adopt().
+  static bool can_follow(const Trail::Command& command);
+  std::optional<Finding> follow(const Trail::Command& command, const explain::Stamp& at, Result& result);
+  /// After the commands of a turn.
+  std::optional<Finding> compare(const Replica& replica) const;
+
+  const Model& model() const { return model_; }
+  std::int64_t revision() const { return model_.revision(); }
+  std::int64_t compacted() const { return compacted_; }
+  /// In the order in which they were made. None is missing from the revision complete_from() on.
+  const std::deque<Change>& changes() const { return changes_; }
+  std::int64_t complete_from() const { return complete_from_; }
+  /// The model has no older state than at this revision.
+  std::int64_t adopted_compaction() const { return adopted_compaction_; }
+  const Lease* lease(std::int64_t id) const { return leases_.contains(id) ? &leases_.at(id) : nullptr; }
+  const LeaseLog& lease_log() const { return lease_log_; }
+  /// Why the caller may not do that now; none if it may.
+  Ruling rule(const Principal& principal, kv::Method method, BytesView message) const;
+  /// The last event of the last turn that may have changed users, roles or tokens.
+  std::uint64_t access_changed_at() const { return access_changed_at_; }
+
+ private:
+  Ruling execute(const Request& request, LogIndex index, Response& response);
+  Ruling revoke(std::int64_t id, LogIndex index, Response& response);
+  /// Why an operation that the model has just executed must be refused. `before`: the revision before it.
+  Ruling refusal(const Put& put, std::int64_t before) const;
+  Ruling refusal(const Txn& txn, const TxnReply& reply, std::int64_t before) const;
+  /// Notes a change that the model has.
+  void note(Model::Change change, Instant now);
+
+  Model model_;
+  std::int64_t compacted_ = 0;
+  std::int64_t adopted_compaction_ = 0;
+  std::deque<Change> changes_;
+  std::int64_t complete_from_ = 0;
+  std::map<std::int64_t, Lease> leases_;
+  LeaseLog lease_log_;
+  AccessModel access_;
+  std::uint64_t access_changed_at_ = 0;
+};
+
+/// "a=1 (revision 5, version 2)".
+std::string record_text(const KeyValue& kv);
+/// "the put of key a at revision 5".
+std::string change_text(const Model::Change& change);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_MODELS_EXPECTED_STATE_H_

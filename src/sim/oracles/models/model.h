@@ -1,0 +1,78 @@
+// A reference model of a key-value store with revisions, written as plainly as possible: a map of keys, all former
+// versions of each, and one counter. It is written from the description of etcd's behavior (etcd: Revisions, Ranges,
+// Transactions) and shares no code with the core.
+// It knows neither errors nor compaction: the oracle uses it only for requests that succeeded.
+#ifndef METASTORE_SIM_ORACLES_MODELS_MODEL_H_
+#define METASTORE_SIM_ORACLES_MODELS_MODEL_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/history/operation.h"
+
+namespace metastore::sim {
+
+using Keys = std::map<std::string, KeyValue, std::less<>>;
+
+class Model {
+ public:
+  struct Change {
+    bool is_delete = false;
+    KeyValue kv;  ///< For a deletion only key and mod_revision are set.
+    bool operator==(const Change&) const = default;
+  };
+
+  Model() = default;
+  /// A store that has reached this revision. restore() adds its records.
+  explicit Model(std::int64_t revision) : revision_(revision) {}
+  /// Takes a change as given. Requires: its key has no later one.
+  void restore(const Change& change);
+
+  std::int64_t revision() const { return revision_; }
+  /// All changes so far, by revision, then by key.
+  std::vector<Change> changes() const;
+  const Keys& keys() const { return keys_; }
+
+  /// Returns the response to the request. Its changes become the next revision.
+  Response apply(const Request& request);
+  /// Whether the last applied request changed anything.
+  bool has_changed() const { return !former_.empty(); }
+  /// Its changes, by key.
+  std::vector<Change> last_changes() const;
+  /// Whether the last applied request should have been refused, because it keeps the value or lease of a missing key.
+  bool is_refused() const { return is_refused_; }
+  /// Undoes the last applied request. Requires: no lease has ended since.
+  void undo();
+  Response read(const Get& get) const;
+  /// The response that a get, or a transaction of gets, would have had at `revision`.
+  Response read_at(const Request& request, std::int64_t revision) const;
+  /// Deletes every key attached to the lease, as the next revision. Returns false if there is none.
+  bool end_lease(std::int64_t lease);
+  /// The first revision after `revision` that deleted the key; the largest number if there is none.
+  std::int64_t gone_after(std::string_view key, std::int64_t revision) const;
+  /// The keys that were attached to the lease at `revision`, sorted.
+  std::vector<std::string> keys_of(std::int64_t lease, std::int64_t revision) const;
+  /// The key as it was at `revision`, or null.
+  const KeyValue* find(std::string_view key, std::int64_t revision) const;
+
+ private:
+  class Evaluation;
+  using Former = std::map<std::string, KeyValue>;  ///< Version 0 means that the key did not exist.
+  struct Past {
+    std::int64_t revision = 0;
+    bool is_deleted = false;
+    KeyValue kv;
+  };
+
+  std::int64_t revision_ = 1;
+  Keys keys_;
+  Former former_;  ///< The keys that the last applied request changed, as they were before.
+  bool is_refused_ = false;
+  std::map<std::string, std::vector<Past>, std::less<>> past_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_MODELS_MODEL_H_

@@ -1,0 +1,39 @@
+// raft/one-leader-one-log: checks what a leader knows of its peers. Within its term, the match index of a peer never
+// falls, in whatever order responses arrive. Commits are counted by it. A learner that lacks more than a tenth of the
+// log is not promoted (etcd: Cluster).
+// Source: leaders of other systems whose match indexes fell; learners that were promoted before they had started.
+#ifndef METASTORE_SIM_ORACLES_RAFT_MATCHES_H_
+#define METASTORE_SIM_ORACLES_RAFT_MATCHES_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "core/base/tagged.h"
+#include "core/base/time.h"
+#include "sim/oracles/violation.h"
+
+namespace metastore::sim {
+
+/// Checks one member.
+class MatchOracle {
+ public:
+  /// Called at the end of a turn in which it led in `term`. A `match` of 0 means that the peer has joined, perhaps
+  /// again.
+  std::optional<Violation> on_peer(Instant now, Term term, MemberId peer, LogIndex match);
+
+  /// Called after on_peer() for the same turn: the leader has appended the promotion of `learner` at `index`.
+  std::optional<Violation> on_promotion(Instant now, MemberId learner, LogIndex index) const;
+
+  /// How often a match index rose.
+  std::uint64_t checked() const { return checked_; }
+
+ private:
+  Term term_;
+  std::map<MemberId, LogIndex> matches_;
+  std::uint64_t checked_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_RAFT_MATCHES_H_

@@ -1,0 +1,108 @@
+#include "sim/oracles/suite/recording_oracles.h"
+
+#include <algorithm>
+
+#include "explain/texts.h"
+
+namespace metastore::sim {
+
+RecordingOracles::RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::Stamp& at,
+                                   RecordedClusterOracle& cluster, std::uint64_t source)
+    : replica_(replica), dialogue_(dialogue), cluster_(cluster), source_(source) {
+  adopt(at);
+  watches_.emplace(expected_state_);
+  for (const explain::Dialogue::Line& line : dialogue_.lines()) on_line(line);
+}
+
+void RecordingOracles::adopt(const explain::Stamp& at) {
+  expected_state_.adopt(replica_, at);
+  replies_.forget_calls();
+  countdown_.emplace(expected_state_.lease_log(), replica_.config()).on_anchor(replica_, at.now);
+}
+
+std::optional<Finding> RecordingOracles::on_turn(std::span<const Input> inputs, const Effects& effects,
+                                                 const explain::Stamp& first) {
+  replies_.on_inputs(replica_, inputs, first);
+  const explain::Stamp last{first.wall, first.now, first.event + inputs.size() - 1};
+  std::optional<Finding> finding = check(inputs, effects, last);
+  if (finding) finding->at = last;
+  return finding;
+}
+
+std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, const Effects& effects,
+                                               const explain::Stamp& last) {
+  const ReplicaStatus status = replica_.status();
+  for (const explain::Dialogue::Line& line : dialogue_.lines()) {
+    if (line.kind == explain::Dialogue::Line::Kind::asked && !line.call->is_stream()) replies_.on_asked(replica_, line);
+  }
+  const auto is_snapshot = [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); };
+  if (std::ranges::any_of(inputs, is_snapshot) ||
+      !std::ranges::all_of(replica_.trail().applied, ExpectedState::can_follow)) {
+    adopt(last);
+  } else {
+    if (auto finding = follow_log(last)) return finding;
+    for (const Input& input : inputs) countdown_->on_input(input);
+    if (const auto violation = countdown_->on_turn(replica_, status, effects, last.now))
+      return Finding{violation->oracle, violation->message};
+  }
+  watches_->on_changes();
+  for (const explain::Dialogue::Line& line : dialogue_.lines()) {
+    if (auto finding = on_line(line)) return finding;
+  }
+  if (auto finding = watches_->on_turn_over(replica_, inputs, effects)) return finding;
+  if (auto finding = check_calls(inputs, status, effects)) return finding;
+  return cluster_.on_turn(source_, replica_, status);
+}
+
+std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inputs, const ReplicaStatus& status,
+                                                     const Effects& effects) {
+  for (const Input& input : inputs) {
+    refusals_.on_input(input);
+    const auto* request = get_if<ClientRequest>(&input.event);
+    if (request == nullptr) continue;
+    // A put may be held for one timeout, and wait for another.
+    const Instant timeout =
+        request->method == kv::Method::put ? input.now + replica_.config().request_timeout() * 2 : Instant::never();
+    due_.emplace(open_[request->id] = std::min(request->deadline, timeout), request->id);
+  }
+  if (std::string wrong = refusals_.on_turn(status, effects); !wrong.empty())
+    return Finding{Oracle::no_needless_refusal, wrong};
+  for (const explain::Dialogue::Line& line : dialogue_.lines()) {
+    if (line.kind != explain::Dialogue::Line::Kind::answered && line.kind != explain::Dialogue::Line::Kind::left)
+      continue;
+    if (const auto call = open_.extract(line.call->id)) due_.erase({call.mapped(), call.key()});
+  }
+  if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
+  const RequestId late = due_.begin()->second;
+  // An applied put waits for its previous value as long as its client does.
+  const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica_.holds().is_waiting({kind, late.value()}); };
+  if ((waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer)) &&
+      replica_.calls().large_answers.wake_at() != Instant::never())
+    return std::nullopt;
+  return Finding{Oracle::one_reply, "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
+}
+
+std::optional<Finding> RecordingOracles::follow_log(const explain::Stamp& last) {
+  for (const explain::Dialogue::Applied& applied : dialogue_.applied()) {
+    ++entries_;
+    ExpectedState::Result result;
+    if (auto finding = expected_state_.follow(*applied.command, last, result)) return finding;
+    if (applied.call != nullptr) replies_.on_applied(applied.call->id, std::move(result));
+  }
+  return expected_state_.compare(replica_);
+}
+
+std::optional<Finding> RecordingOracles::on_line(const explain::Dialogue::Line& line) {
+  using enum explain::Dialogue::Line::Kind;
+  const explain::Dialogue::Call& call = *line.call;
+  if (call.method == kv::Method::watch) return watches_->on_line(replica_, line);
+  if (line.kind == left) replies_.on_left(call.id);
+  if (line.kind == answered) return replies_.on_answered(replica_, line);
+  if (line.kind != told || call.method != kv::Method::snapshot) return std::nullopt;
+  const std::string wrong = check_access(expected_state_, replica_, call, "", call.began, false);
+  return wrong.empty() ? std::nullopt
+                       : std::optional(Finding{Oracle::exact_permissions,
+                                               "the backup for " + explain::client_text(call) + " " + wrong, call.id});
+}
+
+}  // namespace metastore::sim

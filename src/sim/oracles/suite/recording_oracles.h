@@ -1,0 +1,61 @@
+// The oracles of a recording, for one member from one anchor on. Those of a simulated run need its whole history and
+// its clients. These need only the anchor's state and the turns behind it. They take that state as true.
+#ifndef METASTORE_SIM_ORACLES_SUITE_RECORDING_ORACLES_H_
+#define METASTORE_SIM_ORACLES_SUITE_RECORDING_ORACLES_H_
+
+#include "sim/oracles/calls/refusals.h"
+#include "sim/oracles/kv/recorded_replies.h"
+#include "sim/oracles/lease/countdown.h"
+#include "sim/oracles/watch/recorded_watches.h"
+
+namespace metastore::sim {
+
+class RecordingOracles {
+ public:
+  /// What was compared with the expected state.
+  struct Checked {
+    std::uint64_t entries = 0;
+    std::uint64_t replies = 0;
+    std::uint64_t events = 0;
+    Checked operator+(const Checked& more) const {
+      return {entries + more.entries, replies + more.replies, events + more.events};
+    }
+  };
+
+  /// `source` numbers the recordings of `cluster` from 1 on. Requires, here and for each turn: the dialogue has
+  /// just seen it.
+  RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::Stamp& at,
+                   RecordedClusterOracle& cluster, std::uint64_t source);
+  RecordingOracles(const RecordingOracles&) = delete;
+  RecordingOracles& operator=(const RecordingOracles&) = delete;
+
+  /// After the whole turn was stepped. `first` is the stamp of its first input. No call may follow a finding.
+  std::optional<Finding> on_turn(std::span<const Input> inputs, const Effects& effects, const explain::Stamp& first);
+  Checked checked() const { return {entries_, replies_.checked(), watches_->checked()}; }
+
+ private:
+  void adopt(const explain::Stamp& at);
+  std::optional<Finding> check(std::span<const Input> inputs, const Effects& effects, const explain::Stamp& last);
+  /// Each call with a deadline, and each put, ends in time. Each refusal has a cause.
+  std::optional<Finding> check_calls(std::span<const Input> inputs, const ReplicaStatus& status,
+                                     const Effects& effects);
+  std::optional<Finding> follow_log(const explain::Stamp& last);
+  std::optional<Finding> on_line(const explain::Dialogue::Line& line);
+
+  const Replica& replica_;
+  const explain::Dialogue& dialogue_;
+  RecordedClusterOracle& cluster_;
+  const std::uint64_t source_;
+  ExpectedState expected_state_;
+  RecordedReplyOracle replies_{expected_state_, cluster_, source_};
+  std::optional<RecordedWatchOracle> watches_;
+  std::optional<Countdown> countdown_;
+  RefusalOracle refusals_{replica_, true};
+  std::set<std::pair<Instant, RequestId>> due_;
+  std::map<RequestId, Instant> open_;  ///< The same, by call.
+  std::uint64_t entries_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_SUITE_RECORDING_ORACLES_H_

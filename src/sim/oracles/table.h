@@ -1,0 +1,120 @@
+// The table of all oracles. The name of an oracle says its guarantee, and begins with its subject, which is a folder
+// beside this file. Only the subject `run` has no folder. Scripts parse the codes, so a released code never changes.
+// docs/reference/oracles.md is generated from this table.
+#ifndef METASTORE_SIM_ORACLES_TABLE_H_
+#define METASTORE_SIM_ORACLES_TABLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace metastore::sim {
+
+// clang-format off
+#define METASTORE_ORACLES(X) \
+  X(one_leader_one_log, "raft/one-leader-one-log", "O1", \
+    "A term has one leader, a member votes once in it, and a committed entry is durable at a quorum and never " \
+    "replaced.") \
+  X(transfer_ends, "raft/transfer-ends", "handover", \
+    "A leader gives up a leadership transfer after an election timeout, and steps down when its removal is " \
+    "committed.") \
+  X(keeps_quorum, "membership/keeps-quorum", "membership", \
+    "A member refuses a membership change if and only if too few voters have started or are connected.") \
+  X(no_early_promotion, "membership/no-early-promotion", "promotions", \
+    "A learner is promoted only if it lacks at most a tenth of the leader's log.") \
+  X(safe_replacement, "membership/safe-replacement", "rejoin", \
+    "Only a member with lost or damaged data asks to be replaced, its id is not used again, and its files are " \
+    "kept.") \
+  X(no_stale_copy, "membership/no-stale-copy", "copies", \
+    "A member that stopped on an outdated copy of its data stays stopped, and a second process never displaces the" \
+    " first.") \
+  X(boots_or_refuses, "storage/boots-or-refuses", "O11", \
+    "A member boots from any disk that a crash leaves, refuses only a damaged file and names it, and stops if its " \
+    "disk fails.") \
+  X(quorum_serves, "liveness/quorum-serves", "O8", \
+    "A healthy quorum elects a leader in bounded time, and after the faults every client is served and every " \
+    "member catches up.") \
+  X(prompt_responses, "liveness/prompt-responses", "prompt answers", \
+    "With a quorum connected, a member responds to puts and gets within two election timeouts, or once it has " \
+    "caught up.") \
+  X(every_call_works, "liveness/every-call-works", "checkup", \
+    "At the end of a run, each kind of call gets the expected response in time, also while the leader stops.") \
+  X(one_reply, "calls/one-reply", "law 5", \
+    "Each request gets exactly one reply, in time.") \
+  X(within_limits, "calls/within-limits", "O10", \
+    "Waiting requests, queues and the log stay within their limits, and a stream keeps to its credit and its " \
+    "deadline.") \
+  X(whole_responses, "calls/whole-responses", "whole answers", \
+    "A client that keeps reading gets its whole response, unless a snapshot replaces the store or the response " \
+    "pins too much.") \
+  X(no_needless_refusal, "calls/no-needless-refusal", "refusals", \
+    "Each refusal and each timeout has a cause, such as a limit that was really reached.") \
+  X(ends_without_leader, "calls/ends-without-leader", "leaderless", \
+    "A stream that requires a leader ends after three election timeouts without one, and no other stream ends for " \
+    "that reason.") \
+  X(valid_protocol, "calls/valid-protocol", "protocol", \
+    "Each response can be decoded, and a member breaks a connection only when it stops or evicts the client.") \
+  X(exact_permissions, "auth/exact-permissions", "O7", \
+    "Each entry and each call is permitted or denied as a model of users, roles and tokens says.") \
+  X(members_agree, "kv/members-agree", "O2", \
+    "The same log leads to the same state and the same hashes, on every member and after every restart.") \
+  X(no_lost_write, "kv/no-lost-write", "O3", \
+    "An acknowledged write survives every crash, and revisions never fall.") \
+  X(strictly_serializable, "kv/strictly-serializable", "O4", \
+    "All responses are those of one store that executes one request at a time, in an order that agrees with real " \
+    "time.") \
+  X(keeps_retention, "kv/keeps-retention", "retention", \
+    "Automatic compaction keeps the configured period, or number of revisions.") \
+  X(no_missed_event, "watch/no-missed-event", "O5", \
+    "A watcher gets each change of its keys once, in order and in whole revisions, and progress never overtakes an" \
+    " event.") \
+  X(expires_on_time, "lease/expires-on-time", "O6", \
+    "A lease lives as long as promised and expires soon after, and its keys are deleted with it in one revision.") \
+  X(one_holder, "lock/one-holder", "locks", \
+    "A lock or an election has one holder at a time, and the oldest waiter gets it once it is free.") \
+  X(stays_in_budget, "memory/stays-in-budget", "memory", \
+    "In each turn, the charged bytes cover the store and stay within the memory limit.") \
+  X(no_leak, "memory/no-leak", "pools", \
+    "Once all clients have left, the gateway and the replica hold nothing for them.") \
+  X(waits_for_credit, "memory/waits-for-credit", "credit", \
+    "No part of a list or a backup is produced while there is no room for it.") \
+  X(fair_share, "memory/fair-share", "fairness", \
+    "While a connection waits for a grant, no other connection gets more than 20.") \
+  X(backup_restores, "archive/backup-restores", "backup", \
+    "A complete backup has all that its member had applied, and a cluster restored from it has exactly that state.") \
+  X(exact_export, "archive/exact-export", "archive", \
+    "An export at any revision or time equals the model there, or is refused for a gap that has a cause.") \
+  X(replays_exactly, "run/replays-exactly", "twin", \
+    "A replica that is loaded from a saved state and gets the recorded inputs has the same effects as the " \
+    "original.") \
+  X(repeats_exactly, "run/repeats-exactly", "determinism", \
+    "A second run of a seed has the same hash.") \
+  X(no_failed_assertion, "run/no-failed-assertion", "assertion", \
+    "No assertion of the product or the simulator fails, and the process does not crash.")
+// clang-format on
+
+enum class Oracle : std::uint8_t {
+#define METASTORE_ORACLE_ID(id, name, code, guarantee) id,
+  METASTORE_ORACLES(METASTORE_ORACLE_ID)
+#undef METASTORE_ORACLE_ID
+};
+
+struct OracleRow {
+  std::string_view name;
+  std::string_view code;
+  std::string_view guarantee;
+};
+
+inline constexpr OracleRow oracle_table[] = {
+#define METASTORE_ORACLE_ROW(id, name, code, guarantee) {name, code, guarantee},
+    METASTORE_ORACLES(METASTORE_ORACLE_ROW)
+#undef METASTORE_ORACLE_ROW
+};
+
+inline std::string oracle_name(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].name); }
+inline std::string oracle_code(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].code); }
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_TABLE_H_

@@ -1,0 +1,38 @@
+// The outcome of one run. Oracles report their violations here, and the first violation ends the run.
+#ifndef METASTORE_SIM_ORACLES_VERDICT_H_
+#define METASTORE_SIM_ORACLES_VERDICT_H_
+
+#include <optional>
+#include <utility>
+
+#include "sim/oracles/violation.h"
+
+namespace metastore::sim {
+
+class Verdict {
+ public:
+  /// `is_fork`: the run continues a recording.
+  explicit Verdict(bool is_fork) : is_fork_(is_fork) {}
+
+  void fail(Violation violation) {
+    if (!violation_ && !(is_fork_ && needs_all_calls(violation.oracle))) violation_ = std::move(violation);
+  }
+  void take(std::optional<Violation> violation) {
+    if (violation) fail(std::move(*violation));
+  }
+  const std::optional<Violation>& violation() const { return violation_; }
+
+ private:
+  /// A forked member has calls from its recording, which these oracles have not seen.
+  static bool needs_all_calls(Oracle oracle) {
+    return oracle == Oracle::one_reply || oracle == Oracle::within_limits || oracle == Oracle::ends_without_leader ||
+           oracle == Oracle::whole_responses;
+  }
+
+  const bool is_fork_;
+  std::optional<Violation> violation_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_VERDICT_H_

@@ -1,0 +1,83 @@
+// watch/no-missed-event for a recorded member, turn by turn. Each watcher is sent each change of the expected state
+// that it wants, once and in order, with its whole revision and the right previous value. No progress covers a change
+// that it has not been sent. Only its client or a compaction ends it. A member owes nothing to a client that reads when
+// it goes to sleep, so an event is missed even if no other one follows.
+#ifndef METASTORE_SIM_ORACLES_WATCH_RECORDED_WATCHES_H_
+#define METASTORE_SIM_ORACLES_WATCH_RECORDED_WATCHES_H_
+
+#include <map>
+#include <set>
+
+#include "sim/history/watch_session.h"
+#include "sim/oracles/models/expected_state.h"
+
+namespace metastore::sim {
+
+class RecordedWatchOracle {
+ public:
+  explicit RecordedWatchOracle(const ExpectedState& expected_state)
+      : expected_state_(expected_state), offered_(expected_state.changes().size()) {}
+
+  /// Takes the changes that the expected state has got since the last call. It comes before the lines of their turn.
+  void on_changes();
+  std::optional<Finding> on_line(const Replica& replica, const explain::Dialogue::Line& line);
+  std::optional<Finding> on_turn_over(const Replica& replica, std::span<const Input> inputs, const Effects& effects);
+  std::uint64_t checked() const { return checked_; }
+
+ private:
+  static constexpr std::size_t no_change = SIZE_MAX;
+
+  struct Watcher {
+    explain::Dialogue::Watch watch;
+    KeyRange keys;
+    std::int64_t next = 0;         ///< It was sent all revisions before this one.
+    std::size_t owed = no_change;  ///< The first change of the expected state that it lacks.
+    bool is_overtaken = false;     ///< It needs revisions that were compacted before the member had them.
+    int silent_looks = 0;
+  };
+  struct Stream {
+    explain::Dialogue::Call call;
+    std::int64_t undrained_bytes = 0;
+    std::map<std::int64_t, Watcher> watchers = {};
+    std::set<std::int64_t> owed = {};  ///< Those that lack a change, or must be canceled.
+    std::multiset<std::int64_t> cancels_asked = {};
+    std::deque<Bytes> creates_asked = {};
+    bool was_busy = true;  ///< Since the last look, it has lacked credit or sent a large revision.
+  };
+
+  void add(Stream& stream, const explain::Dialogue::Watch& watch);
+  void remove(Stream& stream, std::int64_t id);
+  static bool wants(const Watcher& watcher, const ExpectedState::Change& change);
+  /// Finds the first change from `from` on that it wants.
+  void seek(Stream& stream, Watcher& watcher, std::size_t from);
+  std::optional<Finding> on_response(const Replica& replica, Stream& stream, const explain::Dialogue::Line& line);
+  /// Looks once an interval whether the watchers that want progress notifications get them.
+  std::optional<Finding> check_silence(const Replica& replica, Instant now);
+  /// These return what is wrong, or "".
+  std::string on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now);
+  std::string check_previous(const Watcher& watcher, const WatchEvent& event) const;
+  std::string check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const;
+  std::string check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const;
+  /// "misses the put of key a at revision 5".
+  std::string loss_text(const Watcher& watcher, Instant now) const;
+  /// Whether the member may keep events of the stream back.
+  static bool is_excused(const Replica& replica, const Stream& stream);
+  /// Whether it waits for values from its disk. The stream is checked once they have come.
+  static bool awaits_values(const Replica& replica, RequestId stream);
+
+  const ExpectedState& expected_state_;
+  std::size_t offered_;  ///< Watchers know of so many changes.
+  std::int64_t complete_from_ = expected_state_.complete_from();
+  std::int64_t revision_ = expected_state_.revision();  ///< At the last on_changes().
+  std::map<RequestId, Stream> streams_;
+  std::set<RequestId> owed_;  ///< Streams that may be owed something, and whose credit may suffice.
+  /// Streams and watch ids, by the length and the text of the prefix that all keys of the watcher have.
+  std::map<std::size_t, std::map<std::string, std::set<std::pair<RequestId, std::int64_t>>, std::less<>>> by_prefix_;
+  Instant looks_at_;
+  bool was_paused_ = false;  ///< Since the last look, all watchers had to wait.
+  std::uint64_t checked_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_WATCH_RECORDED_WATCHES_H_

@@ -1,0 +1,285 @@
+// The table of settings. It writes a plan as lines, reads it back, and generates docs/reference/simulator_settings.md.
+#include <array>
+#include <charconv>
+#include <map>
+#include <utility>
+
+#include "sim/plan/plan.h"
+#include "sim/plan/words.h"
+
+namespace metastore::sim {
+namespace {
+
+using Names = std::initializer_list<std::string_view>;
+
+template <typename AnyNetwork, typename Field>
+void visit_network(const std::string& prefix, AnyNetwork& network, Field&& field) {
+  field(prefix + "delay_min", "the shortest delay of bytes", network.delay_min);
+  field(prefix + "delay_max", "the longest delay of bytes", network.delay_max);
+  field(prefix + "piece_bytes_max", "writes arrive in pieces of up to this size; 0: whole", network.piece_bytes_max);
+  field(prefix + "reset_permille", "connections that are reset", network.reset_chance);
+  field(prefix + "reset_after_max", "the age of a connection at its reset", network.reset_after_max);
+  field(prefix + "window_bytes", "bytes in flight above which the sender waits", network.window_bytes);
+}
+
+template <typename AnyTuning, typename Field>
+void visit_tuning(AnyTuning& tuning, Field&& field) {
+  field("advances_first_election", "the first election begins early", tuning.advances_first_election);
+  field("compaction_pause", "the pause between two batches of a compaction", tuning.compaction_pause);
+  field("checkpoint_records", "records that trigger a checkpoint; 0: no limit", tuning.checkpoint_records);
+  field("task_lag", "how long a due task may wait, so that inputs come between tasks", tuning.task_lag);
+  field("checks_at_start", "a starting member compares its state with its peers", tuning.checks_at_start);
+  field("check_interval", "between two corruption checks; 0: none", tuning.check_interval);
+  field("compaction_check_interval", "between two comparisons of compaction hashes; 0: none",
+        tuning.compaction_check_interval);
+  field("trace_bytes", "`--trace-size`; 0: no flight recorder", tuning.trace_bytes);
+  field("archives", "`--archive-dir`, on a disk with faults of its own", tuning.archives);
+  field("judges_recordings", "the oracles of a replay check each member too", tuning.checks_recordings);
+  field("is_unhealthy_in_defragment", "a member is unhealthy during Defragment", tuning.is_unhealthy_in_defragment);
+  field("prefers_revocations", "revocations of leases have priority under load", tuning.prefers_revocations);
+  field("has_fast_keep_alives", "the feature gate for fast keep-alives", tuning.has_fast_keep_alives);
+  field("heals_quota", "`--auto-disarm-nospace`", tuning.heals_quota);
+  field("has_eager_progress", "members send progress notifications eagerly", tuning.has_eager_progress);
+  field("skips_pre_vote", "`--pre-vote=false`", tuning.skips_pre_vote);
+  field("skips_reconfig_check", "`--strict-reconfig-check=false`", tuning.skips_reconfig_check);
+  field("defragments_at_start", "members defragment when they start", tuning.defragments_at_start);
+  field("max_learners", "`--max-learners`", tuning.max_learners);
+  field("auto_rejoin", "`--auto-rejoin`", tuning.rejoins);
+  field("without_rejoin", "the machine that lacks `--auto-rejoin` when it has data; 0: none", tuning.without_rejoin);
+  field("stale_flags", "the machine whose `--initial-cluster` later names only itself; 0: none", tuning.stale_flags);
+  field("older_boots", "first boots of each initial member at an older command level", tuning.older_boots);
+}
+
+template <typename AnyPlan, typename Field>
+void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
+  field("seed", "decides all random draws", plan.seed);
+  field("members", "initial members", plan.members);
+  field("newcomers", "spare machines for added members", plan.newcomers);
+  field("undialable", "the machine that does not listen at its peer URL; 0: none", plan.undialable);
+  field("member_changes", "membership changes that the operator requests", plan.member_changes);
+  field("member_change_interval_max", "between two membership changes", plan.member_change_interval_max);
+  field("operations", "requests of all clients together", plan.operations);
+  field("clients", "clients that send one request at a time", plan.clients);
+  field("watchers", "clients that watch", plan.watchers);
+  field("keepers", "clients that keep leases alive", plan.lease_clients);
+  field("contenders", "clients that take locks and campaign in elections", plan.lock_clients);
+  field("hold_max", "how long a client holds a lock", plan.hold_max);
+  field("successions", "requests for a leadership transfer", plan.leader_transfers);
+  field("succession_interval_max", "between two leadership transfers", plan.leader_transfer_interval_max);
+  field("schisms", "split brains: the leader is cut off until a second one is elected", plan.split_brains);
+  field("schism_interval_max", "between two split brains", plan.split_brain_interval_max);
+  field("inheritances", "attempts to elect a member while it installs a snapshot", plan.elections_during_install);
+  field("backups", "Snapshot calls, from which clusters are restored", plan.backups);
+  field("sender_losses", "leaders that die while they send a snapshot", plan.sender_losses);
+  field("depositions", "deposed leaders that reach only members without their entries", plan.depositions);
+  field("rollbacks", "members that go back to an older copy of their data", plan.rollbacks);
+  field("disk_losses", "disks that are wiped or damaged; needs `auto_rejoin`", plan.disk_losses);
+  field("clones", "second processes on a copy of a member's data", plan.clones);
+  field("loses_reminders", "leaders send no reminders, like version 0.3", plan.peers.messages.loses_reminders);
+  field("writes_on", "after the faults, writes continue until no member lags", plan.writes_on);
+  field("http2", "clients send bytes over simulated sockets", plan.uses_sockets);
+  field("http1_percent", "calls over sockets that use HTTP/1.1 in place of gRPC", plan.http1_percent);
+  field("calls_a_connection", "concurrent unary calls on one HTTP/2 connection", plan.calls_a_connection);
+  field("client_window_bytes", "a client's HTTP/2 window for each stream", plan.client_window_bytes);
+  field("forced_clusters", "recoveries with `--force-new-cluster`", plan.forced_clusters);
+  field("conversions", "migrations of all members to etcd's format and back", plan.conversions);
+  field("work_max", "clients stop early after about this many events; 0: no bound", plan.work_max);
+  field("checkup", "the run ends with each kind of call", plan.has_checkup);
+  field("inquires", "initial members ask their peers before they boot", plan.inquires);
+  field("in_memory", "`--engine=memory`", plan.is_in_memory);
+  field("think_max", "a client's pause between two requests", plan.think_max);
+  field("users", "users besides root", plan.users);
+  field("user_think_max", "between two logins, or changes of users and roles", plan.user_think_max);
+  field("signs_tokens", "tokens are JWTs", plan.signs_tokens);
+  field("token_ttl", "how long a token is valid", plan.token_ttl);
+  field("reading_pause_max", "a slow client's pause within a long response", plan.reading_pause_max);
+  field("patience_min", "the shortest timeout of a request", plan.patience_min);
+  field("patience_max", "the longest timeout of a request", plan.patience_max);
+  field("keys", "keys of the workload", plan.keys);
+  field("value_bytes_max", "the size of a value", plan.value_bytes_max);
+  field("mix", "the kinds of requests", plan.mix,
+        Names{"put", "get", "list", "delete", "txn", "compact", "malformed", "grant", "revoke", "time_to_live",
+              "leases", "hash_kv"});
+  field("historical_percent", "reads at a given revision", plan.historical_percent);
+  field("serializable_percent", "reads that may be stale", plan.serializable_percent);
+  field("leased_percent", "puts with a lease", plan.leased_percent);
+  field("ttl_seconds_max", "the TTL of most leases", plan.ttl_seconds_max);
+  field("clock_pace_ppm", "how much the speeds of two clocks may differ", plan.clock_pace_ppm);
+  field("checkpoint_interval", "between two checkpoints", plan.checkpoint_interval);
+  field("watch_progress_interval", "between two periodic progress notifications", plan.watch_progress_interval);
+  visit_tuning(plan.tuning, field);
+  field("quota_bytes", "`--quota-backend-bytes`; negative: no quota", plan.quota_bytes);
+  field("makes_room", "clients free space and disarm the alarm when the quota is used up", plan.makes_room);
+  field("traffic_percent", "requests that follow the pattern of Kubernetes", plan.traffic_percent);
+  field("traffic_compaction_interval", "between two compactions by Kubernetes", plan.traffic_compaction_interval);
+  field("retention_period", "the time that automatic compaction keeps; 0: off", plan.retention_period);
+  field("retention_revisions", "the revisions that automatic compaction keeps; 0: off", plan.retention_revisions);
+  field("heartbeat_interval", "`--heartbeat-interval`", plan.heartbeat_interval);
+  field("election_timeout", "`--election-timeout`", plan.election_timeout);
+}
+
+template <typename AnyPlan, typename Field>
+void visit_faults(AnyPlan& plan, Field&& field) {
+  field("disk_work_min", "the shortest job of a disk", plan.disk.work_min);
+  field("disk_work_max", "the longest job of a disk without a stall", plan.disk.work_max);
+  field("disk_report_max", "until the member learns that a job is done", plan.disk.report_max);
+  field("disk_stall_permille", "jobs of a disk that stall", plan.disk.stall_chance);
+  field("disk_stall", "the length of a stall", plan.disk.stall);
+  visit_network("network_", plan.network, field);
+  visit_network("peers_", plan.peers.network, field);
+  field("messages_lost_permille", "peer messages that are lost", plan.peers.messages.lost_permille);
+  field("messages_repeated_permille", "peer messages that arrive twice", plan.peers.messages.repeated_permille);
+  field("messages_late_permille", "peer messages that are late", plan.peers.messages.late_permille);
+  field("messages_late_max", "the delay of a late or repeated message", plan.peers.messages.late_max);
+  field("cuts", "the kinds of partitions", plan.peers.cut_weights,
+        Names{"isolation", "halves", "deaf", "mute", "pair", "bridge", "swizzle"});
+  field("cut_interval_max", "between two partitions", plan.peers.cut_interval_max);
+  field("cut_max", "the length of a partition", plan.peers.cut_max);
+  field("disasters", "faults of the whole cluster or its leader", plan.disaster_weights,
+        Names{"outage", "blackout", "leader_dies", "leader_stalls", "empty_disk", "leader_pauses"});
+  field("disasters_max", "the number of disasters", plan.disasters_max);
+  field("disaster_interval_max", "between two disasters", plan.disaster_interval_max);
+  field("relapses", "disks that are lost while their member reaches only lagging peers", plan.relapses);
+  field("rest", "how members stay broken while a quorum must serve", plan.rest_weights,
+        Names{"down", "cut_off", "disk", "paused"});
+  field("faults", "faults of one machine", plan.fault_weights,
+        Names{"power_at_operation", "power_now", "kill", "restart", "sync_error", "write_error", "disk_full", "pause",
+              "clock_jump"});
+  field("crash_fates", "what a power cut does to data that was not synced", plan.crash_weights,
+        Names{"kept", "lost", "prefix", "reordered", "scattered"});
+  field("faults_max", "the number of faults of a machine", plan.faults_max);
+  field("fault_interval_max", "between two faults of a machine", plan.fault_interval_max);
+  field("down_max", "how long a member stays down", plan.down_max);
+  field("operations_ahead_max", "file operations until a planned fault happens", plan.operations_ahead_max);
+  field("boot_crash_percent", "boots during which the power fails", plan.boot_crash_percent);
+  field("boot_operations_ahead_max", "file operations until the power fails in a boot", plan.boot_operations_ahead_max);
+  field("flip_percent", "boots that find a flipped bit", plan.flip_percent);
+  field("reconfigure_percent", "boots with other timeouts and limits", plan.reconfigure_percent);
+  field("misplaced_percent", "boots that find a misdirected write", plan.misplaced_percent);
+}
+
+/// Calls `field` with the name, the meaning and the value of every setting but the limits. Weights also have names.
+template <typename AnyPlan, typename Field>
+void visit_settings(AnyPlan& plan, Field&& field) {
+  visit_cluster_and_clients(plan, field);
+  visit_faults(plan, field);
+}
+
+template <typename Number>
+std::string setting_text(Number number) {
+  return std::to_string(number);
+}
+
+std::string setting_text(Duration duration) { return duration_text(duration); }
+
+template <std::size_t size>
+std::string setting_text(const std::array<std::uint32_t, size>& weights, Names names) {
+  std::string value;
+  std::size_t i = 0;
+  for (const std::string_view one : names) {
+    value += (i == 0 ? "" : ",") + std::string(one) + ":" + std::to_string(weights[i]);
+    ++i;
+  }
+  return value;
+}
+
+/// Reads the settings that it knows and removes them from `values`.
+struct Reader {
+  std::map<std::string, std::string, std::less<>> values;
+  std::string wrong;
+
+  std::optional<std::string> take(std::string_view name) {
+    const auto found = values.find(name);
+    if (found == values.end()) return std::nullopt;
+    return std::move(values.extract(found).mapped());
+  }
+  template <typename Number>
+  void number(std::string_view name, Number& place) {
+    const auto text = take(name);
+    if (!text) return;
+    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), place);
+    if (error != std::errc() || end != text->data() + text->size()) wrong = std::string(name);
+  }
+  void operator()(std::string_view name, std::uint64_t& place) { number(name, place); }
+  void operator()(std::string_view name, std::int64_t& place) { number(name, place); }
+  void operator()(std::string_view name, std::uint32_t& place) { number(name, place); }
+  void operator()(std::string_view name, bool& place) {
+    std::uint32_t drawn = place ? 1 : 0;
+    number(name, drawn);
+    place = drawn != 0;
+  }
+  void operator()(std::string_view name, Duration& place) {
+    const auto text = take(name);
+    if (!text) return;
+    const auto duration = parse_duration(*text);
+    if (!duration) wrong = std::string(name);
+    place = duration.value_or(place);
+  }
+  template <std::size_t size>
+  void operator()(std::string_view name, std::array<std::uint32_t, size>& weights, Names names) {
+    const auto text = take(name);
+    if (!text) return;
+    weights = {};
+    Reader inner;
+    for (std::size_t begin = 0; begin < text->size();) {
+      const std::size_t end = std::min(text->find(',', begin), text->size());
+      const std::size_t colon = text->find(':', begin);
+      if (colon >= end) {
+        wrong = std::string(name);
+        return;
+      }
+      inner.values[text->substr(begin, colon - begin)] = text->substr(colon + 1, end - colon - 1);
+      begin = end + 1;
+    }
+    std::size_t i = 0;
+    for (const std::string_view one : names) inner(one, weights[i++]);
+    if (!inner.wrong.empty() || !inner.values.empty()) wrong = std::string(name);
+  }
+};
+
+}  // namespace
+
+std::vector<Setting> list_settings(const Plan& plan) {
+  std::vector<Setting> list;
+  visit_settings(plan, [&list](std::string_view name, std::string_view meaning, const auto&... value) {
+    list.push_back({std::string(name), setting_text(value...), meaning});
+  });
+  return list;
+}
+
+std::string describe(const Plan& plan) {
+  std::string out;
+  const auto add = [&out](std::string_view name, const std::string& value) {
+    out += std::string(name) + "=" + value + "\n";
+  };
+  for (const Setting& setting : list_settings(plan)) add(setting.name, setting.value);
+#define METASTORE_DESCRIBE_LIMIT(name, value, unit, reason) \
+  if (plan.limits.name != Limits().name) add("limit " #name, setting_text(plan.limits.name));
+  METASTORE_LIMITS(METASTORE_DESCRIBE_LIMIT)
+#undef METASTORE_DESCRIBE_LIMIT
+  return out;
+}
+
+std::string read_plan(std::string_view lines, Plan& plan) {
+  Reader reader;
+  while (!lines.empty()) {
+    const std::size_t end = std::min(lines.find('\n'), lines.size());
+    const std::string_view line = lines.substr(0, end);
+    lines.remove_prefix(std::min(end + 1, lines.size()));
+    if (line.empty()) continue;
+    const std::size_t sign = line.find('=');
+    if (sign == std::string_view::npos) return "no value: " + std::string(line);
+    reader.values[std::string(line.substr(0, sign))] = line.substr(sign + 1);
+  }
+  visit_settings(plan, [&reader](std::string_view name, std::string_view, auto&&... place) { reader(name, place...); });
+#define METASTORE_READ_LIMIT(name, value, unit, reason) reader("limit " #name, plan.limits.name);
+  METASTORE_LIMITS(METASTORE_READ_LIMIT)
+#undef METASTORE_READ_LIMIT
+  for (const std::string_view retired : retired_limits) reader.values.erase("limit " + std::string(retired));
+  if (!reader.wrong.empty()) return "no such value: " + reader.wrong;
+  if (!reader.values.empty()) return "no such setting: " + reader.values.begin()->first;
+  if (plan.members == 0 || plan.machines() > 7) return "members and newcomers: 1 to 7";
+  return "";
+}
+
+}  // namespace metastore::sim

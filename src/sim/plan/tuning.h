@@ -1,0 +1,43 @@
+// Settings of the members that most clusters leave alone. The defaults here are those of a scenario.
+#ifndef METASTORE_SIM_PLAN_TUNING_H_
+#define METASTORE_SIM_PLAN_TUNING_H_
+
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace metastore::sim {
+
+/// Config describes the fields.
+struct Tuning {
+  bool advances_first_election = false;
+  Duration compaction_pause;
+  std::uint64_t checkpoint_records = 0;
+  Duration task_lag;  ///< See LoopSim::lag_by().
+  bool checks_at_start = false;
+  Duration check_interval;
+  Duration compaction_check_interval;
+  std::uint64_t trace_bytes = 0;   ///< --trace-size.
+  bool archives = false;           ///< --archive-dir
+  bool checks_recordings = false;  ///< Each member is also checked as a replay of its recording is.
+  bool is_unhealthy_in_defragment = false;
+  bool prefers_revocations = false;
+  bool has_fast_keep_alives = false;
+  bool heals_quota = false;
+  bool has_eager_progress = false;
+  bool skips_pre_vote = false;
+  bool skips_reconfig_check = false;
+  bool defragments_at_start = false;
+  std::uint64_t max_learners = 1;
+  bool rejoins = false;              ///< --auto-rejoin
+  std::uint64_t without_rejoin = 0;  ///< The machine that lacks this flag whenever it has data. Not drawn.
+  std::uint64_t stale_flags = 0;     ///< The machine whose --initial-cluster names only itself after its first boot.
+  std::uint64_t older_boots =
+      0;  ///< So many first starts of each founding member are of a release with fewer commands.
+};
+
+Tuning draw_tuning(std::uint64_t seed);
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_PLAN_TUNING_H_

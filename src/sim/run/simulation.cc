@@ -1,0 +1,247 @@
+#include "sim/run/simulation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/overloaded.h"
+
+namespace metastore::sim {
+namespace {
+
+/// The time after its deadline in which a request must get its reply.
+constexpr Duration reply_patience_beyond_request_timeout = Duration::seconds(1);
+
+/// So many bytes of inputs and effects take about the processor time of one event.
+constexpr std::uint64_t bytes_an_event = 600;
+
+/// With --auto-rejoin, founders wait until all answer at once. Frequent faults can prevent that for ever.
+constexpr Instant founded_by = Instant() + Duration::seconds(120);
+
+Duration request_timeout(const Plan& plan) {
+  Config config;
+  config.election_timeout = election_timeout_max(plan);
+  return config.request_timeout();
+}
+
+}  // namespace
+
+Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_of_actions, Diagram* diagram)
+    : plan_(plan),
+      trace_(is_trace_wanted),
+      history_(plan_.user_clients(), plan_.origin == nullptr),
+      workload_(plan_, history_),
+      oracles_(plan_, request_timeout(plan_) + reply_patience_beyond_request_timeout),
+      actions_(told_of_actions),
+      stage_{plan_, world_, history_, workload_, oracles_, trace_, actions_, plan_.operations},
+      network_(world_, Prng(plan_.seed, "network"), plan_.network, plan_.peers.network),
+      transports_(world_, plan_, plan_.uses_sockets ? &network_ : nullptr),
+      faults_(stage_, network_, transports_, machines_),
+      clients_(stage_, transports_, machines_) {
+  if (plan_.origin != nullptr) {
+    const Replica& recorded = *plan_.origin->replica;
+    const raft::Mark committed = recorded.raft().mark_at(recorded.raft().commit_index());
+    oracles_.raft().commits.begin_at(committed.index, committed.term);
+    history_.saw_revision(recorded.store().current_revision().value());
+  }
+  for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {
+    const Surroundings around = {plan_, world_, network_, oracles_, history_, hash_, trace_, diagram};
+    machines_.push_back(std::make_unique<Machine>(around, transports_.at(number - 1), number));
+    faults_.nemeses.push_back(std::make_unique<Nemesis>(plan_, world_, *machines_.back(), trace_, actions_, number));
+  }
+  clients_.add_numbered(stage_, transports_);
+  if (plan_.leader_transfers > 0) {
+    faults_.leader_transfer.begin(
+        {clients_.plain.back().get(), clients_.lease_clients.back().get(), plan_.all_lease_clients()});
+  }
+  clients_.add_lock_clients(stage_, transports_);
+}
+
+Simulation::~Simulation() = default;
+
+bool Simulation::step() {
+  if (is_over_) return false;
+  const bool has_happened = world_.step();
+  stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
+  for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
+  clients_.backup_client.on_event();
+  check_service();
+  final_phase_.on_event(has_happened);
+  begin_final_phase_if_due();
+  is_over_ = final_phase_.is_over() || oracles_.violation().has_value();
+  return !is_over_;
+}
+
+Report Simulation::run() {
+  while (step()) {
+  }
+  return report();
+}
+
+void Simulation::perform(const ActionKind& action) {
+  ASSERT(plan_.is_scripted || plan_.origin != nullptr);
+  ASSERT(can_perform(action));
+  // Once the faults have ended, no new ones begin.
+  if (stage_.is_final) return;
+  actions_.add(world_.now(), action);
+  const auto at = [](auto& list, std::uint64_t number) -> auto& { return *list[number - 1]; };
+  visit(
+      Overloaded{[&](const Ask& ask) { clients_.plain[ask.client]->perform(ask); },
+                 [&](const CutLinks& cut) { faults_.partitions.perform(cut); },
+                 [&](const UseCopy& use) { faults_.copies.perform(use); },
+                 [&](const LoseDisk& loss) { faults_.disk_losses.perform(loss); },
+                 [&](const ForceCluster& force) { faults_.interventions.perform(force); },
+                 [&](const Convert& convert) { faults_.interventions.perform(convert); },
+                 [&](const Mend& mend) { faults_.partitions.perform(mend); },
+                 [&](const ChangeMembers& change) { faults_.cluster_operator.perform(change); },
+                 [&](const MoveLeader& move) { faults_.leader_transfer.perform(move); },
+                 [&](const Flood& flood) { faults_.cluster_operator.perform(flood); },
+                 [&](const SaveSnapshot& save) { clients_.backup_client.perform(save); },
+                 [&](const Admit& admit) { faults_.cluster_operator.perform(admit); },
+                 [&](const Renew& renew) { at(clients_.lease_clients, renew.lease_client).perform(renew); },
+                 [&](const CloseLeaseClient& close) { at(clients_.lease_clients, close.lease_client).perform(close); },
+                 [&](const CallLockService& call) { at(clients_.lock_clients, call.lock_client).perform(call); },
+                 [&](const auto& other) {
+                   if constexpr (requires { other.watcher; }) {
+                     at(clients_.watchers, other.watcher).perform(other);
+                   } else {
+                     at(faults_.nemeses, other.member).perform(other);
+                   }
+                 }},
+      action);
+}
+
+bool Simulation::can_perform(const ActionKind& action) const {
+  const auto is_one_of = [](std::uint64_t number, const auto& list) { return number > 0 && number <= list.size(); };
+  return visit(Overloaded{[&](const CutLinks& cut) {
+                            return std::all_of(cut.links.begin(), cut.links.end(), [&](const auto& link) {
+                              return is_one_of(link.first, machines_) && is_one_of(link.second, machines_);
+                            });
+                          },
+                          [&](const auto& other) {
+                            bool is_known = true;
+                            // The first client is the surveyor, which acts on its own.
+                            if constexpr (requires { other.client; })
+                              is_known = other.client > 0 && other.client < clients_.plain.size();
+                            if constexpr (requires { other.watcher; })
+                              is_known = is_one_of(other.watcher, clients_.watchers);
+                            if constexpr (requires { other.lease_client; })
+                              is_known = is_one_of(other.lease_client, clients_.lease_clients);
+                            if constexpr (requires { other.lock_client; })
+                              is_known = is_one_of(other.lock_client, clients_.lock_clients);
+                            if constexpr (requires { other.member; })
+                              is_known = is_known && is_one_of(other.member, machines_);
+                            if constexpr (requires { other.target; })
+                              is_known = is_known && is_one_of(other.target, machines_);
+                            return is_known;
+                          }},
+               action);
+}
+
+void Simulation::play(std::vector<Action> actions) {
+  ASSERT(has_played());
+  actions_ahead_.assign(std::make_move_iterator(actions.begin()), std::make_move_iterator(actions.end()));
+  if (!actions_ahead_.empty()) world_.at(actions_ahead_.front().at, playing_);
+}
+
+void Simulation::play_next() {
+  // Actions that one event executed are executed in one event again.
+  while (!actions_ahead_.empty() && actions_ahead_.front().at <= world_.now()) {
+    const Action action = std::move(actions_ahead_.front());
+    actions_ahead_.pop_front();
+    perform(action.kind);
+  }
+  if (!actions_ahead_.empty()) world_.at(actions_ahead_.front().at, playing_);
+}
+
+void Simulation::conclude() {
+  is_end_wanted_ = true;
+  // The last action may be done already. Waiting for the next step would then begin the final phase one event late.
+  begin_final_phase_if_due();
+}
+
+void Simulation::begin_final_phase_if_due() {
+  const auto has_run = [](const auto& machine) { return machine->disks().has_run(); };
+  if (plan_.tuning.rejoins && world_.now() > founded_by && std::ranges::none_of(machines_, has_run)) end_workload();
+  const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
+  if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
+}
+
+void Simulation::check_service() {
+  ServiceOracle& service = oracles_.service();
+  std::uint64_t message_faults = 0;
+  for (const auto& machine : machines_) {
+    const MessageFaultCounts& messages = machine->messages();
+    message_faults += messages.lost + messages.late + messages.handed_over_late;
+  }
+  if (std::exchange(message_faults_, message_faults) != message_faults) service.on_message_fault(world_.now());
+  if (std::exchange(cuts_, network_.changes()) != network_.changes()) service.on_fault(world_.now());
+  if (PromptnessOracle& promptness = oracles_.promptness(); promptness.is_due(world_.now(), service.disturbed_at())) {
+    oracles_.take(promptness.check(world_.now(), service.disturbed_at(), running_members()));
+  }
+  if (world_.now() < service.due()) return;
+  if (auto violation = service.check(world_.now(), running_members()))
+    oracles_.fail(final_phase_.with_recoverability(*violation));
+}
+
+std::vector<RunningMember> Simulation::running_members() const {
+  const auto runs = [](const Machine& machine) {
+    return machine.is_admitted() && !machine.is_down() && !machine.is_paused() && machine.disks().is_on_own_disk();
+  };
+  std::vector<RunningMember> running;
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    if (!runs(*machines_[i])) continue;
+    RunningMember& member = running.emplace_back(machines_[i]->running_member());
+    for (std::size_t j = 0; j < machines_.size(); ++j) {
+      const bool is_open = runs(*machines_[j]) && !network_.is_cut(i + 1, j + 1);
+      if (machines_[j]->id() == member.leader && network_.is_cut(j + 1, i + 1)) member.is_connected_to_leader = false;
+      if (is_open && machines_[i]->is_connected(machines_[j]->id())) member.speaks_to.insert(machines_[j]->id());
+    }
+  }
+  return running;
+}
+
+Report Simulation::report() const {
+  Report report;
+  report.violation = oracles_.violation();
+  report.members = machines_.size();
+  report.operations = history_.completed();
+  report.events = world_.events();
+  report.simulated = world_.now() - Instant();
+  report.hash = hash_.text();
+  report.recovery = final_phase_.recovery();
+  for (const auto& machine : machines_) report.file_operations += machine->files().operations();
+  report.counts = count();
+  return report;
+}
+
+Counts Simulation::count() const {
+  Counts counts;
+  const bool has_several_machines = machines_.size() > 1;
+  network_.count(counts, has_several_machines);
+  for (const auto& machine : machines_) machine->count(counts);
+  for (const auto& nemesis : faults_.nemeses) nemesis->count(counts);
+  for (const auto& client : clients_.lock_clients) client->count(counts);
+  transports_.count(counts);
+  faults_.interventions.count(counts);
+  final_phase_.checkup().count(counts);
+  clients_.backup_client.count(counts);
+  workload_.traffic().count(counts);
+  history_.count(counts);
+  oracles_.count(counts);
+  const std::uint64_t compactions = history_.unasked_compactions().size();
+  if (plan_.retention_period > Duration()) {
+    counts.add("mark: compactions by retention, of time", compactions);
+  } else if (plan_.retention_revisions > 0) {
+    counts.add("mark: compactions by retention, of revisions", compactions);
+  }
+  counts.add(plan_.uses_sockets ? "transport: seeds with sockets" : "transport: seeds without sockets", 1);
+  if (!plan_.profile.empty()) counts.add("profile: " + std::string(plan_.profile), 1);
+  if (!has_several_machines) return counts;
+
+  faults_.count(counts);
+  final_phase_.count(counts);
+  return counts;
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,124 @@
+// One run: virtual time, members on their machines, clients, nemeses and oracles, all created from a plan. In the
+// first phase, requests and faults happen together. Then the faults end, for all members or first for a quorum, which
+// must serve all clients within a bound. At the end, all members must be up and equal, every unknown result must be
+// settled, and the whole history must be consistent. The same plan gives the same run, event by event, on every
+// machine.
+#ifndef METASTORE_SIM_RUN_SIMULATION_H_
+#define METASTORE_SIM_RUN_SIMULATION_H_
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/clients/clients.h"
+#include "sim/clients/workload.h"
+#include "sim/cluster/machine.h"
+#include "sim/faults/faults.h"
+#include "sim/history/history.h"
+#include "sim/oracles/suite/oracles.h"
+#include "sim/plan/action.h"
+#include "sim/plan/plan.h"
+#include "sim/run/final_phase.h"
+#include "sim/transport/client_transport.h"
+#include "sim/world/calling.h"
+#include "sim/world/counts.h"
+#include "sim/world/network_sim.h"
+#include "sim/world/rolling_hash.h"
+#include "sim/world/trace_log.h"
+#include "sim/world/world.h"
+
+namespace metastore::sim {
+
+class Diagram;
+
+struct Report {
+  std::optional<Violation> violation;
+  std::uint64_t members = 0;
+  std::uint64_t operations = 0;  ///< Requests with a reply.
+  std::uint64_t events = 0;
+  Duration simulated;
+  std::string hash;
+  std::uint64_t file_operations = 0;
+  Counts counts;
+  std::optional<Recovery> recovery;
+};
+
+class Simulation {
+ public:
+  /// `told_of_actions`, if any, runs before each action is performed; take_actions() then returns the action.
+  /// `diagram`, if any, gets the inputs and effects of the replicas.
+  explicit Simulation(const Plan& plan, bool is_trace_wanted = false, port::Task* told_of_actions = nullptr,
+                      Diagram* diagram = nullptr);
+  ~Simulation();
+  Simulation(const Simulation&) = delete;
+  Simulation& operator=(const Simulation&) = delete;
+
+  /// Processes one event. False once the run is over.
+  bool step();
+  /// Runs all events to the end.
+  Report run();
+
+  /// Performs an action of a scenario at once. Requires: the plan is scripted, and can_perform(action).
+  void perform(const ActionKind& action);
+  /// Performs actions at their times. Requires: they are ordered by time.
+  void play(std::vector<Action> actions);
+  bool has_played() const { return actions_ahead_.empty(); }
+  /// Lets the run end once all actions are performed and all requests answered. Without this call, a scripted run never
+  /// ends.
+  void conclude();
+  /// Clients send no new requests.
+  void end_workload() { stage_.operations_left = 0; }
+  /// Whether the plan has all members and clients that the action names.
+  bool can_perform(const ActionKind& action) const;
+  bool is_over() const { return is_over_; }
+  bool is_idle(std::uint64_t client) const { return clients_.plain[client]->is_idle(); }
+
+  std::deque<Action> take_actions() { return actions_.take(); }
+  const std::vector<std::unique_ptr<Machine>>& machines() const { return machines_; }
+  const std::optional<Violation>& violation() const { return oracles_.violation(); }
+  const std::deque<WatchSession>& watch_sessions() const { return oracles_.watch_sessions(); }
+  std::uint64_t events() const { return world_.events(); }
+  std::string hash() const { return hash_.text(); }
+  Instant now() const { return world_.now(); }
+  std::string take_trace() { return trace_.take(); }
+  Report report() const;
+  const History& history() const { return history_; }
+
+ private:
+  void play_next();
+  void begin_final_phase_if_due();
+  /// Checks liveness/quorum-serves during the run.
+  void check_service();
+  std::vector<RunningMember> running_members() const;
+  /// Collects the rows of all parts.
+  Counts count() const;
+
+  const Plan plan_;
+  World world_;
+  TraceLog trace_;
+  RollingHash hash_;
+  History history_;
+  Workload workload_;
+  Oracles oracles_;
+  ActionLog actions_;
+  Stage stage_;
+  NetworkSim network_;
+  ClientTransports transports_;
+  std::vector<std::unique_ptr<Machine>> machines_;
+  Faults faults_;
+  Clients clients_;
+  FinalPhase final_phase_{stage_, network_, transports_, machines_, faults_, clients_};
+  std::uint64_t message_faults_ = 0;  ///< The number of faults of messages between members at the last check.
+  std::uint64_t cuts_ = 0;            ///< The same for cuts and repairs of the network.
+  bool is_over_ = false;
+  std::deque<Action> actions_ahead_;  ///< The remaining actions of a scenario.
+  Calling<&Simulation::play_next> playing_{*this};
+  bool is_end_wanted_ = false;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_RUN_SIMULATION_H_

@@ -1,0 +1,219 @@
+#include "sim/transport/client_transport.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/assert.h"
+#include "core/base/error.h"
+#include "core/base/memory.h"
+#include "sim/plan/addresses.h"
+#include "sim/transport/wire.h"
+
+namespace metastore::sim {
+namespace {
+
+/// Drops the connections that have ended. Null if all others are busy.
+template <typename Line>
+Line* find_room(std::list<Line>& lines, std::uint64_t calls_max) {
+  lines.remove_if([](const Line& line) { return !line.is_usable() && line.calls() == 0; });
+  for (Line& line : lines) {
+    if (line.is_usable() && line.calls() < calls_max) return &line;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+/// A time in which the member is told that answers back up, as a gateway does beside slow readers.
+class ClientTransport::Backlog final : private port::Task {
+ public:
+  Backlog(ClientTransport& transport, Duration length) : transport_(transport) {
+    transport.post(MemoryCharged{Use::answers, Memory(transport.plan().limits).share(Use::answers)});
+    ticket_ = transport.world_.after(length, *this);
+  }
+  ~Backlog() { transport_.world_.cancel(ticket_); }
+  bool is_over() const { return is_over_; }
+
+ private:
+  void run() override {
+    is_over_ = true;
+    transport_.post(MemoryCharged{Use::answers, 0});
+  }
+
+  ClientTransport& transport_;
+  World::Ticket ticket_;
+  bool is_over_ = false;
+};
+
+ClientTransport::ClientTransport(World& world, const Plan& plan, NetworkSim* network, std::uint64_t number,
+                                 std::vector<port::Credentials>& credentials)
+    : world_(world),
+      plan_(plan),
+      number_(number),
+      port_(client_port(number)),
+      prng_(plan.seed, numbered("door", number)),
+      readers_(plan.seed, numbered("readers", number)),
+      reading_pause_max_(plan.reading_pause_max),
+      network_(network),
+      credentials_(credentials) {
+  // Beyond the ids of recorded calls.
+  if (plan.origin != nullptr) next_request_ <<= 48;
+}
+
+ClientTransport::~ClientTransport() = default;
+
+void ClientTransport::open(port::Inbox& inbox, const port::Loop& loop) {
+  inbox_ = &inbox;
+  loop_ = &loop;
+  steady_since_ = world_.now();
+}
+
+void ClientTransport::close() {
+  inbox_ = nullptr;
+  loop_ = nullptr;
+  backlog_.reset();
+  expect_breaks();
+  break_off();
+}
+
+void ClientTransport::set_out_of_reach(bool is_out_of_reach) {
+  is_out_of_reach_ = is_out_of_reach;
+  if (is_out_of_reach) break_off();
+}
+
+void ClientTransport::break_off() {
+  while (!posted_.empty()) {
+    const auto [id, call] = *posted_.begin();
+    cancel(id);
+    call->on_end("");
+  }
+}
+
+void ClientTransport::cancel(RequestId id) {
+  const bool is_unary = posted_.extract(id).mapped()->is_unary();
+  if (inbox_ != nullptr) post(is_unary ? Event(RequestCanceled{id}) : StreamClosed{id});
+}
+
+void ClientTransport::draw_measurements() {
+  const std::uint64_t limit = plan_.limits.memory_bytes_max;
+  if (limit >= memory_bytes_min || inbox_ == nullptr || !readers_.chance(1, 50)) return;
+  // The limit stays above the planned one, and the charge within what the ledger leaves for it.
+  if (readers_.chance(1, 4)) return post(MemoryResized{limit + readers_.below(limit / 32)});
+  post(MemoryCharged{Use::other, readers_.below(limit / 8)});
+}
+
+void ClientTransport::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
+  if (reading_pause_max_ > Duration() && (backlog_ == nullptr || backlog_->is_over()) && readers_.chance(1, 100)) {
+    backlog_ = std::make_unique<Backlog>(*this, readers_.between(Duration(), reading_pause_max_));
+    ++backlogs_;
+  }
+  for (const Chunk& chunk : chunks) {
+    if (const auto found = posted_.find(chunk.id); found != posted_.end()) found->second->on_chunk(chunk);
+  }
+  for (const StreamEnd& end : ends) {
+    const auto found = posted_.extract(end.id);
+    if (found) found.mapped()->on_end(end.error ? std::optional<std::string>(text(*end.error)) : std::nullopt);
+  }
+}
+
+void ClientTransport::reply(std::vector<Reply> replies) {
+  draw_measurements();
+  for (const Reply& reply : replies) {
+    const auto login = logins_.extract(reply.id);
+    const auto found = posted_.extract(reply.id);
+    if (const auto* message = get_if<Bytes>(&reply.result)) {
+      if (login) credentials_[login.mapped()].token = decode_token(message->view());
+      if (found) found.mapped()->on_reply(message->view());
+    } else if (found) {
+      found.mapped()->on_end(std::string(text(get_as<ErrorCode>(reply.result))));
+    }
+  }
+}
+
+RequestId ClientTransport::post_call(kv::Method method, Bytes message, const CallTerms& terms, ClientCall* call) {
+  ASSERT(is_open() && network_ == nullptr);
+  const RequestId id(next_request_++);
+  if (call != nullptr) posted_.emplace(id, call);
+  port::Credentials credentials =
+      terms.token.empty() ? credentials_[terms.user] : port::Credentials{.token = terms.token};
+  credentials.connection = 1 + id.value() % 4;
+  const Instant deadline = terms.patience > Duration() ? loop_->now() + terms.patience : Instant::never();
+  if (kv::kind(method) == kv::Kind::stream) {
+    inbox_->post_call(StreamOpened{id, method, deadline, terms.requires_leader}, credentials);
+    return id;
+  }
+  if (method == kv::Method::authenticate && call == nullptr) logins_.emplace(id, terms.user);
+  inbox_->post_call(ClientRequest{id, method, std::move(message), deadline, loop_->wall_now()}, credentials);
+  return id;
+}
+
+void ClientTransport::submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user) {
+  const RequestId id = post_call(method, message, {.patience = patience, .user = user}, nullptr);
+  if (kv::kind(method) == kv::Kind::stream) post(StreamRequest{id, std::move(message)});
+}
+
+Duration ClientTransport::draw_delay() {
+  return network_ != nullptr ? Duration() : prng_.between(plan_.network.delay_min, plan_.network.delay_max);
+}
+
+Duration ClientTransport::draw_reading_pause_max() {
+  return reading_pause_max_ > Duration() && readers_.chance(1, 2) ? reading_pause_max_ : Duration();
+}
+
+Duration ClientTransport::draw_reading_pause(Duration longest) {
+  ++parts_left_lying_;
+  return readers_.between(Duration(), longest);
+}
+
+bool ClientTransport::may_have_broken(Instant began) const {
+  return network_ == nullptr || plan_.network.reset_chance > 0 || began - plan_.network.delay_max * 2 <= steady_since_;
+}
+
+bool ClientTransport::draws_http1(const Exchange& exchange) {
+  const bool is_drawn = prng_.below(100) < plan_.http1_percent && !exchange.terms.needs_grpc;
+  const bool is_http1 = exchange.terms.page || (is_drawn && !json_path(exchange.method).empty());
+  ++(is_http1 ? http1_calls_ : http2_calls_);
+  return is_http1;
+}
+
+Http1Line& ClientTransport::http1_line() {
+  Http1Line* const line = find_room(http1_lines_, 1);
+  return line != nullptr ? *line : http1_lines_.emplace_back(connect());
+}
+
+Http2Line& ClientTransport::http2_line() {
+  Http2Line* const line = find_room(http2_lines_, plan_.calls_a_connection);
+  return line != nullptr ? *line : http2_lines_.emplace_back(connect(), plan_.client_window_bytes);
+}
+
+ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) : credentials_(plan.users + 1) {
+  if (plan.has_users() || plan.origin != nullptr) credentials_[0].common_name = "root";
+  for (std::uint64_t number = 1; number <= plan.machines(); ++number) {
+    transports_.push_back(std::make_unique<ClientTransport>(world, plan, network, number, credentials_));
+  }
+}
+
+void ClientTransports::heal() {
+  for (const auto& transport : transports_) transport->heal();
+}
+
+void ClientTransport::count(Counts& counts) const {
+  counts.add("transport: calls over HTTP/1.1", http1_calls_);
+  counts.add("transport: calls over HTTP/2", http2_calls_);
+  if (plan_.reading_pause_max == Duration()) return;
+  counts.add("done: parts of long answers that were left lying", parts_left_lying_);
+  counts.add("done: times that answers backed up", backlogs_);
+}
+
+void ClientTransports::count(Counts& counts) const {
+  for (const auto& transport : transports_) transport->count(counts);
+}
+
+ClientTransport& ClientTransports::next(ClientTransport& former, Prng& prng) {
+  if (transports_.size() == 1 || (former.is_open() && !prng.chance(1, 8))) return former;
+  return *transports_[prng.below(transports_.size())];
+}
+
+}  // namespace metastore::sim

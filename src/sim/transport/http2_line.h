@@ -1,0 +1,48 @@
+// A client's HTTP/2 connection to a member, over simulated sockets. It carries any number of gRPC calls at once.
+#ifndef METASTORE_SIM_TRANSPORT_HTTP2_LINE_H_
+#define METASTORE_SIM_TRANSPORT_HTTP2_LINE_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "api/http2/http2_client.h"
+#include "core/host/port/network.h"
+#include "sim/transport/exchange.h"
+
+namespace metastore::sim {
+
+class Http2Line final : private port::ConnectionUser {
+ public:
+  Http2Line(std::unique_ptr<port::Connection> connection, std::uint32_t window_bytes);
+
+  bool is_usable() const { return http2_.usable(); }
+  std::size_t calls() const { return exchanges_.size(); }
+  /// Requires: is_usable(). The exchange must stay until it is over or canceled.
+  void begin(Exchange& exchange);
+  /// These three do nothing if the call has ended.
+  void send(Exchange& exchange, BytesView message);
+  void end_requests(Exchange& exchange);
+  void cancel(Exchange& exchange);
+  void pause_reading(bool is_paused) { connection_->pause_reading(is_paused); }
+
+ private:
+  void on_bytes(BytesView bytes) override;
+  void on_drained() override;
+  void on_closed() override;
+
+  api::StreamId stream_of(const Exchange& exchange) const;
+  void flush();
+  void report();
+
+  api::Http2Client http2_;
+  const std::unique_ptr<port::Connection> connection_;
+  std::map<api::StreamId, Exchange*> exchanges_;
+  std::vector<api::CallResult> results_;
+  bool can_write_ = true;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_TRANSPORT_HTTP2_LINE_H_
