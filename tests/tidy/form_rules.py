@@ -10,17 +10,37 @@ COLUMNS_MAX = 120
 FUNCTION_LINES_MAX = 100
 FORBIDDEN_WORDS = {"util", "utils", "common", "helper", "helpers", "manager", "impl", "misc", "stuff", "old", "new",
                    "legacy", "deprecated", "2"}
+_MEMBER_DEFINITION = re.compile(r"^(?:\w[^(=\n]* )?([A-Z]\w*(?:::[A-Z]\w*)*)::~?\w+\(", re.MULTILINE)
 
 
 def _is_source(path):
     return path.endswith((".cc", ".h", ".py", ".build", ".proto", ".sh")) or path in ("dev", ".ci/run")
 
 
+def _defined_classes(tree, path):
+    """The classes whose member functions a .cc file defines outside the class, each with its namespace."""
+    if not path.endswith(".cc"):
+        return set()
+    namespace = re.search(r"^namespace (\S+) {", tree.text(path), re.MULTILINE)
+    return {(f"{namespace[1]}::" if namespace else "") + name for name in _MEMBER_DEFINITION.findall(tree.text(path))}
+
+
 def file_size(tree):
-    """The wire vocabulary keeps etcd's division into files, whatever their size."""
+    """The wire vocabulary keeps etcd's division into files, and a class keeps its one file, whatever their size."""
     for path in tree:
         if _is_source(path) and not path.endswith(".proto") and len(tree.lines(path)) > LINES_MAX:
+            classes = sorted(_defined_classes(tree, path))
+            if classes and all(inner.startswith(classes[0] + "::") for inner in classes[1:]):
+                continue
             yield path, LINES_MAX + 1, f"{len(tree.lines(path))} lines; past {LINES_MAX} it wants splitting by topic"
+
+
+def whole_classes(tree):
+    homes: dict[str, str] = {}
+    for path in tree.cpp("src/"):
+        for name in sorted(_defined_classes(tree, path)):
+            if homes.setdefault(name, path) != path:
+                yield path, 1, f"{name} is also defined in {homes[name]}; use one file, or one class for each job"
 
 
 def columns(tree):

@@ -104,7 +104,11 @@ EXAMPLES = {
         {"src/core/kv/txn.cc": "// All of it.\n"}],
     "file_size": [
         ({"src/core/kv/txn.cc": "\n" * 1001}, "1001 lines"),
-        {"src/core/kv/txn.cc": "\n" * 1000}],
+        ({"src/core/kv/txn.cc": "void A::f() {}\nvoid B::f() {}" + "\n" * 1000}, "1001 lines"),
+        {"src/core/kv/txn.cc": "\n" * 1000, "src/core/kv/a.cc": "void A::f() {}\nA::Part::Part() {}" + "\n" * 1000}],
+    "whole_classes": [
+        ({"src/net/a.cc": "A::A() {}\n", "src/net/a_input.cc": "const B& A::f() {\n"}, "also defined in src/net/a.cc"),
+        {"src/net/a.cc": "A::A() {}\n", "src/net/part.cc": "void A::Part::f() {}\nconst B b = A::make();\n"}],
     "columns": [
         ({"src/core/kv/txn.cc": "x" * 121}, "121 columns"),
         {"src/core/kv/txn.cc": "x" * 120, "README.md": "x" * 200}],

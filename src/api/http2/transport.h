@@ -1,6 +1,6 @@
 // The server's side of HTTP/2 itself: streams, flow control, and the order of frames (decisions: Our own HTTP/2
 // frames). Bytes go in and bytes come out. It has no clock, does not look at headers, and ignores the client's
-// priorities. transport_input.cc reads, and transport.cc writes. Source: RFC 9113.
+// priorities. Source: RFC 9113.
 #ifndef METASTORE_API_HTTP2_TRANSPORT_H_
 #define METASTORE_API_HTTP2_TRANSPORT_H_
 
@@ -97,7 +97,7 @@ class Transport {
   enum class Shutdown : std::uint8_t { none, announced, ended };
   static constexpr std::string_view shutdown_ping = "shutdown";
 
-  // In transport_input.cc.
+  // The client's frames.
   void on_piece(const Piece& piece);
   void begin_data();
   void begin_headers();

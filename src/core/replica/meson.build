@@ -1,6 +1,6 @@
 replica_lib = static_library('replica', host_sources,
   'catch_up_pace.cc', 'effects.cc', 'input.cc', 'lease_duty.cc', 'peer_messages.cc', 'replica.cc',
-  'replica_requests.cc', 'replica_state.cc', 'replica_reads.cc', 'trail.cc', 'maintenance/auto_compaction.cc',
+  'replica_state.cc', 'trail.cc', 'maintenance/auto_compaction.cc',
   'maintenance/backups.cc', 'maintenance/compactions.cc',
   'maintenance/defragmentation.cc', 'maintenance/initial_check.cc', 'maintenance/key_hashes.cc',
   'maintenance/outvote_check.cc',

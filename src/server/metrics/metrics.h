@@ -20,7 +20,7 @@
 #include "server/member_options.h"
 #include "storage/checkpointer.h"
 #include "storage/log_store.h"
-#include "storage/scrub/scrub.h"
+#include "storage/scrub.h"
 
 namespace metastore::server {
 

@@ -1,4 +1,4 @@
-#include "storage/scrub/scrub.h"
+#include "storage/scrub.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // Erases compacted records from an engine before its store is loaded. They stay there while the flight recorder needs
 // them, and a start frees them again, which takes memory. This takes a bounded amount. After a crash in here, the
 // engine loads as the same store.
-#ifndef METASTORE_STORAGE_COMPACTED_COMPACTED_RECORDS_H_
-#define METASTORE_STORAGE_COMPACTED_COMPACTED_RECORDS_H_
+#ifndef METASTORE_STORAGE_COMPACTED_RECORDS_H_
+#define METASTORE_STORAGE_COMPACTED_RECORDS_H_
 
 #include <cstdint>
 
@@ -17,4 +17,4 @@ port::StorageResult<std::uint64_t> erase_compacted(port::Engine& engine, Revisio
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_COMPACTED_COMPACTED_RECORDS_H_
+#endif  // METASTORE_STORAGE_COMPACTED_RECORDS_H_

@@ -1,4 +1,4 @@
-#include "storage/scrub/scrub.h"
+#include "storage/scrub.h"
 
 #include <algorithm>
 #include <utility>

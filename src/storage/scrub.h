@@ -2,8 +2,8 @@
 // a restart would read. It takes slices on the engine's worker, and rests between them. It changes nothing, and what it
 // finds does not stop the member, whose state in memory may be the only good one. The exception is the first pass after
 // a start, which checks the values that the start has not read.
-#ifndef METASTORE_STORAGE_SCRUB_SCRUB_H_
-#define METASTORE_STORAGE_SCRUB_SCRUB_H_
+#ifndef METASTORE_STORAGE_SCRUB_H_
+#define METASTORE_STORAGE_SCRUB_H_
 
 #include <cstdint>
 #include <optional>
@@ -89,4 +89,4 @@ class Scrub final : private port::Job, private port::RowVisitor {
 
 }  // namespace metastore::storage
 
-#endif  // METASTORE_STORAGE_SCRUB_SCRUB_H_
+#endif  // METASTORE_STORAGE_SCRUB_H_

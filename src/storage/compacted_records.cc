@@ -1,4 +1,4 @@
-#include "storage/compacted/compacted_records.h"
+#include "storage/compacted_records.h"
 
 #include <absl/container/btree_map.h>
 
