@@ -12,7 +12,7 @@
 #include "core/base/encoder.h"
 #include "core/base/ids.h"
 #include "core/host/port/files.h"
-#include "core/replica/applied_entry.h"
+#include "core/replica/boundary/applied_entry.h"
 
 namespace metastore::archive {
 

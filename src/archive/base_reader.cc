@@ -1,6 +1,6 @@
 #include "archive/base_reader.h"
 
-#include "core/replica/snapshots/image.h"
+#include "core/replica/stored/image.h"
 #include "storage/each_row.h"
 #include "storage/schema.h"
 

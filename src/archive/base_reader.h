@@ -8,7 +8,7 @@
 #include <string>
 
 #include "backup/retained_rows.h"
-#include "core/replica/applied_entry.h"
+#include "core/replica/boundary/applied_entry.h"
 
 namespace metastore::archive {
 

@@ -6,8 +6,8 @@
 #include "backup/snapshot_file.h"
 #include "backup/snapshot_writer.h"
 #include "backup/stored_values.h"
-#include "core/replica/maintenance/state_baseline.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/baseline.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::archive {
 

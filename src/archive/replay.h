@@ -11,7 +11,7 @@
 
 #include "archive/catalog.h"
 #include "core/host/port/engine.h"
-#include "core/replica/snapshots/image.h"
+#include "core/replica/stored/image.h"
 
 namespace metastore::archive {
 

@@ -11,8 +11,8 @@
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
 #include "core/base/urls.h"
-#include "core/replica/members/cluster_version.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/cluster_version.h"
+#include "core/replica/stored/conf_change.h"
 #include "storage/identity.h"
 #include "storage/recovery.h"
 

@@ -11,7 +11,7 @@
 #include "core/kv/auth_messages.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "storage/each_row.h"
 
 namespace metastore::backup {

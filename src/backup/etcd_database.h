@@ -11,7 +11,7 @@
 #include "backup/bolt_reader.h"
 #include "backup/snapshot_file.h"
 #include "core/kv/applier.h"
-#include "core/replica/members/members.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 

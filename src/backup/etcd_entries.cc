@@ -16,8 +16,8 @@
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
-#include "core/replica/maintenance/state_baseline.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/baseline.h"
+#include "core/replica/stored/conf_change.h"
 
 namespace metastore::backup {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/host/port/engine.h"
 #include "core/kv/applier.h"
 #include "core/raft/types.h"
-#include "core/replica/members/members.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 

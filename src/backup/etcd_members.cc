@@ -8,7 +8,7 @@
 #include "core/base/crc32c.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::backup {

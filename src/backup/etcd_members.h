@@ -10,7 +10,7 @@
 #include "backup/v2_keys.h"
 #include "core/base/bytes.h"
 #include "core/raft/types.h"
-#include "core/replica/members/members.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 

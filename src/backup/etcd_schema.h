@@ -10,7 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/mvcc/etcd_key.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::backup {
 

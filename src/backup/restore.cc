@@ -7,8 +7,8 @@
 
 #include "backup/progress.h"
 #include "backup/stored_values.h"
-#include "core/replica/snapshots/image_reader.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/image_reader.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/identity.h"
 #include "storage/recovery.h"
 #include "storage/wal.h"

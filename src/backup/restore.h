@@ -12,7 +12,7 @@
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
 #include "core/kv/applier.h"
-#include "core/replica/members/members.h"
+#include "core/replica/stored/members.h"
 #include "storage/wal_record.h"
 
 namespace metastore::backup {

@@ -6,7 +6,7 @@
 #include "backup/sha256.h"
 #include "core/base/assert.h"
 #include "core/mvcc/record.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::backup {
 

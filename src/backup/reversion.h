@@ -12,7 +12,7 @@
 
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
-#include "core/replica/snapshots/image.h"
+#include "core/replica/stored/image.h"
 #include "storage/identity.h"
 #include "storage/wal_record.h"
 

@@ -10,8 +10,8 @@
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
-#include "core/replica/members/conf_change.h"
-#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/stored/conf_change.h"
+#include "core/replica/stored/image_reader.h"
 #include "storage/each_row.h"
 #include "storage/schema.h"
 

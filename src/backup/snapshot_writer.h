@@ -16,7 +16,7 @@
 #include "backup/sha256.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
-#include "core/replica/snapshots/image.h"
+#include "core/replica/stored/image.h"
 
 namespace metastore::backup {
 

@@ -5,7 +5,7 @@
 
 #include "core/base/field_codec.h"
 #include "core/raft/state.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "recorder/redaction.h"
 
 namespace metastore::recorder {

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
 
 namespace metastore::recorder {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/mvcc/hash.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/each_row.h"
 
 namespace metastore::recorder {

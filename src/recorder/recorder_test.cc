@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/replica/driver_test.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "recorder/block_reader.h"
 #include "recorder/digest.h"
 #include "recorder/redaction.h"

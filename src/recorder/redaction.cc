@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/wire.h"
-#include "core/replica/snapshots/checkpoint.h"
+#include "core/replica/stored/checkpoint.h"
 
 namespace metastore::recorder {
 

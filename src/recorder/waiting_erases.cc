@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::recorder {
 namespace {

@@ -7,7 +7,7 @@
 #include <deque>
 
 #include "core/mvcc/store.h"
-#include "core/replica/snapshots/checkpoint.h"
+#include "core/replica/stored/checkpoint.h"
 
 namespace metastore::recorder {
 

@@ -10,8 +10,8 @@
 
 #include "api/calls/session_options.h"
 #include "core/host/port/network.h"
-#include "core/replica/config.h"
-#include "core/replica/members/members.h"
+#include "core/replica/boundary/config.h"
+#include "core/replica/stored/members.h"
 #include "login/authenticator.h"
 #include "server/flags/tuning_flags.h"
 

@@ -10,7 +10,7 @@
 #include <set>
 
 #include "api/http2/http2_client.h"
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/worker_asio.h"

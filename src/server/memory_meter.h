@@ -10,7 +10,7 @@
 #include "core/base/memory.h"
 #include "core/host/port/files.h"
 #include "core/host/port/process.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/replica.h"
 
 namespace metastore::server {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/mvcc/hash.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::storage {
 namespace {

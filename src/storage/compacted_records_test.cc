@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/base/prng.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/engine_memory.h"
 
 namespace metastore::storage::compacted_records_test {

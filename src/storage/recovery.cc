@@ -8,7 +8,7 @@
 
 #include "core/host/port/remedy.h"
 #include "core/kv/cost.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/compacted_records.h"
 #include "storage/each_row.h"
 #include "storage/log_replay.h"

@@ -14,7 +14,7 @@
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/files.h"
-#include "core/replica/config.h"
+#include "core/replica/boundary/config.h"
 #include "storage/identity.h"
 #include "storage/wal.h"
 #include "storage/wal_record.h"

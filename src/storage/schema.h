@@ -17,8 +17,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/replica/snapshots/checkpoint.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/checkpoint.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::storage {
 

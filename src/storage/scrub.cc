@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/host/port/remedy.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/recovery.h"
 
 namespace metastore::storage {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "core/host/port/engine.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::storage {
 

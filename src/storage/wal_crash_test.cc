@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "sim/world/files_sim.h"
 #include "storage/engine_memory.h"
 #include "storage/log_store.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/engine_memory.h"
 #include "storage/files_memory.h"
 #include "storage/recovery.h"

@@ -61,6 +61,10 @@ LAYERS = {
                     "lock", "memory", "archive", "suite"],
     "api": ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2", ".",
             "testing"],
+    "core/host": ["port", "."],
+    "core/replica": ["stored", "boundary", "shared", "snapshots", "values", "requests", "members", "maintenance", "."],
+    "net": [".", "tls", "peer"],
+    "storage": [".", "posix", "lmdb"],
 }
 
 

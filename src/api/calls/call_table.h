@@ -28,8 +28,8 @@
 #include "core/host/port/loop.h"
 #include "core/host/port/member_facts.h"
 #include "core/kv/method.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
 
 namespace metastore::api {
 

@@ -27,7 +27,7 @@
 #include "core/base/time.h"
 #include "core/base/variant.h"
 #include "core/kv/method.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 
 namespace metastore::api {
 

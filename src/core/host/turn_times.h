@@ -10,7 +10,7 @@
 #include "core/base/histogram.h"
 #include "core/base/log_line.h"
 #include "core/base/time.h"
-#include "core/replica/metrics.h"
+#include "core/replica/boundary/metrics.h"
 
 namespace metastore {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/replica/write_backlog.h"
+#include "core/replica/shared/write_backlog.h"
 
 namespace metastore {
 

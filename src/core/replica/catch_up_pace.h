@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/members/reconfiguration.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/requests/reconfiguration.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

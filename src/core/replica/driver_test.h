@@ -15,7 +15,7 @@
 
 #include "core/proto/rpc.pb.h"
 #include "core/replica/replica.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::testing {
 

@@ -7,9 +7,9 @@
 
 #include "core/base/fields.h"
 #include "core/base/prng.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/leader_calls.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -14,7 +14,7 @@
 #include "core/replica/members/log_loss.h"
 #include "core/replica/reply_cost.h"
 #include "core/replica/requests/responses.h"
-#include "core/replica/write_backlog.h"
+#include "core/replica/shared/write_backlog.h"
 
 namespace metastore {
 namespace {

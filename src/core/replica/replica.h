@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/applied_entry.h"
+#include "core/replica/boundary/applied_entry.h"
+#include "core/replica/boundary/peer_messages.h"
+#include "core/replica/boundary/status.h"
 #include "core/replica/catch_up_pace.h"
 #include "core/replica/lease_duty.h"
 #include "core/replica/maintenance/backups.h"
@@ -23,15 +25,14 @@
 #include "core/replica/members/leader_transfers.h"
 #include "core/replica/members/peer_list.h"
 #include "core/replica/members/publication.h"
-#include "core/replica/members/reconfiguration.h"
 #include "core/replica/members/replacements.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/large_transactions.h"
 #include "core/replica/requests/leader_calls.h"
 #include "core/replica/requests/logins.h"
 #include "core/replica/requests/proposal_router.h"
+#include "core/replica/requests/reconfiguration.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 #include "core/replica/trail.h"
@@ -39,26 +40,6 @@
 #include "core/replica/values/value_cache.h"
 
 namespace metastore {
-
-/// The state of a replica, for health checks, logs and tests.
-struct ReplicaStatus {
-  MemberId leader;  ///< 0 if none is known.
-  bool is_leader = false;
-  bool is_learner = false;
-  Term term;
-  LogIndex commit_index;
-  LogIndex applied_index;
-  Revision revision;
-  std::uint64_t size_in_use_bytes = 0;
-  std::uint64_t size_bytes = 0;
-  std::int64_t quota_bytes = 0;   ///< Negative: no quota.
-  std::vector<kv::Alarm> alarms;  ///< Of all members.
-  std::string cluster_version;    ///< Empty until the leader has set it.
-  bool is_published = false;      ///< This member's name and client URLs are in the member table.
-  bool is_idle = true;            ///< No request waits for its reply, and no backup is under way.
-  bool is_handing_over = false;   ///< This member leads and is transferring leadership.
-  bool is_removed = false;
-};
 
 class Replica {
  public:

@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "core/kv/applier.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
 
 namespace metastore {
 

@@ -14,7 +14,7 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/network.h"
-#include "core/replica/peer_messages.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "net/peer/peer_context.h"
 #include "net/peer/peer_reversal.h"
 

@@ -11,7 +11,7 @@
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
 
 namespace metastore::net {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/urls.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "net/peer/peer_address.h"
 #include "net/peer/peer_frame.h"
 

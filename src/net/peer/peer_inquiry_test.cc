@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "core/replica/members/members.h"
+#include "core/replica/stored/members.h"
 #include "net/peer/peer_frame.h"
 #include "net/peer/peer_link.h"
 #include "sim/world/loop_sim.h"

@@ -11,7 +11,7 @@
 
 #include "core/base/limits.h"
 #include "core/host/port/executors.h"
-#include "core/replica/peer_messages.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "net/peer/peer_acceptor.h"
 #include "net/peer/peer_channel.h"
 #include "net/peer/peer_codec.h"

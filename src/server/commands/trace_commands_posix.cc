@@ -7,7 +7,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/field_codec.h"
-#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/stored/image_reader.h"
 #include "recorder/block_writer.h"
 #include "recorder/digest.h"
 #include "recorder/playback_posix.h"

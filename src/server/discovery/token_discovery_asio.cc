@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/proto/rpc.pb.h"
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 #include "server/discovery/blocking_client_asio.h"
 #include "server/discovery/discovery_asio.h"
 #include "server/logging/log_lines.h"

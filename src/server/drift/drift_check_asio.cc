@@ -13,7 +13,7 @@
 #include "backup/stored_values.h"
 #include "core/base/crc32c.h"
 #include "core/proto/rpc.pb.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "net/network_asio.h"
 #include "server/client/page_request.h"
 #include "server/commands/notation.h"

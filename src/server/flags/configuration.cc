@@ -7,7 +7,7 @@
 
 #include "core/base/memory.h"
 #include "core/base/utf8.h"
-#include "core/replica/config.h"
+#include "core/replica/boundary/config.h"
 #include "recorder/ring.h"
 #include "server/flags/config_file.h"
 #include "server/flags/former_flags.h"

@@ -4,7 +4,7 @@
 
 #include <initializer_list>
 
-#include "core/replica/config.h"
+#include "core/replica/boundary/config.h"
 #include "server/flags/configuration.h"
 
 namespace metastore::server {

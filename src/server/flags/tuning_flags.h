@@ -13,7 +13,7 @@
 #include "archive/options.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/replica/config.h"
+#include "core/replica/boundary/config.h"
 #include "server/flags/feature_gates.h"
 
 namespace metastore::server {

@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-#include "core/replica/metrics.h"
+#include "core/replica/boundary/metrics.h"
 #include "storage/disk_costs.h"
 
 namespace metastore::server {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 #include "server/flags/initial_cluster.h"
 #include "server/logging/log_lines.h"
 #include "server/startup/bootstrap.h"

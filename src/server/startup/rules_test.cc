@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "core/host/port/remedy.h"
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 #include "server/startup/bootstrap.h"
 
 namespace metastore::server::rules_test {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/mvcc/hash.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/fetcher.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/lmdb/read_ahead_lmdb.h"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/host/port/files.h"
-#include "core/replica/applied_entry.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/applied_entry.h"
+#include "core/replica/boundary/effects.h"
 
 namespace metastore::port {
 

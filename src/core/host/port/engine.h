@@ -14,7 +14,7 @@
 #include "core/base/time.h"
 #include "core/host/port/files.h"
 #include "core/mvcc/holds.h"
-#include "core/replica/snapshots/checkpoint.h"
+#include "core/replica/stored/checkpoint.h"
 
 namespace metastore::port {
 

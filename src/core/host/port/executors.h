@@ -10,9 +10,9 @@
 #include "core/base/log_line.h"
 #include "core/host/port/credentials.h"
 #include "core/host/port/files.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
-#include "core/replica/peer_messages.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
+#include "core/replica/boundary/peer_messages.h"
 
 namespace metastore::port {
 

@@ -12,16 +12,9 @@
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
+#include "core/replica/boundary/config.h"
 
 namespace metastore {
-
-/// How much history is kept. If both fields are 0, all of it.
-struct Retention {
-  Duration period;              ///< Keep the revisions of this period.
-  std::uint64_t revisions = 0;  ///< Keep this many of the newest revisions.
-  bool operator==(const Retention&) const = default;
-  METASTORE_FIELDS(period, revisions);
-};
 
 class AutoCompaction {
  public:

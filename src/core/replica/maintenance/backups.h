@@ -9,12 +9,12 @@
 #include <optional>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
-#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/stored/image_reader.h"
 
 namespace metastore {
 

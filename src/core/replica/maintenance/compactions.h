@@ -10,8 +10,8 @@
 #include "core/base/fields.h"
 #include "core/replica/maintenance/auto_compaction.h"
 #include "core/replica/maintenance/backups.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 
 namespace metastore {

@@ -7,14 +7,12 @@
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/replica/boundary/status.h"
 #include "core/replica/maintenance/space_alarm.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
-
-/// The numbers are those of grpc.health.v1.
-enum class HealthStatus : std::uint8_t { serving = 1, not_serving = 2, service_unknown = 3 };
 
 class Defragmentation {
  public:

@@ -8,11 +8,11 @@
 #include <set>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposal_router.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

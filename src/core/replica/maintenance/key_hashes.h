@@ -8,8 +8,8 @@
 
 #include "core/base/fields.h"
 #include "core/mvcc/hash_scan.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

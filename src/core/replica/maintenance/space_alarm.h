@@ -14,9 +14,9 @@
 #include "core/base/fields.h"
 #include "core/kv/cost.h"
 #include "core/replica/maintenance/quota.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposal_router.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -1,46 +1,11 @@
 #include "core/replica/maintenance/state_baseline.h"
 
-#include <map>
 #include <vector>
 
-#include "core/base/assert.h"
 #include "core/base/overloaded.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/baseline.h"
 
 namespace metastore {
-namespace {
-
-Bytes baseline_of(const ReplicaState& state) {
-  RowWriter rows;
-  put_members(rows, state.members);
-  put_accounts(rows, state.accounts());
-  state.lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
-    if (remaining_seconds != 0) put_lease(rows, id, ttl_seconds, remaining_seconds);
-  });
-  return rows.take();
-}
-
-}  // namespace
-
-void apply_baseline(BytesView rows, kv::Applier& applier, Members& members, Instant now) {
-  if (rows.empty()) return;
-  ASSERT(are_rows(rows));
-  Image leaders;
-  RowReader reader(rows);
-  while (const std::optional<Row> row = reader.next()) ASSERT(leaders.take(row->table, row->key, *row->value).ok());
-  members.adopt(leaders.members);
-  applier.accounts().adopt(leaders.applier->accounts());
-
-  std::map<LeaseId, std::int64_t> notes;
-  leaders.applier->lessor().all([&](LeaseId id, std::int64_t, std::int64_t seconds) { notes[id] = seconds; });
-  std::vector<lease::Remaining> differing;
-  applier.lessor().all([&](LeaseId id, std::int64_t, std::int64_t seconds) {
-    const auto found = notes.find(id);
-    const std::int64_t theirs = found == notes.end() ? 0 : found->second;
-    if (seconds != theirs) differing.push_back({id, theirs});
-  });
-  for (const lease::Remaining& remaining : differing) applier.lessor().note(remaining, now);
-}
 
 bool StateBaseline::is_log_settled() const {
   const Overloaded changes_baseline{
@@ -72,7 +37,7 @@ void StateBaseline::run(Instant now, Effects& effects) {
   if ((!is_wanted_ && !is_provisional) || is_too_large_ || !state_.raft.accepts_proposals()) return;
   // While a snapshot is installed, the log does not continue the applied state.
   if (state_.applied_index < state_.raft.commit_index() || !is_log_settled()) return;
-  const Bytes rows = baseline_of(state_);
+  const Bytes rows = baseline_of(*state_.applier, state_.members);
   is_too_large_ = rows.size() > state_.config.limits.peer_frame_bytes_max / 2;
   if (is_too_large_) {
     return effects.log_lines.push_back({LogLevel::warn,

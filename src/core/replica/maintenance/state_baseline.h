@@ -6,14 +6,11 @@
 #define METASTORE_CORE_REPLICA_MAINTENANCE_STATE_BASELINE_H_
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/peer_messages.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
-
-/// Applies the rows of a baseline. Empty rows are no baseline, and change nothing.
-void apply_baseline(BytesView rows, kv::Applier& applier, Members& members, Instant now);
 
 class StateBaseline {
  public:

@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "core/replica/maintenance/initial_check.h"
 #include "core/replica/maintenance/outvote_check.h"
 #include "core/replica/maintenance/state_baseline.h"
 #include "core/replica/maintenance/state_hashes.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -2,7 +2,7 @@
 
 #include "core/raft/membership.h"
 #include "core/raft/quorum.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 
 namespace metastore {
 

@@ -7,7 +7,7 @@
 
 #include <optional>
 
-#include "core/replica/config.h"
+#include "core/replica/boundary/config.h"
 
 namespace metastore {
 

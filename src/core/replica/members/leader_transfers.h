@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

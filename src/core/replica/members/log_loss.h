@@ -5,8 +5,8 @@
 #ifndef METASTORE_CORE_REPLICA_MEMBERS_LOG_LOSS_H_
 #define METASTORE_CORE_REPLICA_MEMBERS_LOG_LOSS_H_
 
-#include "core/replica/effects.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

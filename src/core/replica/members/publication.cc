@@ -4,7 +4,7 @@
 
 #include "core/base/version.h"
 #include "core/kv/command.h"
-#include "core/replica/members/cluster_version.h"
+#include "core/replica/stored/cluster_version.h"
 
 namespace metastore {
 

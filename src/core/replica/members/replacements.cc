@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/kv/command.h"
 #include "core/raft/quorum.h"
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 
 namespace metastore {
 namespace {

@@ -6,10 +6,10 @@
 #define METASTORE_CORE_REPLICA_MEMBERS_REPLACEMENTS_H_
 
 #include "core/base/fields.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/members/leader_transfers.h"
-#include "core/replica/members/reconfiguration.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/requests/reconfiguration.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/requests/waiting.h"
 
 namespace metastore {

@@ -10,8 +10,8 @@
 
 #include "core/base/fields.h"
 #include "core/base/variant.h"
-#include "core/replica/config.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/config.h"
+#include "core/replica/boundary/effects.h"
 #include "core/replica/requests/admissions.h"
 #include "core/replica/requests/keep_alives.h"
 #include "core/replica/requests/large_answers.h"

@@ -19,7 +19,7 @@
 #include "core/base/time.h"
 #include "core/kv/answer.h"
 #include "core/mvcc/store.h"
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
 #include "core/replica/requests/waiting.h"
 
 namespace metastore {

@@ -9,9 +9,9 @@
 
 #include "core/base/fields.h"
 #include "core/base/time.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/proposals.h"
 #include "core/replica/requests/waiting.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

@@ -13,9 +13,9 @@
 
 #include "core/base/fields.h"
 #include "core/base/variant.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

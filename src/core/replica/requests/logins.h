@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/base/fields.h"
-#include "core/replica/replica_state.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposal_router.h"
+#include "core/replica/shared/replica_state.h"
 
 namespace metastore {
 

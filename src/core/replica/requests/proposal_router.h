@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "core/base/fields.h"
-#include "core/replica/members/reconfiguration.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposals.h"
+#include "core/replica/requests/reconfiguration.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 
 namespace metastore {

@@ -8,9 +8,8 @@
 #include "core/base/bytes.h"
 #include "core/kv/applier.h"
 #include "core/mvcc/hash_scan.h"
-#include "core/replica/maintenance/defragmentation.h"
-#include "core/replica/members/members.h"
-#include "core/replica/replica.h"
+#include "core/replica/boundary/status.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore {
 

@@ -16,7 +16,7 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/kv/method.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 
 namespace metastore {
 

@@ -1,6 +1,6 @@
 #include "core/replica/snapshots/checkpoint_schedule.h"
 
-#include "core/replica/write_backlog.h"
+#include "core/replica/shared/write_backlog.h"
 
 namespace metastore {
 

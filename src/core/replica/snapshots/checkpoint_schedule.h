@@ -9,9 +9,9 @@
 #include <optional>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/replica_state.h"
-#include "core/replica/snapshots/checkpoint_builder.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/shared/replica_state.h"
+#include "core/replica/stored/checkpoint_builder.h"
 
 namespace metastore {
 

@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "core/base/fields.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
+#include "core/replica/boundary/peer_messages.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_receiver.h"
 #include "core/replica/snapshots/snapshot_sender.h"

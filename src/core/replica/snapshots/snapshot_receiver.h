@@ -17,10 +17,10 @@
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/raft/types.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/snapshots/image.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
+#include "core/replica/boundary/peer_messages.h"
+#include "core/replica/stored/image.h"
 
 namespace metastore {
 

@@ -17,8 +17,8 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/raft/types.h"
-#include "core/replica/peer_messages.h"
-#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/boundary/peer_messages.h"
+#include "core/replica/stored/image_reader.h"
 
 namespace metastore {
 

@@ -8,7 +8,7 @@
 #include <deque>
 #include <vector>
 
-#include "core/replica/replica_state.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/watch/hub.h"
 
 namespace metastore {

@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
-#include "core/replica/replica_state.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
+#include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 
 namespace metastore {

@@ -1,0 +1,186 @@
+#include "core/replica/stored/image.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/replica/stored/state_rows.h"
+
+namespace metastore {
+namespace {
+
+std::string hexadecimal_of(BytesView bytes) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string text;
+  for (const char c : bytes) {
+    text += digits[static_cast<unsigned char>(c) >> 4];
+    text += digits[static_cast<unsigned char>(c) & 15];
+  }
+  return text;
+}
+
+std::string refusal(std::string_view table, BytesView key, std::string_view reason) {
+  return "the row " + hexadecimal_of(key) + " of table " + std::string(table) + " " + std::string(reason);
+}
+
+}  // namespace
+
+Image::Image(Source source, const mvcc::Residence& residence)
+    : applier(std::make_unique<kv::Applier>(residence)),
+      source_(source),
+      records_(std::make_unique<mvcc::Restoration>(applier->store())) {}
+
+Status<std::string> Image::take(Table table, BytesView key, BytesView value) {
+  switch (table) {
+    case Table::state:
+      return take_state_row(key, value);
+    case Table::records:
+      return take_record(key, value);
+    case Table::leases:
+      return take_lease(key, value);
+    case Table::members:
+      return take_member(key, value);
+    case Table::alarms:
+      return take_alarm(key, value);
+  }
+  return refusal(std::to_string(static_cast<int>(table)), key, "belongs to a table that is unknown to this version");
+}
+
+Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
+  const auto restore = [&](BytesView prefix, auto account) -> Status<std::string> {
+    if (!account.has_value()) return refusal("state", key, "cannot be read");
+    applier->accounts().restore(key.substr(prefix.size()), *std::move(account));
+    return Done{};
+  };
+  if (key.starts_with(row_keys::user)) return restore(row_keys::user, kv::decode_user(value));
+  if (key.starts_with(row_keys::role)) return restore(row_keys::role, kv::decode_role(value));
+  if (const std::optional<Revision> bump = decode_bump({Table::state, key, value})) {
+    applier->store().restore_bump(*bump);
+    return Done{};
+  }
+  Decoder in(value);
+  if (key == row_keys::applied) {
+    applied.index = in.tagged<LogIndex>();
+    applied.term = in.tagged<Term>();
+    std::optional<raft::ConfState> conf_state = raft::decode_conf_state(in);
+    if (!conf_state.has_value()) return refusal("state", key, "cannot be read");
+    applied.conf_state = std::move(*conf_state);
+  } else if (key == row_keys::revisions) {
+    current_ = in.tagged<Revision>();
+    compacted_ = in.tagged<Revision>();
+    records_->expect_compaction(compacted_);
+  } else if (key == row_keys::cluster_version) {
+    cluster_version = in.bytes();
+  } else if (key == row_keys::auth) {
+    const bool is_enabled = in.boolean();
+    applier->accounts().restore(is_enabled, in.u64());
+  } else {
+    return refusal("state", key, "is unknown to this version");
+  }
+  if (!in.ok() || !in.at_end()) return refusal("state", key, "cannot be read");
+  return Done{};
+}
+
+Status<std::string> Image::take_record(BytesView key, BytesView value) {
+  const auto revision = decode_revision(key);
+  if (const auto outline = source_ == Source::checkpoint && revision ? decode_outline(value) : std::nullopt) {
+    if (!records_->add(*revision, outline->message, outline->digest))
+      return refusal("records", key, "is not a valid outline");
+    return Done{};
+  }
+  if (!revision.has_value() || value.empty() || static_cast<unsigned char>(value[0]) > 1) {
+    return refusal("records", key, "cannot be read");
+  }
+  const bool is_tombstone = value[0] == 1;
+  const bool is_settled = source_ == Source::snapshot && revision->main < compacted_;
+  const bool is_good = is_settled ? !is_tombstone && records_->settle(*revision, value.substr(1))
+                                  : records_->add(*revision, is_tombstone, value.substr(1));
+  if (!is_good) return refusal("records", key, "is not a valid record");
+  return Done{};
+}
+
+Status<std::string> Image::take_lease(BytesView key, BytesView value) {
+  const auto id = decode_number(key);
+  Decoder in(value);
+  const std::int64_t ttl_seconds = in.i64();
+  // Leases that the first version wrote have no remaining time.
+  const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
+  if (!id.has_value() || !in.ok() || !in.at_end()) return refusal("leases", key, "cannot be read");
+  if (!applier->lessor().restore(LeaseId(static_cast<std::int64_t>(*id)), ttl_seconds, remaining_seconds)) {
+    return refusal("leases", key, "appears twice");
+  }
+  return Done{};
+}
+
+Status<std::string> Image::take_member(BytesView key, BytesView value) {
+  const auto id = decode_number(key);
+  Decoder in(value);
+  const bool is_removed = in.boolean();
+  if (id.has_value() && in.ok() && is_removed && in.at_end()) {
+    *id == 0 ? members.restore_provisional() : members.restore_removed(MemberId(*id));
+    return Done{};
+  }
+  Member member{.id = is_removed ? in.tagged<MemberId>() : MemberId(id.value_or(0))};
+  const auto texts = [&] {
+    std::vector<std::string> list;
+    for (std::uint64_t count = in.u64(); count > 0 && in.ok(); --count) list.emplace_back(in.bytes());
+    return list;
+  };
+  member.name = in.bytes();
+  member.peer_urls = texts();
+  member.client_urls = texts();
+  member.is_learner = in.boolean();
+  // Members that the first version wrote have neither a data id nor a version.
+  if (!in.at_end()) member.data_id = in.tagged<DataId>();
+  if (!in.at_end()) member.version = in.bytes();
+  if (!id.has_value() || !in.ok() || !in.at_end()) return refusal("members", key, "cannot be read");
+  is_removed ? members.restore_removed(MemberId(*id), std::move(member)) : members.restore(std::move(member));
+  return Done{};
+}
+
+Status<std::string> Image::take_alarm(BytesView key, BytesView value) {
+  const auto type = decode_number(key.substr(0, 8));
+  const auto member = decode_number(key.substr(std::min<std::size_t>(8, key.size())));
+  if (!type.has_value() || !member.has_value() || !value.empty()) return refusal("alarms", key, "cannot be read");
+  if (!kv::is_known_alarm(*type)) return refusal("alarms", key, "is an alarm that is unknown to this version");
+  applier->alarms().restore({static_cast<kv::AlarmType>(*type), MemberId(*member)});
+  return Done{};
+}
+
+Status<std::string> Image::finish() {
+  const Result<bool, std::string> finished = finish_some(std::numeric_limits<std::uint64_t>::max());
+  if (!finished) return finished.error();
+  return Done{};
+}
+
+Result<bool, std::string> Image::finish_some(std::uint64_t keys) {
+  if (records_ != nullptr && !records_->finish(current_, compacted_)) {
+    return "the records do not end at the revision in the row " + std::string(row_keys::revisions);
+  }
+  // A member that joins may have stored the bump of a snapshot that it has not installed yet.
+  if (applier->store().bump_revision() > compacted_) applier->store().restore_bump(Revision());
+  // A snapshot takes as many steps as in the released versions, whose traces show them.
+  const bool is_finished = source_ == Source::checkpoint && records_ != nullptr && !records_->has_leases();
+  records_.reset();
+  if (is_finished) return true;
+  lease::Lessor& lessor = applier->lessor();
+  std::string dangling;
+  mvcc::KeyRange rest = mvcc::KeyRange::all();
+  rest.key = next_key_;
+  const auto next = applier->store().range_some(rest, current_, keys, [&](mvcc::Record record) {
+    if (record.lease() == LeaseId()) return true;
+    if (!lessor.exists(record.lease())) {
+      dangling = record.key();
+      return false;
+    }
+    lessor.attach(record.lease(), record.key());
+    return true;
+  });
+  if (!dangling.empty()) return "the key " + hexadecimal_of(dangling) + " refers to a lease that does not exist";
+  if (!next.has_value()) return true;
+  next_key_ = std::string(*next);
+  return false;
+}
+
+}  // namespace metastore
