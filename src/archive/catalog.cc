@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include "backup/progress.h"
 #include "core/base/stable_sort.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::archive {
 namespace {
@@ -193,7 +193,7 @@ port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port:
   }
   Catalog catalog;
   std::map<std::tuple<std::string, std::uint64_t, DataId>, std::vector<Filed>> by_series;
-  backup::Progress progress(sink, "reading the heads of the files", files.size());
+  storage::ProgressMeter progress(sink, "reading the heads of the files", files.size());
   for (Filed& file : files) {
     progress.advance(1);
     const port::StorageResult<Head> head = head_of(file);

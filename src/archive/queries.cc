@@ -102,7 +102,7 @@ StorageResult<std::unique_ptr<Replay>> replay_to(History& history, Target target
     const StorageResult<bool> is_loaded = replay->load(*base);
     if (!is_loaded) return is_loaded.error();
     if (!is_loaded.value()) continue;
-    backup::Progress progress(workplace.progress, "applying entries", distance(history, *base, target));
+    storage::ProgressMeter progress(workplace.progress, "applying entries", distance(history, *base, target));
     const Entry* entry = replay->peek();
     for (; entry != nullptr && !target.lies_before(entry->stamp); entry = replay->peek()) {
       if (const StorageStatus status = replay->apply(); !status) return status.error();
@@ -118,14 +118,14 @@ StorageResult<std::unique_ptr<Replay>> replay_to(History& history, Target target
 
 StorageResult<std::uint64_t> verify(History& history, const Workplace& workplace) {
   const std::vector<Filed>& files = history.files();
-  backup::Progress reading(workplace.progress, "reading entries", files.size());
+  storage::ProgressMeter reading(workplace.progress, "reading entries", files.size());
   for (const Filed& file : files) {
     const StorageStatus status = file.head.kind == FileKind::entries && !file.is_damaged ? read_entries(file) : Done{};
     if (!status) history.exclude(file, status.error());
     reading.advance(1);
   }
-  backup::Progress applying(workplace.progress, "applying entries",
-                            files.back().head.last.index.value() - files.front().head.first.index.value());
+  storage::ProgressMeter applying(workplace.progress, "applying entries",
+                                  files.back().head.last.index.value() - files.front().head.first.index.value());
   std::uint64_t applied = 0;
   for (auto base = std::ranges::find_if(files, is_sound_base); base != files.end();) {
     Replay replay(history, workplace);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "archive/replay.h"
-#include "backup/progress.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::archive {
 
@@ -48,8 +48,8 @@ port::StorageStatus visit_revisions(History& history, const Target& from, const 
   const auto [begin, end] = entries_between(history, from, to);
   if (begin >= end) return Done{};
   const Filed* const first = base_before(history, begin);
-  backup::Progress progress(workplace.progress, "applying entries",
-                            end.value() - (first != nullptr ? last_index(*first) : begin).value());
+  storage::ProgressMeter progress(workplace.progress, "applying entries",
+                                  end.value() - (first != nullptr ? last_index(*first) : begin).value());
   for (const Filed& base : history.files()) {
     if (base.head.kind != FileKind::base || base.is_damaged || (first != nullptr && &base < first)) continue;
     if (last_index(base) <= reached || last_index(base) >= end) continue;

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "backup/progress.h"
 #include "backup/snapshot_file.h"
 #include "backup/snapshot_writer.h"
 #include "backup/stored_values.h"
 #include "core/replica/stored/baseline.h"
 #include "core/replica/stored/state_rows.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::archive {
 
@@ -43,7 +43,7 @@ StorageStatus Replay::load_rows(const Filed& base) {
   auto opened = base.open();
   if (!opened) return opened.error();
   FileReader& file = opened.value();
-  backup::Progress progress(workplace_.progress, "reading the base", base.name.bytes);
+  storage::ProgressMeter progress(workplace_.progress, "reading the base", base.name.bytes);
   for (;;) {
     const std::uint64_t offset = file.offset();
     const StorageResult<BytesView> block = file.next();

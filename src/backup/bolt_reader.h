@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "backup/bolt_format.h"
-#include "backup/progress.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/files.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::backup {
 
@@ -56,7 +56,7 @@ class BoltReader {
   port::File* file_;
   std::string name_;
   bolt::Meta meta_;
-  Progress progress_;
+  storage::ProgressMeter progress_;
   std::vector<bool> was_read_;  ///< By page.
   /// The value of each, and where that lies.
   std::map<std::string, std::pair<std::string, std::uint64_t>, std::less<>> buckets_;

@@ -6,7 +6,6 @@
 
 #include "backup/etcd_log.h"
 #include "backup/etcd_members.h"
-#include "backup/progress.h"
 #include "backup/restore.h"
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
@@ -14,7 +13,9 @@
 #include "core/replica/stored/cluster_version.h"
 #include "core/replica/stored/conf_change.h"
 #include "storage/identity.h"
+#include "storage/progress_meter.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::backup {
 
@@ -48,7 +49,7 @@ StorageResult<SnapFile> newest_snap_file(port::Files& files, LogIndex applied) {
   if (!names) return names.error();
   for (auto name = names.value().rbegin(); name != names.value().rend(); ++name) {
     if (!name->ends_with(".snap")) continue;
-    const StorageResult<std::string> bytes = read_file(files, storage::path_in(snap_path, *name));
+    const StorageResult<std::string> bytes = storage::read_file(files, storage::path_in(snap_path, *name));
     if (!bytes) return bytes.error();
     std::optional<SnapFile> file = decode_snap_file(bytes.value());
     if (file && file->index <= applied) return *std::move(file);
@@ -217,7 +218,7 @@ CommittedState committed_state(const kv::Applier& state, LogIndex index) {
 StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogIndex first, const EtcdSettings& settings,
                                                        CommittedState& committed, port::Logger* sink) {
   const StateView state{*etcd.database.state, etcd.database.values.get(), etcd.members, etcd.database.cluster_version};
-  Progress progress(sink, "translating the log", etcd.log.entries.size());
+  storage::ProgressMeter progress(sink, "translating the log", etcd.log.entries.size());
   std::vector<raft::Entry> tail;
   committed = committed_state(state.applier, first);
   for (const raft::Entry& entry : etcd.log.entries) {
@@ -334,7 +335,8 @@ StorageResult<Conversion> stage_conversion(port::Files& files, port::Engines& en
   const StorageResult<bool> has_log = storage::holds_member(files);
   if (!has_log) return has_log.error();
   // An interrupted conversion may have left a checkpoint.
-  if (const StorageStatus status = clear_directory(files, storage::engine_directory); !status) return status.error();
+  if (const StorageStatus status = storage::clear_directory(files, storage::engine_directory); !status)
+    return status.error();
   StorageResult<Conversion> conversion = Conversion{};
   if (has_log.value()) {
     if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();

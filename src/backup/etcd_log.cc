@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "backup/progress.h"
 #include "backup/v2_keys.h"
 #include "core/host/port/remedy.h"
+#include "storage/progress_meter.h"
 #include "storage/wal_reader.h"
 
 namespace metastore::backup {
@@ -131,7 +131,7 @@ StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const
   const EtcdLog& tail = read.value();
   if (!tail.continues(database.applied)) return lacks_entries(database.applied);
   const std::uint64_t lacking = std::max(tail.end().index, database.applied).value() - database.applied.value();
-  Progress progress(sink, "applying the log", lacking);
+  storage::ProgressMeter progress(sink, "applying the log", lacking);
   for (const raft::Entry& entry : tail.entries) {
     if (entry.index <= database.applied) continue;
     progress.advance(1);

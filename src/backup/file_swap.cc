@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "storage/wal_segment.h"
+#include "storage/whole_files.h"
 
 namespace metastore::backup {
 
@@ -27,28 +28,6 @@ constexpr std::string_view guard_origin = "Converted from etcd ";
 
 constexpr std::string_view staged_suffix = ".new";
 
-std::string_view directory_of(std::string_view path) {
-  const std::size_t slash = path.rfind('/');
-  return slash == std::string_view::npos ? "" : path.substr(0, slash);
-}
-
-StorageStatus write_parts(port::Files& files, std::string_view path, std::span<const BytesView> parts) {
-  if (files.exists(path)) {
-    if (const StorageStatus status = files.remove(path); !status) return status;
-  }
-  const StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::create);
-  if (!file) return file.error();
-  if (const StorageStatus status = file.value()->write_at(0, parts); !status) return status;
-  return file.value()->sync();
-}
-
-StorageStatus write_atomically(port::Files& files, std::string_view path, BytesView contents) {
-  const std::string before = std::string(path) + ".tmp";
-  if (const StorageStatus status = write_file(files, before, contents); !status) return status;
-  if (const StorageStatus status = files.rename(before, path); !status) return status;
-  return files.sync_directory(directory_of(path));
-}
-
 StorageStatus remove_journal(port::Files& files) {
   const StorageStatus status = files.remove(journal_path);
   return status ? files.sync_directory("") : status;
@@ -61,7 +40,7 @@ StorageError undo(port::Files& files, const Renames& done, const StorageError& e
   StorageStatus status = Done{};
   for (auto rename = done.rbegin(); status && rename != done.rend(); ++rename) {
     status = files.rename(rename->second, rename->first);
-    if (status) status = files.sync_directory(directory_of(rename->first));
+    if (status) status = files.sync_directory(storage::directory_of(rename->first));
   }
   if (status) status = remove_journal(files);
   return {error.message + (status ? ". All files have their former names again" : ". Then: " + status.error().message)};
@@ -80,39 +59,13 @@ StorageStatus rename_all(port::Files& files, const Renames& renames) {
       const StorageStatus status = files.rename(from, to);
       if (!status) return files.exists(from) ? undo(files, done, status.error()) : status.error();
     }
-    if (const StorageStatus status = files.sync_directory(directory_of(to)); !status) return status;
+    if (const StorageStatus status = files.sync_directory(storage::directory_of(to)); !status) return status;
     done.emplace_back(from, to);
   }
   return remove_journal(files);
 }
 
 }  // namespace
-
-StorageResult<std::string> read_file(port::Files& files, std::string_view path) {
-  const StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::read);
-  if (!file) return file.error();
-  const StorageResult<std::uint64_t> size = file.value()->size();
-  if (!size) return size.error();
-  std::string contents(size.value(), '\0');
-  const StorageResult<std::size_t> got = file.value()->read_at(0, contents);
-  if (!got) return got.error();
-  contents.resize(got.value());
-  return contents;
-}
-
-StorageStatus write_file(port::Files& files, std::string_view path, BytesView contents) {
-  return write_parts(files, path, {&contents, 1});
-}
-
-StorageStatus clear_directory(port::Files& files, std::string_view directory) {
-  if (!files.exists(directory)) return Done{};
-  const StorageResult<std::vector<std::string>> names = files.list(directory);
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
-    if (const StorageStatus status = files.remove(storage::path_in(directory, name)); !status) return status;
-  }
-  return files.sync_directory(directory);
-}
 
 bool has_snap_directory(port::Files& files) { return files.list(snap_path).ok(); }
 
@@ -139,7 +92,7 @@ std::string FileSwap::stage(std::string_view path) {
 }
 
 StorageStatus FileSwap::stage_file(std::string_view path, BytesView contents) {
-  return write_file(files_, stage(path), contents);
+  return storage::write_file(files_, stage(path), contents);
 }
 
 StorageStatus FileSwap::stage_log(const storage::Metadata& metadata, const raft::Mark& mark,
@@ -150,7 +103,8 @@ StorageStatus FileSwap::stage_log(const storage::Metadata& metadata, const raft:
   frames.add(mark);
   for (const raft::Entry& entry : entries) frames.add(entry);
   frames.add(hard_state);
-  return write_parts(files_, stage(storage::path_in(storage::wal_directory, storage::file_name({}))), frames.parts());
+  return storage::write_parts(files_, stage(storage::path_in(storage::wal_directory, storage::file_name({}))),
+                              frames.parts());
 }
 
 StorageStatus FileSwap::stage_guard(std::string_view etcd_version) {
@@ -158,12 +112,12 @@ StorageStatus FileSwap::stage_guard(std::string_view etcd_version) {
   if (!etcd_version.empty()) text.append(guard_origin).append(etcd_version).append("\n");
   // A revert stages a directory for snap_path, which may still exist.
   staged_.push_back({"member/guard.new", std::string(snap_path)});
-  return write_file(files_, staged_.back().from, text);
+  return storage::write_file(files_, staged_.back().from, text);
 }
 
 StorageResult<std::string> FileSwap::commit() {
   std::vector<std::string> names;
-  for (const std::string_view directory : {directory_of(snap_path), storage::wal_directory}) {
+  for (const std::string_view directory : {storage::directory_of(snap_path), storage::wal_directory}) {
     if (!files_.exists(directory)) continue;
     // This also makes the names of the staged files durable.
     if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
@@ -180,7 +134,8 @@ StorageResult<std::string> FileSwap::commit() {
   std::string journal(journal_head);
   for (const std::string& path : aside_) journal.append(path).append("\t").append(path).append(suffix).append("\n");
   for (const Staged& file : staged_) journal.append(file.from).append("\t").append(file.to).append("\n");
-  if (const StorageStatus status = write_atomically(files_, journal_path, journal); !status) return status.error();
+  if (const StorageStatus status = storage::write_atomically(files_, journal_path, journal); !status)
+    return status.error();
   if (const StorageStatus status = finish_swap(files_); !status) return status.error();
   return suffix;
 }
@@ -192,7 +147,7 @@ StorageError FileSwap::abandon(const StorageError& error, std::string_view direc
   if (names && std::ranges::count(names.value(), journal_path) > 0) return error;
   // A journal that was removed must not come back after a power cut.
   StorageStatus status = names ? files_.sync_directory("") : names.error();
-  if (status) status = clear_directory(files_, directory);
+  if (status) status = storage::clear_directory(files_, directory);
   for (const Staged& file : staged_) {
     if (status && file.from != directory && is_staged(file)) status = files_.remove(file.from);
   }
@@ -204,7 +159,7 @@ bool is_swap_unfinished(port::Files& files) { return files.exists(journal_path);
 StorageStatus finish_swap(port::Files& files) {
   // A killed process may have left the journal's name, or its removal, only in the page cache.
   if (const StorageStatus status = files.sync_directory(""); !status || !is_swap_unfinished(files)) return status;
-  const StorageResult<std::string> journal = read_file(files, journal_path);
+  const StorageResult<std::string> journal = storage::read_file(files, journal_path);
   const StorageError foreign{"the data directory has '" + std::string(journal_path) +
                              "', which MetaStore has not written; it may belong to etcd's v2 proxy"};
   if (!journal) return StorageError{foreign.message + " (" + journal.error().message + ")"};
@@ -228,13 +183,14 @@ StorageResult<std::string> place_guard(port::Files& files) {
     return swap.commit();
   }
   if (files.exists(snap_path)) return std::string();
-  if (const StorageStatus status = write_atomically(files, snap_path, guard_text); !status) return status.error();
+  if (const StorageStatus status = storage::write_atomically(files, snap_path, guard_text); !status)
+    return status.error();
   return std::string();
 }
 
 StorageResult<std::string> converted_from(port::Files& files) {
   if (!files.exists(snap_path) || has_snap_directory(files)) return std::string();
-  const StorageResult<std::string> guard = read_file(files, snap_path);
+  const StorageResult<std::string> guard = storage::read_file(files, snap_path);
   if (!guard) return guard.error();
   const std::size_t line = guard.value().find(guard_origin);
   if (line == std::string::npos) return std::string();

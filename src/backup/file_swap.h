@@ -19,12 +19,6 @@ namespace metastore::backup {
 /// stops before it changes anything.
 inline constexpr std::string_view snap_path = "member/snap";
 
-port::StorageResult<std::string> read_file(port::Files& files, std::string_view path);
-/// Replaces the file, and syncs its contents. Its name is not durable yet.
-port::StorageStatus write_file(port::Files& files, std::string_view path, BytesView contents);
-/// Removes the files in `directory`, if it exists.
-port::StorageStatus clear_directory(port::Files& files, std::string_view directory);
-
 /// Whether snap_path is a directory.
 bool has_snap_directory(port::Files& files);
 

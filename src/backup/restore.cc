@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "backup/progress.h"
 #include "backup/stored_values.h"
 #include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
 #include "storage/identity.h"
+#include "storage/progress_meter.h"
 #include "storage/recovery.h"
 #include "storage/wal.h"
 
@@ -28,7 +28,7 @@ StorageStatus write_records(const mvcc::Store& store, port::RecordSource* values
                             port::Logger* sink) {
   const auto records = records_by_revision(store, store.compact_revision());
 
-  Progress progress(sink, "writing the data directory", records.size());
+  storage::ProgressMeter progress(sink, "writing the data directory", records.size());
   RowWriter rows;
   std::string buffer;
   for (const auto& [revision, record] : records) {

@@ -9,11 +9,12 @@
 #include "backup/etcd_members.h"
 #include "backup/etcd_schema.h"
 #include "backup/file_swap.h"
-#include "backup/progress.h"
 #include "backup/snapshot_writer.h"
 #include "core/base/crc32c.h"
 #include "core/base/encoder.h"
+#include "storage/progress_meter.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::backup {
 
@@ -73,8 +74,8 @@ StorageStatus write_snap_directory(port::Files& files, const std::string& direct
       !status)
     return status;
   if (const StorageStatus status = database.value()->sync(); !status) return status;
-  const StorageStatus status = write_file(files, storage::path_in(directory, snap_file_name(image.applied)),
-                                          encode_snap_file(image.applied, image.members, version).view());
+  const StorageStatus status = storage::write_file(files, storage::path_in(directory, snap_file_name(image.applied)),
+                                                   encode_snap_file(image.applied, image.members, version).view());
   return status ? files.sync_directory(directory) : status;
 }
 
@@ -125,7 +126,7 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
       {},       std::move(engine)};
   Image& image = member.image;
   member.hard_state.commit = std::max(member.hard_state.commit, image.applied.index);
-  Progress progress(sink, "applying the log", recovered.log.entries.size());
+  storage::ProgressMeter progress(sink, "applying the log", recovered.log.entries.size());
   for (raft::Entry& entry : recovered.log.entries) {
     progress.advance(1);
     if (entry.index <= image.applied.index) continue;
@@ -159,7 +160,7 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
   FileSwap swap(files, "metastore");
   const std::string directory = swap.stage(snap_path);
   // An interrupted revert may have left files.
-  StorageStatus status = clear_directory(files, directory);
+  StorageStatus status = storage::clear_directory(files, directory);
   if (status) status = write_snap_directory(files, directory, member, etcd_version, progress);
   if (status) status = swap.stage_file(reverted_path, encode_reverted(member));
   if (status) status = translate_for_etcd(member);
@@ -168,7 +169,7 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
   if (status) status = check_room_for_etcd(files);
   if (!status) return swap.abandon(status.error(), directory);
   for (const std::string_view path : {storage::identity_path, storage::engine_directory,
-                                      std::string_view("member/trace"), snap_path, reverted_path}) {
+                                      storage::default_trace_directory, snap_path, reverted_path}) {
     swap.put_aside(path);
   }
   StorageResult<std::string> suffix = swap.commit();
@@ -177,7 +178,7 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
 
 StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, const storage::Metadata& metadata) {
   if (!files.exists(reverted_path)) return std::optional<RevertedMember>();
-  const StorageResult<std::string> bytes = read_file(files, reverted_path);
+  const StorageResult<std::string> bytes = storage::read_file(files, reverted_path);
   if (!bytes) return bytes.error();
   const BytesView crc = BytesView(bytes.value()).substr(0, 8);
   const BytesView body = BytesView(bytes.value()).substr(crc.size());

@@ -24,7 +24,7 @@ constexpr std::uint64_t page_unit_bytes = 512;
 constexpr std::uint64_t hashed_at_once_bytes = 1 << 18;
 
 StorageResult<std::string> hash_of(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
-  Progress progress(sink, "computing the hash", pages_bytes);
+  storage::ProgressMeter progress(sink, "computing the hash", pages_bytes);
   Sha256 hash;
   std::string bytes;
   for (std::uint64_t offset = 0; offset < pages_bytes; offset += bytes.size()) {

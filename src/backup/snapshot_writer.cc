@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "backup/etcd_schema.h"
-#include "backup/progress.h"
 #include "backup/stored_values.h"
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
@@ -13,6 +12,7 @@
 #include "core/replica/stored/conf_change.h"
 #include "core/replica/stored/image_reader.h"
 #include "storage/each_row.h"
+#include "storage/progress_meter.h"
 #include "storage/schema.h"
 
 namespace metastore::backup {
@@ -103,7 +103,7 @@ StorageStatus write_database(const Image& image, port::RecordSource* values, con
   };
   add_buckets(writer, all);
   const auto records = records_by_revision(image.applier->store(), image.applier->store().compact_revision());
-  Progress progress(sink, "writing the database", records.size());
+  storage::ProgressMeter progress(sink, "writing the database", records.size());
   std::string buffer;
   const Revision bump = image.applier->store().bump_revision();
   Revision last;

@@ -12,6 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/tagged.h"
 #include "core/host/port/files.h"
+#include "storage/paths.h"
 
 namespace metastore::recorder {
 
@@ -19,8 +20,6 @@ inline constexpr std::string_view turns_suffix = ".trace";
 inline constexpr std::string_view log_link_suffix = ".trace";  ///< Follows the segment's own name.
 inline constexpr std::string_view engine_link_suffix = ".mdb.trace";
 inline constexpr std::string_view rows_suffix = ".rows";
-inline constexpr std::string_view engine_directory = "member/db";
-inline constexpr std::string_view engine_file = "data.mdb";
 /// A turn is handed to the disk after this time at the latest. So a killed process loses about that much.
 inline constexpr Duration block_age_max = Duration::milliseconds(250);
 

@@ -248,8 +248,8 @@ void Recorder::resize(std::uint64_t bytes_max) {
 
 void Recorder::EngineLink::run() {
   port::Files& data = owner.ports_.data;
-  const std::string link = storage::path_in(engine_directory, numbered_name(number, engine_link_suffix));
-  if (!data.exists(link)) status = data.link(storage::path_in(engine_directory, engine_file), link);
+  const std::string link = storage::path_in(storage::engine_directory, numbered_name(number, engine_link_suffix));
+  if (!data.exists(link)) status = data.link(storage::engine_file, link);
 }
 
 void Recorder::EngineLink::done() {

@@ -96,7 +96,8 @@ TEST_CASE("the ring takes half of what the disk can spare, and nothing of a disk
   CHECK(files_after(30, 0) == 10);
   CHECK(files_after(1, 50'000) == 5);
   // A replaced engine's file counts too, and leaves with the anchors that need it.
-  files.contents[storage::path_in(engine_directory, numbered_name(number, engine_link_suffix))].resize(150'000);
+  files.contents[storage::path_in(storage::engine_directory, numbered_name(number, engine_link_suffix))].resize(
+      150'000);
   CHECK(files_after(0, 0) == 6);
   REQUIRE(ring.keep_up(false, 0).ok());
   CHECK(ring.needs_anchor());

@@ -99,13 +99,13 @@ port::StorageStatus Ring::keep_up(bool has_log_grown, std::uint64_t erases_bytes
 }
 
 port::StorageStatus Ring::measure_engine_links() {
-  const auto names = data_.list(engine_directory);
+  const auto names = data_.list(storage::engine_directory);
   if (!names) return names.error();
   std::uint64_t total = 0;
   for (const std::string& name : names.value()) {
     if (!number_in(name, engine_link_suffix)) continue;
     std::uint64_t bytes = 0;
-    if (const auto status = measure(data_, storage::path_in(engine_directory, name), bytes, total); !status)
+    if (const auto status = measure(data_, storage::path_in(storage::engine_directory, name), bytes, total); !status)
       return status;
   }
   bytes_ += total - std::exchange(engine_bytes_, total);
@@ -116,7 +116,7 @@ port::StorageStatus Ring::fit_to_disk() {
   // The three directories may be on different file systems. The fullest one decides.
   std::uint64_t free_bytes = UINT64_MAX / 2;
   for (const auto& free :
-       {files_.free_bytes(""), data_.free_bytes(storage::wal_directory), data_.free_bytes(engine_directory)}) {
+       {files_.free_bytes(""), data_.free_bytes(storage::wal_directory), data_.free_bytes(storage::engine_directory)}) {
     if (!free) return free.error();
     free_bytes = std::min(free_bytes, free.value());
   }
@@ -162,12 +162,12 @@ port::StorageStatus Ring::remove_links() {
     bytes_ -= link.bytes;
     if (const auto status = data_.remove(link_path(link.segment)); !status) return status;
   }
-  const auto names = data_.list(engine_directory);
+  const auto names = data_.list(storage::engine_directory);
   if (!names) return names.error();
   for (const std::string& name : names.value()) {
     const auto number = number_in(name, engine_link_suffix);
     if (!number || (!held_.empty() && *number >= held_.front().number)) continue;
-    if (const auto status = data_.remove(storage::path_in(engine_directory, name)); !status) return status;
+    if (const auto status = data_.remove(storage::path_in(storage::engine_directory, name)); !status) return status;
   }
   return Done{};
 }

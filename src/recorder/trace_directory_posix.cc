@@ -84,7 +84,7 @@ StorageStatus write_sources(PosixFiles& ring, const PosixFiles* data) {
   if (data == nullptr) return Done{};
   // Relative, so that the directories can be moved together.
   std::string lines;
-  for (const std::string_view directory : {storage::wal_directory, engine_directory}) {
+  for (const std::string_view directory : {storage::wal_directory, storage::engine_directory}) {
     std::error_code error;
     lines += fs::relative(data->full_path(directory), ring.full_path(""), error).string() + "\n";
     if (error) return status_of(error, "find " + data->full_path(directory));
@@ -132,7 +132,7 @@ StorageStatus NewDirectory::complete() {
 }
 
 StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) {
-  const std::string within = storage::path_in(path, default_trace_directory);
+  const std::string within = storage::path_in(path, storage::default_trace_directory);
   const bool is_tool = user == User::tool || user == User::observer;
   if (is_tool && ::access(within.c_str(), F_OK) == 0) path = within;
   TraceDirectory trace;
@@ -192,7 +192,7 @@ StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files
   if (!names) return names.error();
   std::map<std::uint64_t, std::string> found;
   for (const std::string& name : names.value()) {
-    if (name == engine_file) found[UINT64_MAX] = name;
+    if (storage::path_in(storage::engine_directory, name) == storage::engine_file) found[UINT64_MAX] = name;
     for (const std::string_view suffix : {engine_link_suffix, rows_suffix}) {
       if (const auto number = number_in(name, suffix)) found[*number] = name;
     }

@@ -11,12 +11,10 @@
 #include "core/host/port/engine.h"
 #include "recorder/block_reader.h"
 #include "recorder/engine_reader_lmdb.h"
+#include "storage/paths.h"
 #include "storage/posix/files_posix.h"
 
 namespace metastore::recorder {
-
-/// Within a data directory.
-inline constexpr std::string_view default_trace_directory = "member/trace";
 
 /// Tells readers of the ring in `ring` where its member's log and engine are. `data` is null if it has none.
 port::StorageStatus write_sources(storage::PosixFiles& ring, const storage::PosixFiles* data);

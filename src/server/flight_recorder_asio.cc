@@ -36,7 +36,7 @@ void break_connections() {
 port::StorageResult<std::uint64_t> default_size(const storage::PosixFiles& ring, const storage::PosixFiles* data) {
   std::vector<std::string> paths = {ring.full_path("")};
   if (data != nullptr)
-    paths.insert(paths.end(), {data->full_path(storage::wal_directory), data->full_path(recorder::engine_directory)});
+    paths.insert(paths.end(), {data->full_path(storage::wal_directory), data->full_path(storage::engine_directory)});
   std::uint64_t disk_bytes = UINT64_MAX;
   for (const std::string& path : paths) {
     std::error_code error;
@@ -51,7 +51,7 @@ port::StorageResult<std::uint64_t> default_size(const storage::PosixFiles& ring,
 port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles* directory, std::string path,
                                           std::optional<std::uint64_t> size) {
   port::Files& data = directory != nullptr ? *directory : static_cast<port::Files&>(no_data_);
-  if (path.empty()) path = directory->full_path(recorder::default_trace_directory);
+  if (path.empty()) path = directory->full_path(storage::default_trace_directory);
   std::error_code error;
   // Links may be left even if the ring is gone.
   if (size == 0U && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open({});

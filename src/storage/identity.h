@@ -10,10 +10,9 @@
 
 #include "core/base/ids.h"
 #include "core/host/port/files.h"
+#include "storage/paths.h"
 
 namespace metastore::storage {
-
-inline constexpr std::string_view identity_path = "member/identity";
 
 struct Identity {
   DataId data_id;

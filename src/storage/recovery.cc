@@ -23,8 +23,6 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr std::string_view member_directory = "member";
-
 struct ReadLog {
   Wal::Position position;
   raft::Recovered recovered;

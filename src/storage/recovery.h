@@ -16,13 +16,11 @@
 #include "core/host/port/files.h"
 #include "core/replica/boundary/config.h"
 #include "storage/identity.h"
+#include "storage/paths.h"
 #include "storage/wal.h"
 #include "storage/wal_record.h"
 
 namespace metastore::storage {
-
-inline constexpr std::string_view etcd_database = "member/snap/db";
-inline constexpr std::string_view engine_directory = "member/db";
 
 /// How to create a member if the data directory contains none yet. Ignored otherwise.
 struct NewMember {

@@ -43,12 +43,6 @@ std::optional<Segment> parse_segment_name(std::string_view name) {
   return Segment{*sequence, LogIndex(*first_index)};
 }
 
-std::string path_in(std::string_view directory, std::string_view name) {
-  std::string joined(directory);
-  if (!joined.empty()) joined.push_back('/');
-  return joined.append(name);
-}
-
 port::StorageResult<std::vector<Segment>> list_segments(port::Files& files, std::string_view directory) {
   const port::StorageResult<std::vector<std::string>> names = files.list(directory);
   if (!names) return names.error();

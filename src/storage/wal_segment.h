@@ -10,11 +10,9 @@
 
 #include "core/base/tagged.h"
 #include "core/host/port/files.h"
+#include "storage/paths.h"
 
 namespace metastore::storage {
-
-/// Where the log is within a data directory.
-inline constexpr std::string_view wal_directory = "member/wal";
 
 struct Segment {
   std::uint64_t sequence = 0;
@@ -25,9 +23,6 @@ struct Segment {
 /// "0000000000000001-0000000000000a2f.wal"
 std::string file_name(const Segment& segment);
 std::optional<Segment> parse_segment_name(std::string_view name);
-
-/// The path of `name` in `directory`; "" is the root of a port::Files.
-std::string path_in(std::string_view directory, std::string_view name);
 
 /// The log's files in their order. Files with other names are ignored.
 /// Errors: a sequence number is missing or repeated.

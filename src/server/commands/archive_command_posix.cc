@@ -16,6 +16,7 @@
 #include "server/commands/times_posix.h"
 #include "server/flags/initial_cluster.h"
 #include "server/logging/log_lines.h"
+#include "storage/whole_files.h"
 
 namespace metastore::server {
 namespace {
@@ -314,8 +315,8 @@ class ArchiveReading {
     if (!directory) return directory.error();
     const auto replay = replay_to_point();
     if (!replay) return replay.error();
-    const StorageStatus status = write_complete(*directory.value(), name,
-                                                [&](port::File& file) { return replay.value()->write_snapshot(file); });
+    const StorageStatus status = storage::write_complete(
+        *directory.value(), name, [&](port::File& file) { return replay.value()->write_snapshot(file); });
     if (status) print(summary(*replay.value()));
     return status;
   }

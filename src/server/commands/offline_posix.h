@@ -27,22 +27,6 @@ inline WallTime wall_clock() {
   return {std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
 }
 
-/// Calls `write(port::File&)`. As with etcdctl, the file gets its name when it is complete and durable.
-template <typename Write>
-port::StorageStatus write_complete(port::Files& files, const std::string& name, Write&& write) {
-  const std::string part = name + ".part";
-  const auto remove_part = [&] { return files.exists(part) ? files.remove(part) : Done{}; };
-  if (const port::StorageStatus status = remove_part(); !status) return status;
-  const auto file = files.open(part, port::OpenMode::create);
-  port::StorageStatus status = file ? write(*file.value()) : file.error();
-  if (status) status = file.value()->sync();
-  if (status) status = files.rename(part, name);
-  if (status) status = files.sync_directory("");
-  if (status) return status;
-  const port::StorageStatus removed = remove_part();
-  return port::StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
-}
-
 /// What an etcd with the flags of `configuration` would use.
 backup::EtcdSettings etcd_settings(const Configuration& configuration);
 

@@ -18,6 +18,7 @@
 #include "storage/log_salvage.h"
 #include "storage/marks.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::server {
 namespace {
@@ -105,7 +106,7 @@ struct Target {
 StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& member, ProgressLines& progress) {
   // The cluster may have acknowledged entries before this member learned of their commit.
   if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
-  const StorageStatus status = write_complete(target.files, target.name, [&](port::File& file) {
+  const StorageStatus status = storage::write_complete(target.files, target.name, [&](port::File& file) {
     const StorageStatus written = backup::write_database(member.image, member.engine.get(), {}, file, &progress);
     return written ? backup::append_hash(file, &progress) : written;
   });

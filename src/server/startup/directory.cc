@@ -9,6 +9,7 @@
 #include "core/host/port/remedy.h"
 #include "storage/marks.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::server {
 
@@ -34,7 +35,7 @@ std::vector<std::string> names_in(port::Files& files, std::string_view directory
 }
 
 /// 0 if it cannot be read.
-std::uint64_t size_of(port::Files& files, const std::string& path) {
+std::uint64_t size_of(port::Files& files, std::string_view path) {
   const auto file = files.open(path, port::OpenMode::read);
   const StorageResult<std::uint64_t> size = file ? file.value()->size() : file.error();
   return size ? size.value() : 0;
@@ -60,7 +61,7 @@ StorageResult<storage::Metadata> read_metadata(port::Files& files) {
 StorageResult<Promise> read_promise(port::Files& files) {
   for (const std::string_view path : {rejoining_path, founding_path}) {
     if (!files.exists(path)) continue;
-    const StorageResult<std::string> text = backup::read_file(files, path);
+    const StorageResult<std::string> text = storage::read_file(files, path);
     if (!text) return text.error();
     // Without its data id, the process merely asks for one more replacement.
     return Promise{storage::decode_identity(text.value()).value_or(storage::Identity()).data_id,
@@ -118,7 +119,7 @@ StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
 }
 
 std::string outline_of(port::Files& files) {
-  const StorageResult<std::string> identity = backup::read_file(files, storage::identity_path);
+  const StorageResult<std::string> identity = storage::read_file(files, storage::identity_path);
   std::string outline = identity ? identity.value() : "";
   for (const std::string& name : names_in(files, "member")) outline += name + "\n";
   for (const std::string_view directory : {storage::wal_directory, storage::engine_directory}) {
@@ -137,8 +138,7 @@ StorageStatus check_room(port::Files& files, DirectoryState::Kind kind) {
     return StorageError{"--auto-rejoin has put damaged files aside " + std::to_string(suffixes.size()) +
                         " times before, so this disk keeps failing. Replace it, or remove member/*.damaged-*"};
   }
-  const std::uint64_t needed =
-      first_files_bytes + size_of(files, storage::path_in(storage::engine_directory, "data.mdb"));
+  const std::uint64_t needed = first_files_bytes + size_of(files, storage::engine_file);
   const StorageResult<std::uint64_t> free = files.free_bytes("");
   if (!free) return free.error();
   if (free.value() >= needed) return Done{};
@@ -151,7 +151,7 @@ StorageStatus check_permissions(port::Files& files) {
   for (const std::string_view directory : {std::string_view("member"), storage::wal_directory}) {
     if (!files.exists(directory)) continue;
     const std::string probe = storage::path_in(directory, "probe.tmp");
-    if (const StorageStatus status = backup::write_file(files, probe, "?"); !status) return status;
+    if (const StorageStatus status = storage::write_file(files, probe, "?"); !status) return status;
     if (const StorageStatus status = files.remove(probe); !status) return status;
   }
   return Done{};
@@ -161,7 +161,7 @@ bool is_promise(std::string_view name) { return name == founding_path || name ==
 
 StorageStatus write_promise(port::Files& files, const Promise& promise) {
   const std::string text = promise.data_id.is_known() ? storage::encode_identity({promise.data_id, {}}) : "\n";
-  const StorageStatus status = backup::write_file(files, promise.has_asked ? rejoining_path : founding_path, text);
+  const StorageStatus status = storage::write_file(files, promise.has_asked ? rejoining_path : founding_path, text);
   return status ? files.sync_directory("") : status;
 }
 
@@ -177,7 +177,8 @@ StorageResult<std::string> put_member_aside(port::Files& files, DirectoryState::
   backup::FileSwap swap(files, kind_names[static_cast<std::size_t>(kind)]);
   if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
   for (const std::string_view path : storage::mark_paths) swap.put_aside(path);
-  for (const std::string_view path : {storage::identity_path, storage::engine_directory, {"member/trace"}})
+  for (const std::string_view path :
+       {storage::identity_path, storage::engine_directory, storage::default_trace_directory})
     swap.put_aside(path);
   return swap.commit();
 }

@@ -8,6 +8,7 @@
 #include "sim/world/files_sim.h"
 #include "storage/marks.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::server::directory_test {
 namespace {
@@ -18,7 +19,7 @@ const std::string paths[] = {"member/identity", "member/db/data.mdb",
 void fill(sim::FilesSim& files) {
   REQUIRE(storage::make_member_directories(files).ok());
   REQUIRE(files.create_directory("member/db").ok());
-  for (const std::string& path : paths) REQUIRE(backup::write_file(files, path, path).ok());
+  for (const std::string& path : paths) REQUIRE(storage::write_file(files, path, path).ok());
   for (const char* directory : {"member/db", "member/wal"}) REQUIRE(files.sync_directory(directory).ok());
   REQUIRE(storage::mark(files, storage::damaged_path).ok());
   REQUIRE(write_promise(files, {DataId(77), false}).ok());

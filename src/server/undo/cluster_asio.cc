@@ -5,9 +5,9 @@
 #include <charconv>
 #include <utility>
 
-#include "backup/progress.h"
 #include "core/proto/rpc.pb.h"
 #include "server/commands/notation.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::server::undo {
 namespace {
@@ -230,8 +230,8 @@ Status<CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted, const 
   question.mutable_progress_request();
   const StreamWish wish{"/etcdserverpb.Watch/Watch", request.SerializeAsString(), question.SerializeAsString(),
                         progress_period, std::max(search_time_max, settings_.command_timeout)};
-  backup::Progress searched(&progress, "searching the history",
-                            static_cast<std::uint64_t>(last.value() - first.value()));
+  storage::ProgressMeter searched(&progress, "searching the history",
+                                  static_cast<std::uint64_t>(last.value() - first.value()));
   Revision reached = first;
   std::optional<CallFailure> refusal;
   const auto status = client_->read_stream(wish, [&](BytesView message) {

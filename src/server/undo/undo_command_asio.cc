@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "backup/progress.h"
 #include "server/commands/archive_command_posix.h"
 #include "server/commands/notation.h"
 #include "server/commands/offline_posix.h"
@@ -17,6 +16,7 @@
 #include "server/undo/undo_flags.h"
 #include "server/undo/warnings_asio.h"
 #include "server/undo/writer.h"
+#include "storage/progress_meter.h"
 
 namespace metastore::server::undo {
 namespace {
@@ -255,7 +255,7 @@ class Undo {
     const Source live = history_source(cluster_, Revision());
     Cursor then(source_, span);
     Cursor now(live, span);
-    std::optional<backup::Progress> progress;
+    std::optional<storage::ProgressMeter> progress;
     for (std::string key = span.from;; key = selection_.next(key)) {
       for (Cursor* cursor : {&then, &now}) {
         if (Step moved = cursor->seek(key); !moved) return moved;
@@ -313,7 +313,7 @@ class Undo {
   }
 
   Step write_all(Writer& writer) {
-    backup::Progress progress(&progress_, "writing keys", plan_.writes());
+    storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
     while (!writer.next().empty()) {
       std::vector<Write> writes;
       for (const Difference* one : writer.next()) {

@@ -30,8 +30,6 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr std::string_view parent = "member";
-constexpr std::string_view directory = "member/db";
 constexpr std::string_view file_before = "member/db/next.tmp";
 /// The row of put_bump() is an empty file with this name and the revision. Releases up to 0.3 would refuse the row.
 /// They leave the file alone, also when they replace the checkpoint. A cluster's bump never changes.
@@ -254,7 +252,7 @@ class EngineLmdb final : public port::Engine {
     engine->options_.syncs = false;
     if (const StorageStatus status = engine->create(); !status) return status.error();
     engine->options_.syncs = options_.syncs;
-    if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
+    if (const StorageStatus status = files_.sync_directory(engine_directory); !status) return status.error();
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
@@ -270,7 +268,7 @@ class EngineLmdb final : public port::Engine {
     // A defragmentation begins again.
     copy_.reset();
     if (const StorageStatus status = files_.rename(staged_file, engine_file); !status) return status;
-    if (const StorageStatus status = files_.sync_directory(directory); !status) return status;
+    if (const StorageStatus status = files_.sync_directory(engine_directory); !status) return status;
     map_bytes_ = map_bytes_for(size_of(path_));
     return load();
   }
@@ -334,7 +332,7 @@ class EngineLmdb final : public port::Engine {
   }
 
   StorageStatus read_bump(port::RowVisitor& visitor) {
-    const StorageResult<std::vector<std::string>> names = files_.list(directory);
+    const StorageResult<std::vector<std::string>> names = files_.list(engine_directory);
     if (!names) return names.error();
     Revision bump;
     for (const std::string& name : names.value()) {
@@ -351,9 +349,10 @@ class EngineLmdb final : public port::Engine {
 
   StorageStatus write_bump(Revision bump) {
     if (bump == Revision()) return Done{};
-    const std::string path = std::string(directory).append("/").append(bump_prefix) + std::to_string(bump.value());
+    const std::string path =
+        std::string(engine_directory).append("/").append(bump_prefix) + std::to_string(bump.value());
     const auto file = files_.open(path, files_.exists(path) ? port::OpenMode::read : port::OpenMode::create);
-    return file ? files_.sync_directory(directory) : file.error();
+    return file ? files_.sync_directory(engine_directory) : file.error();
   }
 
   void begin_copy() {
@@ -389,7 +388,7 @@ class EngineLmdb final : public port::Engine {
     }
     // The rename must be durable now. Otherwise a power cut could bring back the old file, after the log has removed
     // entries that it lacks.
-    status = files_.sync_directory(directory);
+    status = files_.sync_directory(engine_directory);
     if (status) status = load();
     if (!status) return status.error();
     return std::string();
@@ -543,15 +542,15 @@ StorageStatus EnginesLmdb::create() {
   EngineLmdb engine(files_, directory_, file_before, options_);
   if (const StorageStatus status = engine.create(); !status) return status;
   if (const StorageStatus status = files_.rename(file_before, engine_file); !status) return status;
-  return files_.sync_directory(directory);
+  return files_.sync_directory(engine_directory);
 }
 
 StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open() {
   // The parent directories come first: each must be durable in its own parent.
-  if (const StorageStatus status = files_.create_directory(parent); !status) return status.error();
+  if (const StorageStatus status = files_.create_directory(member_directory); !status) return status.error();
   if (const StorageStatus status = files_.sync_directory(""); !status) return status.error();
-  if (const StorageStatus status = files_.create_directory(directory); !status) return status.error();
-  if (const StorageStatus status = files_.sync_directory(parent); !status) return status.error();
+  if (const StorageStatus status = files_.create_directory(engine_directory); !status) return status.error();
+  if (const StorageStatus status = files_.sync_directory(member_directory); !status) return status.error();
   if (files_.exists(file_before)) {
     if (const StorageStatus status = files_.remove(file_before); !status) return status.error();
   }

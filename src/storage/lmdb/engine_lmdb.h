@@ -11,11 +11,9 @@
 
 #include "core/host/port/engine.h"
 #include "core/host/port/files.h"
+#include "storage/paths.h"
 
 namespace metastore::storage {
-
-inline constexpr std::string_view engine_file = "member/db/data.mdb";
-inline constexpr std::string_view staged_file = "member/db/staged.mdb";
 
 struct EngineOptions {
   /// The map begins a little larger than the file and grows up to this size (Limits::engine_file_bytes_max).

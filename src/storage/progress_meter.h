@@ -1,6 +1,6 @@
 // Reports how far a long piece of work is, as one log line for each percent. The sink decides how many it shows.
-#ifndef METASTORE_BACKUP_PROGRESS_H_
-#define METASTORE_BACKUP_PROGRESS_H_
+#ifndef METASTORE_STORAGE_PROGRESS_METER_H_
+#define METASTORE_STORAGE_PROGRESS_METER_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -9,12 +9,12 @@
 
 #include "core/host/port/executors.h"
 
-namespace metastore::backup {
+namespace metastore::storage {
 
-class Progress {
+class ProgressMeter {
  public:
   /// `sink` may be null. `work` is a literal.
-  Progress(port::Logger* sink, std::string_view work, std::uint64_t total)
+  ProgressMeter(port::Logger* sink, std::string_view work, std::uint64_t total)
       : sink_(sink), work_(work), total_(std::max<std::uint64_t>(total, 1)) {}
 
   void advance(std::uint64_t amount) {
@@ -32,6 +32,6 @@ class Progress {
   std::uint64_t percent_ = 0;
 };
 
-}  // namespace metastore::backup
+}  // namespace metastore::storage
 
-#endif  // METASTORE_BACKUP_PROGRESS_H_
+#endif  // METASTORE_STORAGE_PROGRESS_METER_H_
