@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/base/text.h"
 #include "core/mvcc/etcd_key.h"
 #include "core/replica/stored/state_rows.h"
 
@@ -43,10 +44,7 @@ inline constexpr const char* auth_revision = "authRevision";
 inline constexpr std::int64_t revision_max = std::int64_t{1} << 62;
 
 /// etcd writes the id of a member in hexadecimal.
-inline std::string member_key(MemberId id) {
-  char digits[16];
-  return {digits, std::to_chars(digits, digits + sizeof digits, id.value(), 16).ptr};
-}
+inline std::string member_key(MemberId id) { return hexadecimal(id.value()); }
 
 inline std::optional<MemberId> decode_member_key(BytesView key) {
   std::uint64_t id = 0;

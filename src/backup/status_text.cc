@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
+
+#include "core/base/text.h"
 
 namespace metastore::backup {
 namespace {
@@ -53,9 +54,7 @@ std::string describe(const SnapshotStatus& status, std::string_view format) {
     return "\"Hash\" : " + hash + "\n\"Revision\" : " + revision + "\n\"Keys\" : " + keys + "\n\"Size\" : " + size +
            "\n\"Version\" : " + status.version + "\n";
   }
-  char digits[8];
-  const Cells cells = {std::string(digits, std::to_chars(digits, digits + sizeof digits, status.hash, 16).ptr),
-                       revision, keys, rounded_size(status.size_bytes), status.version};
+  const Cells cells = {hexadecimal(status.hash), revision, keys, rounded_size(status.size_bytes), status.version};
   if (format == "table") return table_of(cells);
   std::string line;
   for (const std::string& cell : cells) line += (line.empty() ? "" : ", ") + cell;

@@ -6,6 +6,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/field_codec.h"
+#include "core/base/text.h"
 
 namespace metastore::recorder {
 namespace {
@@ -39,9 +40,7 @@ std::uint64_t word_at(BytesView frame, std::size_t offset) {
 }  // namespace
 
 std::string numbered_name(std::uint64_t number, std::string_view suffix) {
-  std::string name(name_digits, '0');
-  for (std::size_t i = name_digits; i-- > 0; number >>= 4) name[i] = "0123456789abcdef"[number & 15];
-  return name.append(suffix);
+  return hexadecimal(number, name_digits).append(suffix);
 }
 
 std::optional<std::uint64_t> number_in(std::string_view name, std::string_view suffix) {

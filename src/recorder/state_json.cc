@@ -1,6 +1,7 @@
 #include "recorder/state_json.h"
 
 #include "core/base/field_codec.h"
+#include "core/base/text.h"
 #include "core/raft/state.h"
 
 namespace metastore::recorder {
@@ -63,10 +64,10 @@ class StateJson {
 
  private:
   void word(std::string_view value) { out_.append(value) += ','; }
-  void text(std::string_view value) { word(json_text(value)); }
+  void text(std::string_view value) { word(json_string(value, JsonStyle::bytes)); }
   void key(std::string_view& names) {
     const std::string_view first = take_field_name(names);
-    out_.append(json_text(first.substr(0, first.find_last_not_of('_') + 1))) += ':';
+    out_.append(json_string(first.substr(0, first.find_last_not_of('_') + 1), JsonStyle::bytes)) += ':';
   }
   void open(char bracket) { out_ += bracket; }
   void close(char bracket) {
@@ -92,24 +93,6 @@ std::string state_json(const Replica& replica) {
   StateJson json(replica.store().values());
   json("config, replica, keys, leased_keys", replica.config(), replica, keys, leased_keys);
   return json.take();
-}
-
-std::string json_text(std::string_view text) {
-  std::string out = "\"";
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    if (letter == '"' || letter == '\\') {
-      out += {'\\', letter};
-    } else if (byte < ' ' || byte > '~' || letter == '<') {
-      // "<" is escaped as well, so that no text can end the surrounding script. Bytes outside of ASCII are kept as
-      // their codes.
-      constexpr std::string_view digits = "0123456789abcdef";
-      out += std::string("\\u00") + digits[byte >> 4] + digits[byte & 15];
-    } else {
-      out += letter;
-    }
-  }
-  return out + "\"";
 }
 
 }  // namespace metastore::recorder

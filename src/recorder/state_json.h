@@ -10,8 +10,6 @@
 namespace metastore::recorder {
 
 std::string state_json(const Replica& replica);
-/// A JSON string that can also stand inside an HTML script.
-std::string json_text(std::string_view text);
 
 }  // namespace metastore::recorder
 

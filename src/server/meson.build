@@ -26,7 +26,7 @@ if part != 'pure'
     'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc',
     'client/client_flags.cc', 'commands/archive_flags_posix.cc', 'commands/archive_text.cc',
-    'commands/backup_flags.cc', 'commands/notation.cc', 'archive_directory_posix.cc', 'drift/drift.cc',
+    'commands/backup_flags.cc', 'archive_directory_posix.cc', 'drift/drift.cc',
     link_with: [build_version_lib, times_lib],
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: [member_dep, storage_posix_dep])

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "core/base/crc32c.h"
+#include "core/base/text.h"
 #include "core/host/port/remedy.h"
 
 namespace metastore::storage {
@@ -18,12 +19,6 @@ constexpr std::string_view path_before = "member/identity.tmp";
 constexpr std::string_view version_name = "metastore-identity ";
 constexpr std::uint64_t identity_version = 1;
 constexpr std::size_t size_max = 256;
-
-std::string hex(std::uint64_t value) {
-  char digits[16];
-  const auto end = std::to_chars(digits, digits + sizeof digits, value, 16).ptr;
-  return std::string(digits, end);
-}
 
 /// Takes "name value\n" from the front of `text`.
 std::optional<std::uint64_t> take_line(std::string_view& text, std::string_view name, int base) {
@@ -41,9 +36,9 @@ std::optional<std::uint64_t> take_line(std::string_view& text, std::string_view 
 
 std::string encode_identity(const Identity& identity) {
   std::string text = std::string(version_name) + std::to_string(identity_version) + "\ndata_id " +
-                     hex(identity.data_id.value()) + "\nincarnation " + std::to_string(identity.incarnation.value()) +
-                     "\n";
-  return text + "crc32c " + hex(crc32c_extend(0, text)) + "\n";
+                     hexadecimal(identity.data_id.value()) + "\nincarnation " +
+                     std::to_string(identity.incarnation.value()) + "\n";
+  return text + "crc32c " + hexadecimal(crc32c_extend(0, text)) + "\n";
 }
 
 std::optional<Identity> decode_identity(std::string_view text) {

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/text.h"
 
 namespace metastore::storage {
 
@@ -140,17 +141,8 @@ Result<Part, std::string_view> read_part(BytesView part_key, BytesView item) {
 }
 
 std::string describe_row(Table table, BytesView key) {
-  std::string name;
   const bool is_text = std::all_of(key.begin(), key.end(), [](char c) { return ('a' <= c && c <= 'z') || c == ' '; });
-  if (is_text) {
-    name = "'" + std::string(key) + "'";
-  } else {
-    for (const char c : key) {
-      const auto byte = static_cast<unsigned char>(c);
-      name.push_back("0123456789abcdef"[byte >> 4]);
-      name.push_back("0123456789abcdef"[byte & 15]);
-    }
-  }
+  const std::string name = is_text ? "'" + std::string(key) + "'" : hexadecimal_bytes(key);
   return "row " + name + " of table " + std::string(table_name(table));
 }
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/proto/raft.pb.h"
 #include "core/proto/raft_internal.pb.h"
 
@@ -18,20 +19,13 @@ namespace {
 /// The longest text of a payload; the rest is left out, to keep lines readable.
 constexpr std::size_t payload_text_max = 1000;
 
-std::string hex(std::uint64_t value, std::size_t digits_min) {
-  std::string text;
-  for (; value != 0 || text.size() < digits_min; value >>= 4) text.push_back("0123456789abcdef"[value & 15]);
-  std::reverse(text.begin(), text.end());
-  return text;
-}
-
 std::string in_quotes(BytesView bytes) {
   std::string text = "\"";
   for (const char c : bytes) {
     if (c >= ' ' && c <= '~' && c != '"' && c != '\\') {
       text.push_back(c);
     } else {
-      text += "\\x" + hex(static_cast<unsigned char>(c), 2);
+      text += backslash_escape(c);
     }
   }
   return text + "\"";
@@ -64,9 +58,10 @@ std::string position_text(Term term, LogIndex index) {
 }
 
 struct Line {
-  std::string operator()(const ChainValue& chain) const { return "crc " + hex(chain.crc, 8); }
+  std::string operator()(const ChainValue& chain) const { return "crc " + hexadecimal(chain.crc, 8); }
   std::string operator()(const Metadata& metadata) const {
-    return "metadata member=" + hex(metadata.member_id.value(), 1) + " cluster=" + hex(metadata.cluster_id.value(), 1);
+    return "metadata member=" + hexadecimal(metadata.member_id.value()) +
+           " cluster=" + hexadecimal(metadata.cluster_id.value());
   }
   std::string operator()(const raft::Entry& entry) const {
     constexpr std::string_view types[] = {"normal", "conf_change"};
@@ -75,7 +70,7 @@ struct Line {
            (entry.data.empty() ? "" : " " + payload_text(entry));
   }
   std::string operator()(const raft::HardState& state) const {
-    return "hard_state term=" + std::to_string(state.term.value()) + " vote=" + hex(state.vote.value(), 1) +
+    return "hard_state term=" + std::to_string(state.term.value()) + " vote=" + hexadecimal(state.vote.value()) +
            " commit=" + std::to_string(state.commit.value());
   }
   std::string operator()(const raft::Mark& mark) const {

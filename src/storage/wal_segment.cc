@@ -1,5 +1,6 @@
 #include "storage/wal_segment.h"
 
+#include "core/base/text.h"
 #include "core/host/port/remedy.h"
 
 namespace metastore::storage {
@@ -8,10 +9,6 @@ namespace {
 
 constexpr std::string_view suffix = ".wal";
 constexpr std::size_t digits = 16;
-
-void append_hex(std::string& out, std::uint64_t value) {
-  for (std::size_t i = digits; i-- > 0;) out.push_back("0123456789abcdef"[value >> (4 * i) & 15]);
-}
 
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
   std::uint64_t value = 0;
@@ -26,11 +23,7 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
 }  // namespace
 
 std::string file_name(const Segment& segment) {
-  std::string name;
-  append_hex(name, segment.sequence);
-  name.push_back('-');
-  append_hex(name, segment.first_index.value());
-  return name.append(suffix);
+  return hexadecimal(segment.sequence, digits) + "-" + hexadecimal(segment.first_index.value(), digits).append(suffix);
 }
 
 std::optional<Segment> parse_segment_name(std::string_view name) {

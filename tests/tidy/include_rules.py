@@ -37,10 +37,11 @@ PURE_HEADERS = {
     "absl/container/btree_map.h", "absl/container/btree_set.h", "absl/container/inlined_vector.h", "xxhash.h",
 }
 PURE_HEADERS_OF = {
+    "core/base": {"absl/time/civil_time.h"},  # The calendar, without a clock or a zone.
     "core/replica": {"nlohmann/json.hpp"},  # etcd writes a member into its configuration change as JSON.
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.
     "archive": {"zstd.h"},  # The simulator does not compress.
-    "server": {"yaml.h", "nlohmann/json.hpp", "absl/time/civil_time.h"},  # They parse or compute in memory.
+    "server": {"yaml.h", "nlohmann/json.hpp"},  # They parse in memory.
     "api": {"nghttp2/nghttp2.h", "nlohmann/json.hpp", "zlib.h"},
 }
 

@@ -4,11 +4,10 @@
 #include <cstring>
 
 #include "api/grpc/gzip.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {
-
-constexpr std::string_view hexadecimal = "0123456789ABCDEF";
 
 struct TimeoutUnit {
   char letter;
@@ -139,12 +138,9 @@ std::string percent_encode(std::string_view text) {
   for (const char c : text) {
     if (c >= ' ' && c <= '~' && c != '%') {
       encoded.push_back(c);
-      continue;
+    } else {
+      encoded += percent_escape(c);
     }
-    const auto byte = static_cast<unsigned char>(c);
-    encoded.push_back('%');
-    encoded.push_back(hexadecimal[byte >> 4]);
-    encoded.push_back(hexadecimal[byte & 15]);
   }
   return encoded;
 }
@@ -168,17 +164,13 @@ std::string percent_decode(std::string_view text) {
 std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
     if (c == '"' || c == '\\') {
       out.push_back('\\');
       out.push_back(c);
     } else if (c >= ' ' && c <= '~') {
       out.push_back(c);
     } else {
-      constexpr std::string_view lower_case = "0123456789abcdef";
-      out.append("\\x");
-      out.push_back(lower_case[byte >> 4]);
-      out.push_back(lower_case[byte & 15]);
+      out += backslash_escape(c);
     }
   }
   out.push_back('"');

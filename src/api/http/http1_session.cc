@@ -5,15 +5,14 @@
 #include "api/http/http1_session.h"
 
 #include <algorithm>
-#include <array>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
-#include <charconv>
 #include <limits>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {
@@ -151,9 +150,7 @@ void Http1Session::send(std::string_view part) {
     const bool ends_message = part.ends_with('\n');
     web_socket_.send(part.substr(0, part.size() - ends_message), ends_message, out_);
   } else if (framing_ == Framing::chunks) {
-    std::array<char, 16> size{};
-    out_.append(size.data(), std::to_chars(size.data(), size.data() + size.size(), part.size(), 16).ptr);
-    out_.append("\r\n").append(part).append("\r\n");
+    out_.append(hexadecimal(part.size())).append("\r\n").append(part).append("\r\n");
   } else {
     out_.append(part);
   }

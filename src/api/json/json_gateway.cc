@@ -6,6 +6,7 @@
 #include "api/http/web_socket.h"
 #include "api/json/json_reader.h"
 #include "api/json/json_scanner.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {

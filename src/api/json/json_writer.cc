@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/base64.h"
 #include "core/base/encoder.h"
-#include "core/base/utf8.h"
+#include "core/base/text.h"
 #include "core/kv/message.h"
 
 namespace metastore::api {
@@ -132,25 +132,6 @@ void append_json(std::string& out, const MessageType& type, BytesView message) {
   writer.add(message);
   writer.write(out, std::string::npos);
   writer.end(out);
-}
-
-void append_json_string(std::string& out, std::string_view text) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  out += '"';
-  while (!text.empty()) {
-    const auto byte = static_cast<unsigned char>(text.front());
-    const std::size_t length = utf8_length(text);
-    if (length == 0) {
-      out += "\\ufffd";
-    } else if (byte < ' ') {
-      ((out += "\\u00") += digits[byte >> 4]) += digits[byte & 15];
-    } else {
-      if (byte == '"' || byte == '\\') out += '\\';
-      out += text.substr(0, length);
-    }
-    text.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  out += '"';
 }
 
 }  // namespace metastore::api

@@ -49,8 +49,6 @@ class JsonWriter {
 };
 
 void append_json(std::string& out, const MessageType& type, BytesView message);
-/// In quotes. Bytes that are not UTF-8 become U+FFFD.
-void append_json_string(std::string& out, std::string_view text);
 
 }  // namespace metastore::api
 

@@ -1,11 +1,10 @@
 #include "api/locks/lock_recipes.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/kv/response.h"
@@ -135,9 +134,8 @@ RecipeStep Acquisition::on_answer(const StoreAnswer& answer) {
 
 RecipeStep Acquisition::enter() {
   phase_ = Phase::entering;
-  std::array<char, 17> digits{};
-  key_ = name_ + '/';
-  key_.append(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), lease_, 16).ptr);
+  const auto bits = static_cast<std::uint64_t>(lease_);
+  key_ = name_ + (lease_ < 0 ? "/-" + hexadecimal(0 - bits) : "/" + hexadecimal(bits));
   // An existing key keeps its place. It is written anyway, which disarms the clean-up of earlier calls (invariant 2).
   const StoreRequest oldest =
       range_request(contenders(name_), {.limit = 1, .order = KeyOrder::oldest_first, .is_keys_only = true});

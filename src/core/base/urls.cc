@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/text.h"
 #include "core/base/utf8.h"
 
 namespace metastore {
@@ -32,15 +33,13 @@ bool has_only(std::string_view text, std::string_view allowed) {
 }  // namespace
 
 std::string url_encoded(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string text;
   for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
     // The first range is -./0-9: and the second @A-Z.
     if ((c >= '-' && c <= ':') || (c >= '@' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_' || c == '~') {
       text += c;
     } else {
-      text += {'%', digits[byte / 16], digits[byte % 16]};
+      text += percent_escape(c);
     }
   }
   return text;

@@ -3,14 +3,13 @@
 #include <algorithm>
 
 #include "core/base/log_line.h"
+#include "core/base/text.h"
 #include "net/peer/incoming_connection.h"
 
 namespace metastore::net {
 namespace {
 
 constexpr Duration between_lines = Duration::seconds(60);
-
-std::string hexadecimal(ClusterId id) { return raft::describe(MemberId(id.value())); }
 
 }  // namespace
 
@@ -80,8 +79,8 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
   const PeerIdentity& self = context_.self;
   const std::string caller = "member " + raft::describe(hello.from.member);
   if (hello.from.cluster != self.cluster) {
-    return Refusal{RefusalReason::wrong_cluster, caller + " is of cluster " + hexadecimal(hello.from.cluster) +
-                                                     ", and this is cluster " + hexadecimal(self.cluster) +
+    return Refusal{RefusalReason::wrong_cluster, caller + " is of cluster " + hexadecimal(hello.from.cluster.value()) +
+                                                     ", and this is cluster " + hexadecimal(self.cluster.value()) +
                                                      "; correct its --initial-cluster or its --data-dir"};
   }
   const auto peer = peers_.find(hello.from.member);

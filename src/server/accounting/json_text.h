@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "api/json/json_writer.h"
+#include "core/base/text.h"
 
 namespace metastore::server {
 
@@ -34,7 +34,7 @@ class JsonText {
   void null(std::string_view name) { raw(name, "null"); }
   void string(std::string_view name, std::string_view value) {
     raw(name, {});
-    api::append_json_string(text_, value);
+    append_json_string(text_, value);
   }
 
   std::string take() { return std::move(text_) + "\n"; }

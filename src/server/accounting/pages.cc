@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/kv/authorization.h"
 #include "core/mvcc/prefixes.h"
 #include "server/accounting/json_text.h"
-#include "server/logging/log_lines.h"
 #include "server/metrics/metrics.h"
 #include "server/metrics/metrics_page.h"
 

@@ -10,12 +10,11 @@
 #include <filesystem>
 #include <set>
 
+#include "core/base/text.h"
 #include "server/commands/archive_text.h"
-#include "server/commands/notation.h"
 #include "server/commands/offline_posix.h"
 #include "server/commands/times_posix.h"
 #include "server/flags/initial_cluster.h"
-#include "server/logging/log_lines.h"
 #include "storage/whole_files.h"
 
 namespace metastore::server {

@@ -2,8 +2,8 @@
 #include <array>
 #include <map>
 
+#include "core/base/text.h"
 #include "server/commands/archive_flags.h"
-#include "server/commands/notation.h"
 #include "server/commands/times_posix.h"
 
 namespace metastore::server {

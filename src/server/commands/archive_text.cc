@@ -2,8 +2,7 @@
 
 #include <set>
 
-#include "server/commands/notation.h"
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 
 namespace metastore::server {
 namespace {

@@ -4,11 +4,11 @@
 #include <set>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
 #include "core/replica/stored/member_id.h"
 #include "server/discovery/blocking_client_asio.h"
 #include "server/discovery/discovery_asio.h"
-#include "server/logging/log_lines.h"
 
 namespace metastore::server {
 namespace {

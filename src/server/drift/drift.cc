@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace metastore::server {
 namespace {
@@ -62,9 +63,7 @@ std::optional<std::string> lease_difference(const MemberSample& a, const MemberS
   const MemberSample& holder = is_of_a ? a : b;
   const MemberSample& other = is_of_a ? b : a;
   // As etcdctl prints it.
-  std::string id(16, '0');
-  auto bits = static_cast<std::uint64_t>(unshared.front().value());
-  for (auto digit = id.rbegin(); digit != id.rend(); ++digit, bits >>= 4) *digit = "0123456789abcdef"[bits & 15];
+  const std::string id = hexadecimal(static_cast<std::uint64_t>(unshared.front().value()), 16);
   return holder.name + " has the lease " + id + at_index(*holder.applied) + ", and " + other.name + " lacks it" +
          at_index(*other.applied);
 }

@@ -18,13 +18,8 @@ enum class LogFormat : std::uint8_t {
   console,  ///< Time, level, caller and message between tabs, then the fields as JSON.
 };
 
-/// In UTC: "2026-01-02T15:04:05.000000Z".
-void append_time(std::string& out, WallTime time);
 /// Appends `line` with its newline.
 void append_log_line(std::string& out, WallTime time, const LogLine& line, LogFormat format = LogFormat::json);
-
-/// Formats an id as etcd's log lines do: hexadecimal without leading zeros.
-std::string hexadecimal(std::uint64_t id);
 
 }  // namespace metastore::server
 

@@ -11,6 +11,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
+#include "core/base/text.h"
 #include "server/logging/log_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 

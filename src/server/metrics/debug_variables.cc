@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 
 namespace metastore::server {
 namespace {

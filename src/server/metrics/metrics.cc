@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "api/grpc/rpc.h"
+#include "core/base/text.h"
 #include "core/base/version.h"
-#include "server/logging/log_lines.h"
 #include "server/metrics/constant_metrics.h"
 #include "server/metrics/metrics_page.h"
 

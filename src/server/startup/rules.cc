@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/replica/stored/member_id.h"
 #include "server/flags/initial_cluster.h"
-#include "server/logging/log_lines.h"
 #include "server/startup/bootstrap.h"
 
 namespace metastore::server {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 #include "server/startup/bootstrap.h"
 
 namespace metastore::server {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/base/urls.h"
-#include "server/top/character.h"
 
 namespace metastore::server {
 namespace {

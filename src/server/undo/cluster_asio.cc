@@ -5,8 +5,8 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
-#include "server/commands/notation.h"
 #include "storage/progress_meter.h"
 
 namespace metastore::server::undo {

@@ -5,7 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/stable_sort.h"
-#include "server/commands/notation.h"
+#include "core/base/text.h"
 
 namespace metastore::server::undo {
 namespace {

@@ -5,8 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/commands/notation.h"
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 
 namespace metastore::server::undo {
 namespace {

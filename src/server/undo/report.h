@@ -1,5 +1,5 @@
 // What `metastore undo` prints of a plan and of its result.
-// Keys and values appear only in the notation of notation.h.
+// Keys and values appear only in the notation of core/base/text.h.
 #ifndef METASTORE_SERVER_UNDO_REPORT_H_
 #define METASTORE_SERVER_UNDO_REPORT_H_
 

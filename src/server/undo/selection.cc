@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "server/commands/notation.h"
+#include "core/base/text.h"
 #include "server/undo/kubernetes.h"
 
 namespace metastore::server::undo {

@@ -24,7 +24,7 @@ struct KeySpan {
 
 class Selection {
  public:
-  /// Both take the notation of notation.h, and return false if it is wrong.
+  /// Both take the notation of core/base/text.h, and return false if it is wrong.
   [[nodiscard]] bool add_prefix(std::string_view text) { return add(text, false); }
   /// A pattern must match the whole key. `*` stands for any bytes, and `?` for one byte.
   [[nodiscard]] bool add_pattern(std::string_view text) { return add(text, true); }

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "server/commands/archive_command_posix.h"
-#include "server/commands/notation.h"
 #include "server/commands/offline_posix.h"
 #include "server/undo/cluster_asio.h"
 #include "server/undo/report.h"

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "server/commands/notation.h"
 #include "server/undo/changes.h"
 #include "server/undo/kubernetes.h"
 #include "server/undo/plan.h"
@@ -321,18 +320,6 @@ TEST_CASE("the undo of a namespace reverts deletion marks, and no other change")
   add("encrypted successor", "secret", 30, 30);
   add("marked", marked_object, 2, 30);
   CHECK(keys_with(std::move(planner).finish(), Verdict::write) == Texts{"encrypted", "marked"});
-}
-
-TEST_CASE("the notation hides no byte, shows no control, and can be read back") {
-  CHECK(to_notation("größe \\ \x1b[2J\xc2\x9b\xe2\x80\xae\xff\n") == R"(größe \\ \x1b[2J\xc2\x9b\xe2\x80\xae\xff\x0a)");
-  for (int number = 0; number < 65'536; ++number) {
-    const std::string bytes = {static_cast<char>(number >> 8), static_cast<char>(number), 'x', '4', '1'};
-    const std::string text = to_notation(bytes);
-    std::string again;
-    for (std::string_view rest = text; !rest.empty();) again += take_byte(rest).value();
-    REQUIRE(again == bytes);
-  }
-  for (std::string_view wrong : {"\\", "\\n", "\\x4", "\\x4g", "\\x-1"}) CHECK(!take_byte(wrong).has_value());
 }
 
 TEST_CASE("a pattern matches whole keys, and a prefix has no wildcards") {

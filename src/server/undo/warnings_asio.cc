@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "server/commands/notation.h"
+#include "core/base/text.h"
 #include "server/commands/offline_posix.h"
 #include "server/undo/sources_asio.h"
 

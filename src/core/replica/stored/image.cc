@@ -5,23 +5,14 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/replica/stored/state_rows.h"
 
 namespace metastore {
 namespace {
 
-std::string hexadecimal_of(BytesView bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    text += digits[static_cast<unsigned char>(c) >> 4];
-    text += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
-}
-
 std::string refusal(std::string_view table, BytesView key, std::string_view reason) {
-  return "the row " + hexadecimal_of(key) + " of table " + std::string(table) + " " + std::string(reason);
+  return "the row " + hexadecimal_bytes(key) + " of table " + std::string(table) + " " + std::string(reason);
 }
 
 }  // namespace
@@ -177,7 +168,7 @@ Result<bool, std::string> Image::finish_some(std::uint64_t keys) {
     lessor.attach(record.lease(), record.key());
     return true;
   });
-  if (!dangling.empty()) return "the key " + hexadecimal_of(dangling) + " refers to a lease that does not exist";
+  if (!dangling.empty()) return "the key " + hexadecimal_bytes(dangling) + " refers to a lease that does not exist";
   if (!next.has_value()) return true;
   next_key_ = std::string(*next);
   return false;
