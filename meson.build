@@ -95,6 +95,7 @@ subdir('src/api')
 subdir('src/net')
 subdir('src/login')
 subdir('src/server')
+subdir('src/tools')
 # The request path. A linker keeps the first copy of an inline function, so programs name these before all cold code.
 hot_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib, storage_lib, api_lib,
   peer_lib, login_lib]

@@ -17,7 +17,8 @@ from notices import notices
 
 PROGRAMS = ("src/metastore", "src/sim/metastore-sim")
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
-# glibc warns about each function that could load a plugin. src/server/static_linking_openssl.cc prevents such loads.
+# glibc warns about each function that could load a plugin.
+# src/server/process/static_linking_openssl.cc prevents such loads.
 EXPECTED_WARNING = re.compile(r"(.*: in function .*\n)?.* in statically linked applications requires .*\n")
 
 

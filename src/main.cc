@@ -23,32 +23,32 @@
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "server/archive_directory_posix.h"
-#include "server/commands/archive_command_posix.h"
-#include "server/commands/backup_commands_posix.h"
-#include "server/commands/backup_flags.h"
-#include "server/commands/pod_command_posix.h"
-#include "server/commands/preflight_asio.h"
-#include "server/commands/trace_commands_posix.h"
-#include "server/commands/wal_command_posix.h"
 #include "server/flags/config_file_posix.h"
 #include "server/flags/configuration.h"
 #include "server/flags/flags.h"
 #include "server/flight_recorder_asio.h"
-#include "server/init_system_posix.h"
 #include "server/logging/log_posix.h"
 #include "server/member.h"
-#include "server/networks_asio.h"
-#include "server/process_posix.h"
+#include "server/process/init_system_posix.h"
+#include "server/process/process_posix.h"
 #include "server/startup/bootstrap.h"
+#include "server/startup/networks_asio.h"
 #include "server/startup/startup.h"
-#include "server/takeover_asio.h"
-#include "server/takeover_checks_posix.h"
-#include "server/top/top_command_asio.h"
-#include "server/undo/undo_command_asio.h"
+#include "server/takeover/takeover_asio.h"
+#include "server/takeover/takeover_checks_posix.h"
 #include "storage/files_memory.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
+#include "tools/archive/archive_command_posix.h"
+#include "tools/backup/backup_commands_posix.h"
+#include "tools/backup/backup_flags.h"
+#include "tools/pod_command_posix.h"
+#include "tools/preflight_asio.h"
+#include "tools/top/top_command_asio.h"
+#include "tools/trace_commands_posix.h"
+#include "tools/undo/undo_command_asio.h"
+#include "tools/wal_command_posix.h"
 
 namespace metastore::server {
 namespace {
@@ -385,6 +385,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
 
 int main(int argc, char** argv) {
   using namespace metastore::server;
+  using namespace metastore::tools;
   open_standard_descriptors();
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
   if (is_backup_command(arguments)) return leave(run_backup_command(arguments));

@@ -6,53 +6,43 @@ member_lib = static_library('member',
   'startup/bootstrap.cc', 'startup/directory.cc', 'startup/retirement.cc', 'startup/rules.cc', 'startup/startup.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])
 member_dep = declare_dependency(link_with: member_lib, dependencies: member_deps)
-times_lib = static_library('times', 'commands/times_posix.cc',
-  include_directories: root_inc, dependencies: [dependency('absl_time').as_system(), cold_dep])
 
 if part != 'pure'
   git = find_program('git', required: false)
   # A library of its own, so that a new commit compiles nothing else.
   build_version_lib = static_library('build_version',
-    vcs_tag(input: 'build_version.cc.in', output: 'build_version.cc', replace_string: '@GIT_SHA@', fallback: 'unknown',
+    vcs_tag(input: 'process/build_version.cc.in', output: 'build_version.cc', replace_string: '@GIT_SHA@',
+      fallback: 'unknown',
       command: git.found() ? [git, 'describe', '--always', '--abbrev=12', '--dirty=+'] : ['false']),
     include_directories: root_inc)
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
-    'init_system_posix.cc', 'process_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc',
-    'flags/config_file.cc', 'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc',
-    'flags/environment.cc', 'flags/feature_gates.cc', 'flags/flags.cc',
-    'flags/former_flags.cc', 'flags/initial_cluster.cc',
-    'flags/log_flags.cc',
-    'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
-    'logging/log_file_posix.cc', 'logging/log_posix.cc',
-    'client/client_flags.cc', 'commands/archive_flags_posix.cc', 'commands/archive_text.cc',
-    'commands/backup_flags.cc', 'archive_directory_posix.cc', 'drift/drift.cc',
-    link_with: [build_version_lib, times_lib],
+    'archive_directory_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc', 'flags/config_file.cc',
+    'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc', 'flags/environment.cc',
+    'flags/feature_gates.cc', 'flags/flags.cc', 'flags/former_flags.cc', 'flags/initial_cluster.cc',
+    'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
+    'logging/log_file_posix.cc', 'logging/log_posix.cc', 'process/init_system_posix.cc', 'process/process_posix.cc',
+    'takeover/drift.cc',
+    link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: [member_dep, storage_posix_dep])
-  subdir('undo')
 endif
 # What only the server's program has.
 program_sources = files(
-  'flight_recorder_asio.cc', 'networks_asio.cc', 'own_certificates_openssl.cc', 'takeover_asio.cc',
-  'takeover_checks_posix.cc', 'commands/archive_command_posix.cc', 'commands/backup_commands_posix.cc',
-  'commands/offline_posix.cc', 'commands/preflight_asio.cc', 'commands/stopped_member_posix.cc',
-  'commands/trace_commands_posix.cc', 'commands/wal_command_posix.cc', 'discovery/blocking_client_asio.cc',
-  'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'client/page_request.cc',
-  'drift/drift_check_asio.cc', 'commands/pod_command_posix.cc',
-  'top/top_command_asio.cc', 'top/top_flags.cc', 'top/top_screen.cc',
-  'client/client_networks_asio.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
-  'undo/warnings_asio.cc',
+  'flight_recorder_asio.cc', 'client/blocking_client_asio.cc', 'client/page_request.cc',
+  'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'startup/networks_asio.cc',
+  'takeover/drift_check_asio.cc', 'takeover/own_certificates_openssl.cc', 'takeover/takeover_asio.cc',
+  'takeover/takeover_checks_posix.cc',
 )
 member_test_source = files('member_test.cc')
 if part == 'all' or part == 'checked'
   # One program, because the replica's headers take longer to compile than most of these tests.
   test('server', executable('server_test', backup_test_source, recorder_test_source, member_test_source,
-    'init_system_test.cc', 'log_worker_test.cc', 'flags/config_file_test.cc',
+    'process/init_system_test.cc', 'log_worker_test.cc', 'flags/config_file_test.cc',
     'flags/environment_test.cc', 'flags/flags_test.cc', 'flags/initial_cluster_test.cc', 'flags/tls_flags_test.cc',
-    'drift/drift_test.cc',
+    'takeover/drift_test.cc',
     'logging/limit_log_test.cc', 'logging/log_lines_test.cc', 'metrics/metrics_page_test.cc',
-    'startup/directory_test.cc', 'startup/rules_test.cc', 'commands/archive_test.cc',
+    'startup/directory_test.cc', 'startup/rules_test.cc',
     dependencies: [server_dep, recorder_dep, net_dep, storage_lmdb_dep, storage_posix_dep, sim_world_dep, doctest_dep]),
     suite: 'unit', timeout: 240)
 elif part == 'threads'

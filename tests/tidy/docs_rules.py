@@ -38,7 +38,7 @@ def code_paths(tree):
     for path in _documents(tree):
         for number, line in enumerate(tree.lines(path), 1):
             for name in _PATH.findall(line):
-                tops = ("src/", "tests/", "docs/", "core/", "net/", "storage/", "api/", "server/", "sim/")
+                tops = ("src/", "tests/", "docs/", "core/", "net/", "storage/", "api/", "server/", "tools/", "sim/")
                 if name.startswith(tops) and not any(_exists(tree, top + name) for top in ("", "src/", "src/core/")):
                     yield path, number, f"{name} does not exist"
 

@@ -24,8 +24,9 @@ MAY_INCLUDE = {
     "api": ["core"],
     "login": ["core", "net"],
     "server": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login"],
+    "tools": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
     "explain": ["core", "recorder", "api", "server"],
-    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "explain"],
+    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "tools", "explain"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or
@@ -42,6 +43,7 @@ PURE_HEADERS_OF = {
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.
     "archive": {"zstd.h"},  # The simulator does not compress.
     "server": {"yaml.h", "nlohmann/json.hpp"},  # They parse in memory.
+    "tools": {"nlohmann/json.hpp"},
     "api": {"nghttp2/nghttp2.h", "nlohmann/json.hpp", "zlib.h"},
 }
 
@@ -66,6 +68,9 @@ LAYERS = {
     "core/replica": ["stored", "boundary", "shared", "snapshots", "values", "requests", "members", "maintenance", "."],
     "net": [".", "tls", "peer"],
     "storage": [".", "posix", "lmdb"],
+    "server": ["process", "logging", "client", "flags", "metrics", "accounting", "discovery", "startup", "takeover",
+               "."],
+    "tools": ["terminal", "client", "archive", "backup", "top", "undo", "."],
 }
 
 

@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
 #include "core/replica/stored/member_id.h"
-#include "server/discovery/blocking_client_asio.h"
+#include "server/client/blocking_client_asio.h"
 #include "server/discovery/discovery_asio.h"
 
 namespace metastore::server {

@@ -14,8 +14,8 @@
 #include "server/flags/discovery_flags.h"
 #include "server/flags/flags.h"
 #include "server/flags/log_flags.h"
+#include "server/flags/member_options.h"
 #include "server/flags/tls_flags.h"
-#include "server/member_options.h"
 
 namespace metastore::server {
 

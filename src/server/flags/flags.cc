@@ -8,8 +8,8 @@
 #include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/urls.h"
-#include "server/build_version.h"
 #include "server/flags/environment.h"
+#include "server/process/build_version.h"
 
 namespace metastore::server {
 namespace {

@@ -9,7 +9,7 @@
 #include "core/base/limit_line.h"
 #include "core/base/memory.h"
 #include "server/flags/configuration.h"
-#include "server/process_posix.h"
+#include "server/process/process_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::server::limit_log_test {

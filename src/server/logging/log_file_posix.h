@@ -12,7 +12,7 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "server/flags/log_flags.h"
+#include "server/logging/log_plan.h"
 
 namespace metastore::server {
 

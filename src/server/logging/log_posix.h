@@ -10,7 +10,7 @@
 #include "core/base/result.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
-#include "server/flags/log_flags.h"
+#include "server/logging/log_plan.h"
 
 namespace metastore::server {
 

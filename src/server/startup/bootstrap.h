@@ -8,7 +8,7 @@
 
 #include "net/peer/peer_codec.h"
 #include "server/flags/configuration.h"
-#include "server/member_options.h"
+#include "server/flags/member_options.h"
 
 namespace metastore::server {
 

@@ -9,7 +9,7 @@
 
 #include "core/host/host.h"
 #include "net/peer/peer_link.h"
-#include "server/member_options.h"
+#include "server/flags/member_options.h"
 #include "storage/scrub.h"
 
 namespace metastore::server {

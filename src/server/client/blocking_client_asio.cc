@@ -1,0 +1,124 @@
+#include "server/client/blocking_client_asio.h"
+
+#include <utility>
+
+namespace metastore::server {
+namespace {
+
+constexpr const char* closed_by_server = "the server closed the connection";
+
+}  // namespace
+
+void run_for(net::LoopAsio& loop, Duration time) {
+  net::StopLoop stop(loop);
+  loop.run_at(stop, loop.now() + time);
+  loop.run();
+}
+
+BlockingClient::BlockingClient(net::LoopAsio& loop, const Url& url, std::size_t message_bytes_max)
+    : loop_(loop),
+      url_(url),
+      http2_({.authority = url.is_unix() ? "localhost" : address_text(url.host, url.port),
+              .message_bytes_max = message_bytes_max}) {}
+
+Status<CallFailure> BlockingClient::connect(port::Network& network, Duration timeout) {
+  const auto attempt = network.connect(url_.host, url_.port, *this);
+  for (const Instant deadline = loop_.now() + timeout; connection_ == nullptr;) {
+    if (!wait(deadline)) return failure();
+  }
+  return Done{};
+}
+
+Result<Bytes, CallFailure> BlockingClient::call(std::string_view path, BytesView request, Duration timeout) {
+  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  http2_.call(path, Bytes::copy_of(request), timeout, metadata_);
+  for (const Instant deadline = loop_.now() + timeout; results_.empty();) {
+    if (!wait(deadline)) return failure();
+  }
+  const api::CallResult result = std::exchange(results_, {}).front();
+  if (result.code != StatusCode::ok) return CallFailure{result.code, result.text};
+  return result.message;
+}
+
+Status<CallFailure> BlockingClient::await_responses(std::string_view path, BytesView request, std::size_t count,
+                                                    Duration time) {
+  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  const auto stream = http2_.open(path, std::nullopt, metadata_);
+  http2_.send(stream, Bytes::copy_of(request));
+  const Instant deadline = loop_.now() + time;
+  for (std::size_t seen = 0; seen < count && results_.empty() && wait(deadline);) seen += http2_.take_received().size();
+  if (!results_.empty()) return CallFailure{results_.front().code, results_.front().text};
+  if (failure_) return failure();
+  http2_.cancel(stream, results_);
+  results_.clear();
+  return Done{};
+}
+
+Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const std::function<bool(BytesView)>& take) {
+  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  const auto stream = http2_.open(wish.path, std::nullopt, metadata_);
+  http2_.send(stream, Bytes::copy_of(wish.request));
+  Instant reminder_due = loop_.now() + wish.period;
+  Instant deadline = loop_.now() + wish.silence_max;
+  for (bool wants_more = true; wants_more;) {
+    if (failure_ || loop_.now() >= deadline) return failure();
+    if (!wait(reminder_due) && !failure_) {
+      http2_.send(stream, Bytes::copy_of(wish.reminder));
+      reminder_due = loop_.now() + wish.period;
+    }
+    for (const api::StreamMessage& response : http2_.take_received()) {
+      wants_more = wants_more && take(response.message.view());
+      deadline = loop_.now() + wish.silence_max;
+    }
+    if (results_.empty()) continue;
+    const api::CallResult end = std::exchange(results_, {}).front();
+    if (!wants_more) return Done{};
+    return end.code == StatusCode::ok ? CallFailure{.text = "the server ended the stream"}
+                                      : CallFailure{end.code, end.text};
+  }
+  http2_.cancel(stream, results_);
+  results_.clear();
+  return Done{};
+}
+
+bool BlockingClient::wait(Instant deadline) {
+  if (failure_ || loop_.now() >= deadline) return false;
+  if (connection_ != nullptr && !is_writing_) {
+    std::string out;
+    http2_.write_to(out, usual_message_bytes_max, results_);
+    is_writing_ = !out.empty();
+    if (is_writing_) connection_->write(std::move(out));
+  }
+  loop_.run_at(*this, deadline);
+  loop_.run();
+  loop_.cancel(*this);
+  return true;
+}
+
+void BlockingClient::on_connected(std::unique_ptr<port::Connection> connection) {
+  connection_ = std::move(connection);
+  connection_->set_user(*this);
+  loop_.stop();
+}
+
+void BlockingClient::on_connect_failed(const port::ConnectError& error) {
+  failure_ = error.message;
+  loop_.stop();
+}
+
+void BlockingClient::on_bytes(BytesView bytes) {
+  http2_.receive(bytes, results_);
+  loop_.stop();
+}
+
+void BlockingClient::on_drained() {
+  is_writing_ = false;
+  loop_.stop();
+}
+
+void BlockingClient::on_closed() {
+  failure_ = closed_by_server;
+  loop_.stop();
+}
+
+}  // namespace metastore::server

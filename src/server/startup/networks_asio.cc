@@ -1,0 +1,120 @@
+#include "server/startup/networks_asio.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "net/tls/self_signed_openssl.h"
+#include "net/worker_asio.h"
+#include "server/discovery/discovery_asio.h"
+#include "server/flags/initial_cluster.h"
+#include "server/metrics/metrics.h"
+#include "server/startup/absent_member.h"
+
+namespace metastore::server {
+namespace {
+
+/// Threads for handshakes, of clients and of peers each.
+constexpr int handshake_workers = 2;
+
+/// Encrypts what goes through `network`, as `plan` says. Errors: a sentence that names the file.
+Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, const std::vector<Url>& urls,
+                                                              const std::string& directory, std::uint64_t years,
+                                                              net::LoopAsio& loop, const net::TlsPorts& ports,
+                                                              std::string_view refusal) {
+  const bool is_needed = plan.makes_certificate || plan.settings.has_certificate() ||
+                         std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_encrypted(); });
+  if (!is_needed) return std::unique_ptr<net::TlsNetwork>();
+  if (plan.makes_certificate) {
+    std::vector<std::string> hosts;
+    for (const Url& url : urls) hosts.push_back(certified_host(url.host, url.port));
+    if (directory.empty()) {
+      plan.settings.generated = net::make_self_signed(hosts, years);
+    } else if (const auto found = net::find_self_signed(directory, hosts, years, plan.settings.generated); !found) {
+      return found.error();
+    }
+  }
+  auto contexts = net::TlsContexts::open(plan.settings);
+  if (!contexts) return contexts.error();
+  std::vector<std::unique_ptr<port::Worker>> workers;
+  for (int i = 0; i < handshake_workers; ++i)
+    workers.push_back(std::make_unique<net::WorkerAsio>(loop, "tls-handshake"));
+  return std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
+}
+
+/// Two URLs of one address, with and without TLS, become one.
+std::vector<ListenAddress> addresses_of(const std::vector<Url>& urls, net::TlsNetwork* encryption) {
+  std::vector<ListenAddress> addresses;
+  for (const Url& url : urls) {
+    const auto known = std::find_if(addresses.begin(), addresses.end(), [&url](const ListenAddress& address) {
+      return address.host == url.host && address.port == url.port;
+    });
+    if (known != addresses.end()) {
+      known->encrypted = &encryption->mixed();
+    } else {
+      addresses.push_back({url.host, url.port, url.is_encrypted() ? encryption : nullptr});
+    }
+  }
+  return addresses;
+}
+
+}  // namespace
+
+Result<Encryption, std::string> encryption_of(const Configuration& configuration, net::LoopAsio& loop,
+                                              const net::TlsPorts& ports) {
+  const std::string fixtures = !configuration.keeps_state ? "" : configuration.data_dir + "/fixtures/";
+  std::vector<Url> client_urls = configuration.listen_client_urls;
+  for (const auto* urls : {&configuration.listen_client_http_urls, &configuration.listen_metrics_urls}) {
+    client_urls.insert(client_urls.end(), urls->begin(), urls->end());
+  }
+  auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
+                            configuration.self_signed_years, loop, ports, "rejected connection on client endpoint");
+  if (!client_tls) return client_tls.error();
+  if (client_tls.value() != nullptr) client_tls.value()->fit_into(configuration.member.config.limits.memory_bytes_max);
+  TlsPlan peer_plan = configuration.peer_tls;
+  peer_plan.settings.serves_http2 = false;
+  auto peer_tls = encrypt(peer_plan, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
+                          configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint");
+  if (!peer_tls) return peer_tls.error();
+  return Encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
+}
+
+void set_addresses(const Configuration& configuration, const Encryption& encryption, MemberOptions& options) {
+  options.client_addresses = addresses_of(configuration.listen_client_urls, encryption.clients.get());
+  options.http_addresses = addresses_of(configuration.listen_client_http_urls, encryption.clients.get());
+  options.metrics_addresses = addresses_of(configuration.listen_metrics_urls, encryption.clients.get());
+  options.peer_addresses = addresses_of(configuration.listen_peer_urls, encryption.peers.get());
+}
+
+Result<Configuration, std::string> discover(const Configuration& configuration, net::LoopAsio& loop,
+                                            const net::TlsPorts& ports) {
+  const DiscoveryPlan& plan = configuration.discovery;
+  if (!plan.is_wanted()) return configuration;
+  const auto tls = encrypt({plan.tls}, plan.endpoints, {}, 0, loop, ports, "rejected a discovery endpoint");
+  if (!tls) return tls.error();
+  const std::vector<std::string>& urls = configuration.advertise_peer_urls;
+  const auto found = plan.token.empty() ? discover_by_dns(loop, ports.logger, plan, urls)
+                                        : discover_by_token(loop, {ports.network, tls.value().get()}, ports.logger,
+                                                            plan, configuration.member.config.name, urls);
+  if (!found) return found.error();
+  ports.logger.log({{LogLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
+  return with_members(configuration, found.value().members, found.value().self);
+}
+
+Status<std::string> wait_for(const Startup& startup, const MemberOptions& options, net::LoopAsio& loop,
+                             port::Network& plain) {
+  AbsentMember absent(options.sessions, loop, waiting_metrics_text());
+  std::vector<std::unique_ptr<port::Listener>> listeners;
+  for (const ListenAddress& address : startup.listens() ? options.metrics_addresses : std::vector<ListenAddress>()) {
+    port::Network& network = address.encrypted != nullptr ? *address.encrypted : plain;
+    auto listener = network.listen(address.host, address.port, absent.pages());
+    if (!listener) return listener.error().message + "; stop what uses it, or change --listen-metrics-urls";
+    listeners.emplace_back(std::move(listener).value())->accept();
+  }
+  loop.run();
+  return Done{};
+}
+
+}  // namespace metastore::server

@@ -1,0 +1,40 @@
+// The command lines of `metastore archive`. Flags may stand before and after the directories.
+#ifndef METASTORE_TOOLS_ARCHIVE_ARCHIVE_FLAGS_H_
+#define METASTORE_TOOLS_ARCHIVE_ARCHIVE_FLAGS_H_
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/queries.h"
+#include "server/flags/flags.h"
+
+namespace metastore::tools {
+
+struct ArchiveCommand {
+  enum class Kind : std::uint8_t { status, log, verify, export_point };
+  Kind kind = Kind::status;
+  std::vector<std::string> directories;
+  std::string file;         ///< Of an export.
+  std::size_t history = 0;  ///< Counted from 1. 0: any.
+  archive::Target from{archive::Target::Kind::revision, 0};
+  archive::Target to;
+  std::string key;
+  bool is_prefix = true;
+};
+
+/// A revision, `latest`, or a time as parse_typed_time() takes it.
+std::optional<archive::Target> parse_target(std::string_view text, WallTime now);
+/// The times that parse_target() takes, for messages.
+inline constexpr std::string_view time_forms =
+    "a time such as now, '10 minutes ago', 2d, 14:05 or '2026-12-30 14:05 UTC'. In an hour that "
+    "daylight saving time skips or repeats, or if $TZ names no installed zone, add the zone";
+/// `arguments` follow the word `archive`.
+Result<ArchiveCommand, server::Exit> parse_archive_command(std::span<const std::string_view> arguments, WallTime now);
+
+}  // namespace metastore::tools
+
+#endif  // METASTORE_TOOLS_ARCHIVE_ARCHIVE_FLAGS_H_

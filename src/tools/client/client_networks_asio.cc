@@ -1,0 +1,29 @@
+#include "tools/client/client_networks_asio.h"
+
+#include <unistd.h>
+
+#include <utility>
+
+#include "net/worker_asio.h"
+
+namespace metastore::tools {
+
+Status<std::string> ask_for_password(ClientSettings& settings) {
+  if (settings.user.empty() || settings.password) return Done{};
+  const char* const password = ::getpass("Password: ");
+  if (password == nullptr) return std::string("cannot ask for the password; give --password");
+  settings.password = password;
+  return Done{};
+}
+
+Status<std::string> ClientNetworks::open_tls(const net::TlsSettings& settings) {
+  auto contexts = net::TlsContexts::open(settings);
+  if (!contexts) return contexts.error();
+  std::vector<std::unique_ptr<port::Worker>> workers;
+  workers.push_back(std::make_unique<net::WorkerAsio>(loop_, "tls-handshake"));
+  tls_ = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), net::TlsPorts{loop_, network_, *this},
+                                           std::move(workers), "");
+  return Done{};
+}
+
+}  // namespace metastore::tools

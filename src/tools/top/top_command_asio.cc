@@ -1,0 +1,126 @@
+#include "tools/top/top_command_asio.h"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <list>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/base64.h"
+#include "server/client/blocking_client_asio.h"
+#include "tools/client/client_networks_asio.h"
+#include "tools/top/top_flags.h"
+#include "tools/top/top_screen.h"
+
+namespace metastore::tools {
+namespace {
+
+/// The rows of a table, unless --rows or the terminal decides.
+constexpr std::size_t usual_rows = 20;
+
+server::Exit top_failure(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
+
+/// Asks all endpoints at the same time.
+class TopClient {
+ public:
+  TopClient(const TopCommand& command, server::PageWish wish) : command_(command), wish_(std::move(wish)) {}
+
+  std::vector<EndpointAnswer> ask() {
+    std::vector<EndpointAnswer> answers = ask(command_.client.endpoints);
+    if (!command_.asks_cluster) return answers;
+    std::vector<Url> others;
+    for (const std::string& text : other_members(answers)) {
+      const auto url = parse_url(text);
+      url ? others.push_back(url.value()) : answers.push_back({text, {0, url.error()}});
+    }
+    for (EndpointAnswer& answer : ask(others)) answers.push_back(std::move(answer));
+    return answers;
+  }
+  void pause() { server::run_for(networks_.loop(), command_.interval); }
+
+  /// Errors: a sentence that names the file.
+  Status<std::string> open_tls() {
+    if (!command_.asks_cluster && std::ranges::none_of(command_.client.endpoints, &Url::is_encrypted)) return Done{};
+    return networks_.open_tls(command_.client.tls);
+  }
+
+ private:
+  std::vector<EndpointAnswer> ask(const std::vector<Url>& urls) {
+    net::LoopAsio& loop = networks_.loop();
+    net::StopLoop stop(loop);
+    std::list<server::PageRequest> requests;
+    for (const Url& url : urls) requests.emplace_back(loop, networks_.to(url), url, wish_, stop);
+    std::vector<EndpointAnswer> answers;
+    for (const server::PageRequest& request : requests) {
+      while (!request.answer().has_value()) loop.run();
+      answers.push_back({to_string(urls[answers.size()]), *request.answer()});
+    }
+    loop.cancel(stop);
+    return answers;
+  }
+
+  const TopCommand& command_;
+  const server::PageWish wish_;
+  ClientNetworks networks_;
+};
+
+/// Writes over the last screen, so that it does not flicker. It changes no mode of the terminal, so a signal may end
+/// it.
+void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row < 2 || size.ws_col < 2) size = {24, 80};
+  std::vector<ScreenLine> lines = top_screen(answers, rows, size.ws_row - 1U);
+  lines.resize(std::min<std::size_t>(lines.size(), size.ws_row - 1U));
+  std::string text = "\x1b[H";
+  for (const ScreenLine& line : lines) {
+    text += (line.is_heading ? "\x1b[1m" : "") + first_columns(line.text, size.ws_col - 1U) + "\x1b[m\x1b[K\n";
+  }
+  std::fputs((text + "\x1b[J").c_str(), stdout);
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+server::Exit run_top_command(std::span<const std::string_view> arguments,
+                             std::span<const std::string_view> environment) {
+  auto parsed_command = parse_top_command(arguments, environment);
+  if (!parsed_command) return parsed_command.error();
+  TopCommand& command = parsed_command.value();
+  ClientSettings& settings = command.client;
+  if (const auto asked = ask_for_password(settings); !asked) return top_failure(asked.error());
+  const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
+  server::PageWish wish{.authorization = settings.token,
+                        .dial_timeout = settings.dial_timeout,
+                        .answer_timeout = settings.command_timeout};
+  // More than is shown, so that sums and shares are right.
+  wish.target = command.prefix ? "/accounting/keys?limit=500&prefix=" + url_encoded(*command.prefix)
+                               : "/accounting/top?limit=" + std::to_string(command.writes_json ? rows : 100) +
+                                     "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
+  if (!settings.user.empty()) wish.authorization = "Basic " + encode_base64(settings.user + ":" + *settings.password);
+  TopClient client(command, std::move(wish));
+  if (const auto opened = client.open_tls(); !opened) return top_failure(opened.error());
+
+  std::vector<EndpointAnswer> answers = client.ask();
+  server::Exit exit;
+  std::vector<EndpointAnswer> pages;
+  for (const EndpointAnswer& answer : answers) {
+    const std::string failure = failure_of(answer);
+    if (failure.empty()) pages.push_back(answer);
+    if (!failure.empty()) exit = {1, {}, exit.to_stderr + top_failure(failure).to_stderr};
+  }
+  if (command.is_once || pages.empty() || ::isatty(STDOUT_FILENO) == 0) {
+    if (command.writes_json) return {exit.status, top_json(answers), exit.to_stderr};
+    for (const ScreenLine& line : top_screen(pages, rows, SIZE_MAX)) exit.to_stdout += line.text + "\n";
+    return exit;
+  }
+  for (;; answers = client.ask()) {
+    draw(answers, rows);
+    client.pause();
+  }
+}
+
+}  // namespace metastore::tools

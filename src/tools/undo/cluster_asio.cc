@@ -1,0 +1,300 @@
+#include "tools/undo/cluster_asio.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "core/base/text.h"
+#include "core/proto/rpc.pb.h"
+#include "storage/progress_meter.h"
+
+namespace metastore::tools::undo {
+namespace {
+
+/// One response. A first page of the largest values that a member takes by default fits.
+constexpr std::size_t page_bytes_max = 64 << 20;
+constexpr std::int64_t first_page_keys = 16;
+/// Pages grow while they are smaller than this, up to so many keys. Larger ones would not be faster.
+constexpr std::size_t small_page_bytes = 1 << 20;
+constexpr std::int64_t page_keys_max = 4'096;
+/// Rounds through all endpoints, and the pause between two. Together they outlast an election.
+constexpr std::size_t rounds_max = 10;
+constexpr Duration round_pause = Duration::milliseconds(500);
+/// How often a watch asks whether it has all events. etcd drops the question while the answer is no.
+constexpr Duration progress_period = Duration::milliseconds(200);
+/// A watch sends nothing while the member searches its history. Five million changes take about a second.
+constexpr Duration search_time_max = Duration::seconds(60);
+
+bool is(const server::CallFailure& failure, ErrorCode code) { return failure.text == text(code); }
+
+bool is_too_large(const server::CallFailure& failure) {
+  return is(failure, ErrorCode::request_too_large) || failure.text.find("larger than max") != std::string::npos;
+}
+
+/// Whether another member, a new token or a later attempt may succeed.
+bool is_passing(const server::CallFailure& failure) {
+  return failure.code == StatusCode::unavailable || failure.code == StatusCode::deadline_exceeded ||
+         is(failure, ErrorCode::learner) || is(failure, ErrorCode::too_many_requests) ||
+         is(failure, ErrorCode::invalid_auth_token) || is(failure, ErrorCode::auth_old_revision);
+}
+
+server::CallFailure foreign_answer() { return {StatusCode::internal, "the answer is not of etcd's API"}; }
+
+/// Earlier releases of etcd report a watch's progress before its events (etcd issue 15220), or never (17507).
+bool has_sound_watches(std::string_view text) {
+  using Version = std::array<int, 3>;
+  Version version{};
+  for (int& number : version) {
+    const auto digits =
+        static_cast<std::size_t>(std::from_chars(text.data(), text.data() + text.size(), number).ptr - text.data());
+    text.remove_prefix(std::min(digits + 1, text.size()));
+  }
+  return version >= Version{3, 5, 13} || (version >= Version{3, 4, 31} && version < Version{3, 5, 0});
+}
+
+Event event_of(const mvccpb::Event& event) {
+  const mvccpb::KeyValue& kv = event.kv();
+  if (event.type() == mvccpb::Event::DELETE) return {Revision(kv.mod_revision())};
+  return {Revision(kv.mod_revision()), kv.version() == 1 ? Event::Kind::creation : Event::Kind::update,
+          mark_of(kv.value()), kv.lease() != 0};
+}
+
+void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
+  const Difference& one = write.difference;
+  etcdserverpb::Compare& compare = *txn.add_compare();
+  compare.set_key(one.key);
+  compare.set_target(etcdserverpb::Compare::MOD);
+  compare.set_mod_revision(one.expected.value());
+  if (one.change == Change::created) {
+    txn.add_success()->mutable_request_delete_range()->set_key(one.key);
+    return;
+  }
+  etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
+  put.set_key(one.key);
+  put.set_value(write.value);
+  put.set_lease(write.lease.value());
+  put.set_ignore_lease(one.change == Change::changed);
+}
+
+}  // namespace
+
+Cluster::Cluster(ClientSettings settings) : settings_(std::move(settings)), page_keys_(first_page_keys) {
+  settings_.tls.offers_http2 = true;
+}
+
+template <typename Request, typename Response>
+Status<server::CallFailure> Cluster::call(const std::string& method, const Request& request, Response& response) {
+  const auto bytes = client_->call("/etcdserverpb." + method, request.SerializeAsString(), settings_.command_timeout);
+  if (!bytes) return bytes.error();
+  if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
+  return Done{};
+}
+
+Status<server::CallFailure> Cluster::connect() {
+  const Url& url = settings_.endpoints[endpoint_];
+  client_ = std::make_unique<server::BlockingClient>(networks_.loop(), url, page_bytes_max);
+  if (auto connected = client_->connect(networks_.to(url), settings_.dial_timeout); !connected) return connected;
+  const Status<server::CallFailure> known = sign_in();
+  return known ? check_version() : known;
+}
+
+Status<server::CallFailure> Cluster::check_version() {
+  etcdserverpb::StatusResponse response;
+  const Status<server::CallFailure> status = call("Maintenance/Status", etcdserverpb::StatusRequest(), response);
+  // Releases that ask for a permission here are new enough.
+  if (!status) return is(status.error(), ErrorCode::permission_denied) ? Done{} : status;
+  if (has_sound_watches(response.version())) return Done{};
+  return server::CallFailure{StatusCode::failed_precondition,
+                             "etcd " + response.version() +
+                                 " cannot tell when a watch has all events, so an undo could miss "
+                                 "deletions; it needs MetaStore, or etcd from 3.4.31 or 3.5.13 on"};
+}
+
+Status<server::CallFailure> Cluster::sign_in() {
+  if (settings_.user.empty()) {
+    if (!settings_.token.empty()) client_->set_token(settings_.token);
+    return Done{};
+  }
+  etcdserverpb::AuthenticateRequest request;
+  request.set_name(settings_.user);
+  request.set_password(*settings_.password);
+  etcdserverpb::AuthenticateResponse response;
+  const Status<server::CallFailure> known = call("Auth/Authenticate", request, response);
+  if (known) client_->set_token(response.token());
+  if (known || is(known.error(), ErrorCode::auth_not_enabled)) return Done{};
+  return known.error();
+}
+
+Status<server::CallFailure> Cluster::retry(const Attempt& attempt) {
+  const std::size_t endpoints = settings_.endpoints.size();
+  // A wrong address or a wrong certificate is reported at once.
+  const std::size_t attempts_max = endpoints * (has_answered_ ? rounds_max : 1);
+  for (std::size_t attempts = 1;; ++attempts) {
+    Status<server::CallFailure> status = client_ == nullptr ? connect() : Done{};
+    if (status) status = attempt();
+    has_answered_ = has_answered_ || status.ok();
+    if (status || !is_passing(status.error())) return status;
+    client_.reset();
+    if (attempts == attempts_max) return status;
+    endpoint_ = (endpoint_ + 1) % endpoints;
+    if (attempts % endpoints == 0) pause(round_pause);
+  }
+}
+
+std::string Cluster::sentence(const server::CallFailure& failure) const {
+  const bool may_lack_tls = !has_answered_ && failure.text == "the server closed the connection";
+  const Url& url = settings_.endpoints[endpoint_];
+  // The errors of a connection attempt begin with the address.
+  const std::string place = failure.text.starts_with(address_text(url.host, url.port)) ? "" : to_string(url) + ": ";
+  return place + to_notation(failure.text) + (may_lack_tls ? "; does it expect TLS, or a certificate?" : "");
+}
+
+Step Cluster::open() {
+  if (std::ranges::none_of(settings_.endpoints, &Url::is_encrypted)) return Done{};
+  return networks_.open_tls(settings_.tls);
+}
+
+Answer<Revision> Cluster::current_revision(const std::string& key) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(key);
+  request.set_count_only(true);
+  etcdserverpb::RangeResponse response;
+  const auto status = retry([&] { return call("KV/Range", request, response); });
+  if (!status) return sentence(status.error());
+  return Revision(response.header().revision());
+}
+
+Answer<Page> Cluster::read(const KeySpan& span, Revision revision) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(span.from);
+  request.set_range_end(span.end);
+  request.set_revision(revision.value());
+  etcdserverpb::RangeResponse response;
+  const auto status = retry([&] {
+    for (;;) {
+      request.set_limit(page_keys_);
+      Status<server::CallFailure> answered = call("KV/Range", request, response);
+      if (answered) return answered;
+      // Large values may follow small ones. Such a page is too large, or takes too long.
+      page_keys_ = page_keys_ > first_page_keys ? first_page_keys : 1;
+      if (!is_too_large(answered.error()) || request.limit() == 1) return answered;
+    }
+  });
+  if (!status && is(status.error(), ErrorCode::compacted)) {
+    return "revision " + std::to_string(revision.value()) +
+           " is compacted; use --from-snapshot or --from-archive for an older point";
+  }
+  if (!status) return sentence(status.error());
+  if (response.more()) {
+    const std::size_t bytes = response.ByteSizeLong();
+    if (bytes < small_page_bytes) page_keys_ = std::min(2 * page_keys_, page_keys_max);
+    if (bytes > 4 * small_page_bytes) page_keys_ = std::clamp<std::int64_t>(page_keys_ / 2, 1, first_page_keys);
+  }
+  Page page{.keys = {}, .has_more = response.more(), .count = static_cast<std::uint64_t>(response.count())};
+  for (auto& kv : *response.mutable_kvs()) {
+    page.keys.push_back({std::move(*kv.mutable_key()), std::move(*kv.mutable_value()), Revision(kv.create_revision()),
+                         Revision(kv.mod_revision()), LeaseId(kv.lease())});
+  }
+  return page;
+}
+
+Answer<std::optional<KeyState>> Cluster::get(const std::string& key) {
+  Answer<Page> page = read(KeySpan::of_key(key), Revision());
+  if (!page) return page.error();
+  return page.value().keys.empty() ? std::optional<KeyState>() : std::move(page.value().keys.front());
+}
+
+Answer<bool> Cluster::may_read(const KeySpan& span) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(span.from);
+  request.set_range_end(span.end);
+  request.set_count_only(true);
+  etcdserverpb::RangeResponse response;
+  const auto status = retry([&] { return call("KV/Range", request, response); });
+  if (!status && !is(status.error(), ErrorCode::permission_denied)) return sentence(status.error());
+  return status.ok();
+}
+
+Status<server::CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted, const Selection& selection,
+                                           port::Logger& progress, Changes& changes, Revision& compacted) {
+  const Revision first = wanted.first;
+  const Revision last = wanted.last;
+  etcdserverpb::WatchRequest request;
+  etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
+  create.set_key(span.from);
+  create.set_range_end(span.end);
+  create.set_start_revision(first.value());
+  create.set_fragment(true);
+  etcdserverpb::WatchRequest question;
+  question.mutable_progress_request();
+  const server::StreamWish wish{"/etcdserverpb.Watch/Watch", request.SerializeAsString(), question.SerializeAsString(),
+                                progress_period, std::max(search_time_max, settings_.command_timeout)};
+  storage::ProgressMeter searched(&progress, "searching the history",
+                                  static_cast<std::uint64_t>(last.value() - first.value()));
+  Revision reached = first;
+  std::optional<server::CallFailure> refusal;
+  const auto status = client_->read_stream(wish, [&](BytesView message) {
+    etcdserverpb::WatchResponse response;
+    if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
+      refusal = foreign_answer();
+    } else if (response.compact_revision() != 0) {
+      compacted = Revision(response.compact_revision());
+      return false;
+    } else if (response.canceled()) {
+      // The reason is Go's text of an error, which ends with the description.
+      const std::string& reason = response.cancel_reason();
+      const std::size_t description = reason.find("etcdserver: ");
+      refusal = {StatusCode::canceled, description == std::string::npos ? reason : reason.substr(description)};
+    }
+    if (refusal) return false;
+    for (const auto& event : response.events()) {
+      const Revision revision(event.kv().mod_revision());
+      if (revision > last) return false;
+      if (selection.contains(event.kv().key())) changes.add(event.kv().key(), event_of(event));
+      searched.advance(static_cast<std::uint64_t>(revision.value() - std::exchange(reached, revision).value()));
+    }
+    return response.watch_id() != -1 || response.header().revision() < last.value();
+  });
+  return refusal ? *refusal : status;
+}
+
+Step Cluster::read_changes(const Selection& selection, Revision last, port::Logger& progress, Changes& changes) {
+  for (const KeySpan& span : selection.spans()) {
+    while (changes.end() < last) {
+      Revision compacted;
+      const Revisions wanted{changes.end().next(), last};
+      const auto status = retry([&] { return watch(span, wanted, selection, progress, changes, compacted); });
+      if (!status) return sentence(status.error());
+      if (compacted == Revision()) break;
+      // The revision before a change must be readable, so a change at the compacted revision does not count.
+      changes.skip_to(std::clamp(compacted, wanted.first, last));
+    }
+  }
+  changes.complete_to(last);
+  return Done{};
+}
+
+Answer<bool> Cluster::has_lease(LeaseId lease) {
+  etcdserverpb::LeaseTimeToLiveRequest request;
+  request.set_id(lease.value());
+  etcdserverpb::LeaseTimeToLiveResponse response;
+  const auto status = retry([&] { return call("Lease/LeaseTimeToLive", request, response); });
+  if (!status) return sentence(status.error());
+  return response.ttl() >= 0;
+}
+
+Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes) {
+  using Refusal = std::optional<std::string>;
+  etcdserverpb::TxnRequest request;
+  for (const Write& one : writes) add_write(one, request);
+  etcdserverpb::TxnResponse response;
+  const auto status = retry([&] { return call("KV/Txn", request, response); });
+  if (status) return response.succeeded() ? Refusal() : Refusal("it has changed meanwhile");
+  if (is_too_large(status.error())) return Refusal("it is too large for the cluster's --max-request-bytes");
+  if (is(status.error(), ErrorCode::too_many_ops)) return Refusal("the cluster's --max-txn-ops permits no write");
+  if (is(status.error(), ErrorCode::lease_not_found)) return Refusal("its lease has ended meanwhile");
+  return sentence(status.error());
+}
+
+}  // namespace metastore::tools::undo

@@ -1,0 +1,388 @@
+#include "tools/undo/undo_command_asio.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/text.h"
+#include "storage/posix/files_posix.h"
+#include "storage/progress_meter.h"
+#include "tools/archive/archive_command_posix.h"
+#include "tools/terminal/progress_lines_posix.h"
+#include "tools/terminal/times_posix.h"
+#include "tools/undo/cluster_asio.h"
+#include "tools/undo/report.h"
+#include "tools/undo/sources_asio.h"
+#include "tools/undo/undo_flags.h"
+#include "tools/undo/warnings_asio.h"
+#include "tools/undo/writer.h"
+
+namespace metastore::tools::undo {
+namespace {
+
+server::Exit failure_exit(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
+
+/// One run of the command.
+class Undo {
+ public:
+  explicit Undo(const Command& command)
+      : command_(command),
+        selection_(command.selection),
+        cluster_(command.client),
+        archive_(command.archive),
+        wishes_(command.wishes),
+        until_(command.until) {}
+
+  server::Exit run() {
+    for (const auto step : {&Undo::open_cluster, &Undo::open_source, &Undo::check_namespace, &Undo::make_plan,
+                            &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
+      if (const Step done = (this->*step)(); !done) return failure_exit(done.error());
+    }
+    const std::string preview = "Back to revision " + number_text(source_.revision) + " of " + source_.name +
+                                ", for changes up to revision " + number_text(until()) + ".\n" + found_ +
+                                describe(plan_, until(), command_.rows) + offers_ + describe(warnings_, command_.rows) +
+                                "\n";
+    if (plan_.writes() == 0) return {0, preview + "There is nothing to write.\n", {}};
+    // The deletion of a namespace may go on until the controllers are stopped, so the present is no limit to keep.
+    const std::string flags =
+        flags_text(source_.revision, selection_.is_namespace() ? until_ : until()) + history_flag();
+    const auto obstacle = std::ranges::find_if(warnings_, [](const Warning& warning) { return !warning.flag.empty(); });
+    if (!command_.applies) {
+      const std::string first = obstacle == warnings_.end() ? "" : "First resolve each warning that names a flag. ";
+      return {0, preview + "Nothing was written. " + first + "To write, add: " + flags + " --apply\n", {}};
+    }
+    if (obstacle != warnings_.end())
+      return {1, preview, "metastore: nothing was written; resolve the warning, or give " + obstacle->flag + "\n"};
+    std::fputs((preview + "Writing. After an interruption, run it again with: " + flags + "\n").c_str(), stdout);
+    if (std::fflush(stdout) != 0) return failure_exit("cannot print the preview; nothing was written");
+
+    Writer writer(plan_, command_.txn_ops_max);
+    const Step done = write_all(writer);
+    server::Exit exit = done ? server::Exit() : failure_exit(done.error() + "; the undo is incomplete");
+    exit.to_stdout = "Wrote " + std::to_string(writer.written()) + " of " + keys_text(plan_.writes()) + ".\n" +
+                     describe(writer.unwritten(), command_.rows);
+    if (!writer.unwritten().empty()) exit.status = 1;
+    return exit;
+  }
+
+ private:
+  Revision until() const { return until_.value_or(now_); }
+  std::string history_flag() const {
+    return archive_.history == 0 ? "" : " --history=" + std::to_string(archive_.history);
+  }
+
+  Answer<Revision> current_revision() { return cluster_.current_revision(selection_.spans().front().from); }
+
+  Step open_cluster() {
+    if (Step opened = cluster_.open(); !opened) return opened;
+    if (selection_.is_namespace()) {
+      const Answer<bool> may_read = cluster_.may_read(selection_.spans().front());
+      if (!may_read) return may_read.error();
+      if (!may_read.value())
+        return "permission denied: --namespace reads all of " + to_notation(command_.root) + "; select with --prefix";
+    }
+    const Answer<Revision> now = current_revision();
+    if (!now) return now.error();
+    now_ = now.value();
+    const Revision newest = command_.reads_history() ? std::max(until(), command_.revision.value_or(until())) : until();
+    if (newest > now_)
+      return "revision " + number_text(newest) + " is in the future; the store is at " + number_text(now_);
+    return Done{};
+  }
+
+  /// Also reads the changes since the earlier point.
+  Step open_source() {
+    if (!command_.snapshot.empty()) return open_snapshot();
+    if (!command_.has_point) {
+      if (Step read = read_changes(Revision(1)); !read) return read;
+      const Answer<Revision> point = find_point();
+      if (!point) return point.error();
+      source_.revision = point.value();
+      archive_.to = {archive::Target::Kind::revision, point.value().value()};
+    }
+    Answer<Source> source =
+        command_.reads_history()
+            ? history_source(cluster_, command_.revision.value_or(source_.revision))
+            : snapshot_source(export_to_scratch(archive_), "the archive", backup::HashCheck::skipped, {}, progress_);
+    if (!source && !command_.has_point && source_.revision >= archived_)
+      return source.error() + "\nThe store's history has that deletion; leave out --from-archive";
+    if (!source) return source.error();
+    source_ = std::move(source).value();
+    return command_.has_point ? read_changes(source_.revision) : Done{};
+  }
+
+  Step open_snapshot() {
+    const auto check = command_.skips_hash_check ? backup::HashCheck::skipped : backup::HashCheck::required;
+    const std::string& path = command_.snapshot;
+    // A running etcd holds a lock on its database.
+    if (storage::PosixFiles::is_locked(path)) return path + " is in use; take a snapshot with 'etcdctl snapshot save'";
+    auto source = snapshot_source(storage::PosixFiles::open_to_read(path), path, check, command_.revision, progress_);
+    if (!source) return source.error();
+    source_ = std::move(source).value();
+    if (command_.has_point || !selection_.is_namespace()) return read_changes(source_.revision);
+    if (Step read = read_changes(Revision(1)); !read) return read;
+    const Answer<bool> is_later = is_snapshot_after_deletion();
+    if (!is_later) return is_later.error();
+    if (!is_later.value()) return Done{};
+    const Answer<Revision> point = find_point();
+    if (!point) return point.error();
+    source_.revision = std::min(source_.revision, point.value());
+    return Done{};
+  }
+
+  /// Whether the last deletion of the namespace began before the snapshot's end.
+  Answer<bool> is_snapshot_after_deletion() {
+    if (!require_namespace()) return true;
+    // The namespace may have been created again, or its mark may be encrypted.
+    const std::vector<Offer> marks =
+        Deletions(changes_, until_.value_or(changes_.end())).marks(selection_.namespace_key());
+    if (marks.empty() || marks.back().revision >= source_.revision) return false;
+    if (!marks.back().until || marks.back().until > source_.revision) return true;
+    // That deletion was over. A compaction may hide a later one.
+    const auto now = cluster_.get(selection_.namespace_key());
+    if (!now) return now.error();
+    return now.value() && now.value()->created <= source_.revision && mark_of(now.value()->value) != Mark::present;
+  }
+
+  /// Takes them from the archive or the snapshot, and the rest from the store's history.
+  Step read_changes(Revision after) {
+    changes_ = Changes(after);
+    if (!archive_.directories.empty()) {
+      const Answer<std::size_t> history = read_archived_changes(archive_, selection_, changes_);
+      if (!history) return history.error();
+      archive_.history = history.value();
+      archived_ = changes_.end();
+    } else if (!command_.snapshot.empty()) {
+      if (Step read = source_.read_changes(selection_, changes_); !read) return read;
+    }
+    const Answer<Revision> now = current_revision();
+    if (!now) return now.error();
+    now_ = now.value();
+    return cluster_.read_changes(selection_, now_, progress_, changes_);
+  }
+
+  /// The revision before the last deletion of the namespace began, or else before the last deletion of a selected key.
+  Answer<Revision> find_point() {
+    const Deletions deletions(changes_, until_.value_or(changes_.end()));
+    std::vector<Offer> marks = deletions.marks(selection_.namespace_key());
+    const std::optional<Offer> point = marks.empty() ? deletions.last() : marks.back();
+    const std::optional<Revisions> gap = changes_.unknown({Revision(2), changes_.end()});
+    const std::string known = "after revision " + number_text(gap ? gap->last : Revision(1));
+    if (!point || (marks.empty() && command_.applies)) return no_deletion(known);
+    const auto offer = [&](const std::string& title, std::vector<Offer> offers) {
+      // An archive may be of another cluster, with higher revisions.
+      for (Offer& one : offers) one.until = one.until > now_ ? std::nullopt : one.until;
+      offers_ += describe(title, offers, history_flag());
+    };
+    if (marks.empty()) {
+      if (point->time != WallTime()) found_ = "The last deletion was" + time_text(point->time) + ".\n";
+      offer("This is the last deletion. The largest earlier ones", deletions.largest_earlier());
+      marks = deletions.marks(point->key);
+      std::erase_if(marks, [&](const Offer& one) { return one.until != point->until || one.keys <= point->keys; });
+      offer("Before the last deleted key was updated, which may have marked it for deletion", marks);
+    } else {
+      found_ = "The deletion of the namespace began in the next revision" + time_text(point->time) + ".\n";
+      if (point->is_guess)
+        warnings_.push_back(
+            {"The namespace's value is unreadable, so the start of its deletion is a guess. If it comes back "
+             "terminating, take an earlier --revision."});
+      marks.pop_back();
+      for (Offer& one : marks) one.until.reset();
+      offer("Earlier deletions of the namespace", marks);
+    }
+    const std::vector<Offer> runs = deletions.runs(*point);
+    offer("More keys were deleted before. The starts of these runs of deletions", runs);
+    if (gap && !runs.empty()) offers_ += "  Deletions are known " + known + ". A run may have begun earlier.\n";
+    const Revision end = until_.value_or(changes_.end());
+    if (const std::optional<Revisions> later = changes_.unknown({point->until.value_or(end).next(), end})) {
+      warnings_.push_back({"This may not be the last deletion: the revisions " + number_text(later->first) + " to " +
+                           number_text(later->last) +
+                           " could not be searched. The store's history or another member's archive may have them."});
+    }
+    if (!until_ && point->until <= now_) until_ = point->until;
+    return point->revision;
+  }
+
+  std::string no_deletion(const std::string& known) const {
+    const std::string what = std::string(selection_.is_namespace() ? "the namespace " : "a selected key ") + known;
+    if (archive_.directories.empty())
+      return "the history has no deletion of " + what +
+             "; give --revision, or --from-snapshot or --from-archive for an older point";
+    return "the archive has no deletion of " + what + "; give --revision or --time" +
+           (archive_.history == 0 ? "" : ", or another --history than " + std::to_string(archive_.history));
+  }
+
+  /// A namespace that is missing or terminating at the earlier point would not stay back.
+  Step require_namespace() const {
+    if (!selection_.is_namespace()) return Done{};
+    const Answer<Page> page = source_.read(KeySpan::of_key(selection_.namespace_key()), source_.revision);
+    if (!page) return page.error();
+    const std::vector<KeyState>& keys = page.value().keys;
+    if (!keys.empty() && mark_of(keys.front().value) != Mark::present) return Done{};
+    return to_notation(selection_.namespace_key()) + (keys.empty() ? " does not exist" : " is already terminating") +
+           " at revision " + number_text(source_.revision) + " of " + source_.name +
+           (command_.has_point ? "; without --revision and --time, undo finds the start of the deletion"
+                               : "; use --from-archive or --from-snapshot for an older point");
+  }
+
+  Step check_namespace() {
+    if (!selection_.is_namespace()) return Done{};
+    if (Step sound = require_namespace(); !sound) return sound;
+    const std::vector<Offer> marks = Deletions(changes_, until()).marks(selection_.namespace_key());
+    const auto first = std::ranges::lower_bound(marks, source_.revision, {}, &Offer::revision);
+    const auto now = cluster_.get(selection_.namespace_key());
+    if (!now) return now.error();
+    if (first != marks.end()) {
+      wishes_.marks_from = first->revision.next();
+    } else if (now.value() && now.value()->modified > source_.revision && mark_of(now.value()->value) != Mark::absent) {
+      wishes_.marks_from = source_.revision.next();
+    }
+    return Done{};
+  }
+
+  Step make_plan() {
+    Planner planner(wishes_, until());
+    for (const KeySpan& span : selection_.spans()) {
+      if (Step compared = compare(span, planner); !compared) return compared;
+    }
+    plan_ = std::move(planner).finish();
+    return Done{};
+  }
+
+  Step compare(const KeySpan& span, Planner& planner) {
+    // No compaction takes the present away. The pages need not share a revision, because each write checks its key.
+    const Source live = history_source(cluster_, Revision());
+    Cursor then(source_, span);
+    Cursor now(live, span);
+    std::optional<storage::ProgressMeter> progress;
+    for (std::string key = span.from;; key = selection_.next(key)) {
+      for (Cursor* cursor : {&then, &now}) {
+        if (Step moved = cursor->seek(key); !moved) return moved;
+      }
+      if (!progress) progress.emplace(&progress_, "comparing keys", then.count() + now.count());
+      if (!then.current() && !now.current()) return Done{};
+      key = !now.current() || (then.current() && then.current()->key < now.current()->key) ? then.current()->key
+                                                                                           : now.current()->key;
+      progress->advance(then.at(key) && now.at(key) ? 2 : 1);
+      if (selection_.contains(key)) planner.add(then.at(key), now.at(key));
+    }
+  }
+
+  /// These keys stay deleted: a client has deleted them after the point that the user has seen.
+  Step skip_later_deletions() {
+    const Answer<Revision> now = current_revision();
+    if (!now) return now.error();
+    const Revisions since{until().next(), now.value()};
+    Changes later(until());
+    if (Step read = cluster_.read_changes(selection_, since.last, progress_, later); !read) return read;
+    plan_.skip_deleted(later, since);
+    const std::optional<Revisions> compacted = later.unknown(since);
+    if (compacted) plan_.skip_deleted(changes_, *compacted);
+    if (const std::optional<Revisions> gap = compacted ? changes_.unknown(*compacted) : std::nullopt) {
+      warnings_.push_back({"The revisions " + number_text(gap->first) + " to " + number_text(gap->last) +
+                           " are compacted. Keys that were deleted then come back too."});
+    }
+    return Done{};
+  }
+
+  /// Objects must not come back into a namespace that stays missing or terminating.
+  Step check_outcome() {
+    if (!selection_.is_namespace() || plan_.writes() == 0) return Done{};
+    const auto one = std::ranges::find(plan_.differences, selection_.namespace_key(), &Difference::key);
+    if (one == plan_.differences.end() || one->verdict != Verdict::skip_later) return Done{};
+    const auto now = cluster_.get(one->key);
+    if (!now) return now.error();
+    if (now.value() && mark_of(now.value()->value) != Mark::present) return Done{};
+    return to_notation(one->key) + " has changed after revision " + number_text(until()) + ", so it would stay " +
+           (now.value() ? "terminating" : "deleted") + "; give --revision=" + number_text(source_.revision) +
+           " without --until";
+  }
+
+  Step find_warnings() {
+    for (Warning& warning : losses(plan_, wishes_, changes_, {source_.revision.next(), until()}))
+      warnings_.push_back(std::move(warning));
+    const auto is_read_again = [](const Difference& one) {
+      return one.verdict == Verdict::write && one.change != Change::created && !one.value;
+    };
+    if (command_.reads_history() && std::ranges::any_of(plan_.differences, is_read_again))
+      warnings_.push_back(
+          {"Some values are read again when they are written, so a compaction would stop the undo halfway. Save a "
+           "snapshot now, and add --from-snapshot."});
+    return warn_of_kubernetes(command_, plan_, cluster_, warnings_);
+  }
+
+  Step write_all(Writer& writer) {
+    storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
+    while (!writer.next().empty()) {
+      std::vector<Write> writes;
+      for (const Difference* one : writer.next()) {
+        Answer<Write> write = write_of(*one);
+        if (!write) return write.error();
+        writes.push_back(std::move(write).value());
+      }
+      auto refusal = cluster_.write(writes);
+      if (!refusal) return refusal.error();
+      if (refusal.value() && writes.size() == 1) {
+        // An attempt whose answer was lost may have written it.
+        const Answer<bool> is_there = is_written(writes.front());
+        if (!is_there) return is_there.error();
+        if (is_there.value()) refusal.value().reset();
+      }
+      if (!refusal.value() || writes.size() == 1) progress.advance(writes.size());
+      refusal.value() ? writer.on_refused(*refusal.value()) : writer.on_written();
+    }
+    return Done{};
+  }
+
+  Answer<Write> write_of(const Difference& one) {
+    Write write{one, one.value.value_or(""), LeaseId()};
+    if (one.change != Change::created && !one.value) {
+      Answer<Page> page = source_.read(KeySpan::of_key(one.key), source_.revision);
+      if (!page) return page.error();
+      if (page.value().keys.empty()) return source_.name + " has lost the key " + to_notation(one.key);
+      write.value = std::move(page.value().keys.front().value);
+    }
+    if (one.change == Change::deleted && one.lease != LeaseId()) {
+      const Answer<bool> lives = cluster_.has_lease(one.lease);
+      if (!lives) return lives.error();
+      if (lives.value()) write.lease = one.lease;
+    }
+    return write;
+  }
+
+  Answer<bool> is_written(const Write& write) {
+    const auto now = cluster_.get(write.difference.key);
+    if (!now) return now.error();
+    return write.difference.change == Change::created ? !now.value() : now.value() && now.value()->value == write.value;
+  }
+
+  const Command& command_;
+  const Selection& selection_;
+  Cluster cluster_;
+  ProgressLines progress_;
+  ArchiveCommand archive_;
+  Wishes wishes_;
+  std::optional<Revision> until_;  ///< None: `now_`.
+  Revision now_;
+  Revision archived_;  ///< The changes after it come from the store's history.
+  Source source_;
+  Changes changes_{Revision()};
+  Plan plan_;
+  std::string found_;  ///< When the deletion was, if the undo has searched for it.
+  std::string offers_;
+  std::vector<Warning> warnings_;
+};
+
+}  // namespace
+
+server::Exit run_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
+  Result<Command, server::Exit> command = parse_command(arguments, environment, wall_clock());
+  if (!command) return command.error();
+  if (const auto asked = ask_for_password(command.value().client); !asked) return failure_exit(asked.error());
+  return Undo(command.value()).run();
+}
+
+}  // namespace metastore::tools::undo

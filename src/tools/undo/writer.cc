@@ -1,0 +1,45 @@
+#include "tools/undo/writer.h"
+
+#include <algorithm>
+
+namespace metastore::tools::undo {
+namespace {
+
+/// Above the tags, lengths and numbers of one comparison and one operation.
+constexpr std::size_t framing_bytes = 64;
+
+}  // namespace
+
+Writer::Writer(const Plan& plan, std::size_t txn_ops_max) : txn_ops_max_(txn_ops_max) {
+  for (const Difference& one : plan.differences) {
+    if (one.verdict == Verdict::write) writes_.push_back(&one);
+  }
+  advance();
+}
+
+void Writer::on_written() { advance(); }
+
+void Writer::on_refused(const std::string& reason) {
+  if (size_ > 1) {
+    size_ /= 2;
+    return;
+  }
+  unwritten_.push_back({writes_[done_]->key, reason});
+  advance();
+}
+
+void Writer::advance() {
+  // The size grows slowly after a refusal, because the next keys are likely to be refused too.
+  const std::size_t ops_max = done_ + size_ == 0 ? txn_ops_max_ : std::min(txn_ops_max_, 2 * size_);
+  done_ += size_;
+  size_ = 0;
+  for (std::size_t bytes = 0; done_ + size_ < writes_.size() && size_ < ops_max; ++size_) {
+    const Difference& one = *writes_[done_ + size_];
+    bytes += 2 * one.key.size() + one.value_bytes + framing_bytes;
+    // Two waiters of a lock that share the revision of their creation would both hold it.
+    const bool needs_own_revision = one.lease != LeaseId() || writes_[done_]->lease != LeaseId();
+    if (size_ > 0 && (bytes > txn_bytes_max || needs_own_revision)) break;
+  }
+}
+
+}  // namespace metastore::tools::undo

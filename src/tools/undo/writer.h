@@ -1,0 +1,51 @@
+// Divides the writes of a plan into transactions, and decides what follows from the result of each. A transaction that
+// fails for one key, or for its size, is halved until that key stands alone. So it never holds up other keys, and the
+// order of the plan is kept.
+#ifndef METASTORE_TOOLS_UNDO_WRITER_H_
+#define METASTORE_TOOLS_UNDO_WRITER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "tools/undo/plan.h"
+
+namespace metastore::tools::undo {
+
+/// Keys and values of one transaction. It leaves room below the default of --max-request-bytes, 1.5 MiB.
+inline constexpr std::size_t txn_bytes_max = 1 << 20;
+
+struct Unwritten {
+  std::string key;
+  std::string reason;
+};
+
+class Writer {
+ public:
+  /// `plan` must outlive this.
+  Writer(const Plan& plan, std::size_t txn_ops_max);
+
+  /// The writes of the next transaction. Empty at the end.
+  std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }
+  /// One of these two follows each next().
+  void on_written();
+  void on_refused(const std::string& reason);
+
+  std::size_t written() const { return done_ - unwritten_.size(); }
+  const std::vector<Unwritten>& unwritten() const { return unwritten_; }
+
+ private:
+  void advance();
+
+  std::size_t txn_ops_max_;
+  std::vector<const Difference*> writes_;
+  std::size_t done_ = 0;
+  std::size_t size_ = 0;
+  std::vector<Unwritten> unwritten_;
+};
+
+}  // namespace metastore::tools::undo
+
+#endif  // METASTORE_TOOLS_UNDO_WRITER_H_
