@@ -93,7 +93,7 @@ class Ending final : public port::Supervisor, public port::Task {
     const char* const message = error.kind == port::StorageError::Kind::foreign
                                     ? "the cluster does not know this data directory; stopping at once"
                                     : "storage failed; stopping at once";
-    logger_.log({{LogLevel::error, message, {{"error", error.message}}}});
+    logger_.log({{LogLevel::error, message, {{"error", error.message()}}}});
     status_ = 1;
     loop_.stop();
   }
@@ -212,10 +212,10 @@ class Server {
                   *member_, data, configuration_.trace_dir,
                   configuration_.trace_follows_disk ? std::nullopt : std::optional(configuration_.trace_bytes));
     if (status) return Done{};
-    if (!configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message;
+    if (!configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message();
     logger_.log({{directory_ == nullptr ? LogLevel::info : LogLevel::warn,
                   "the flight recorder is off",
-                  {{"reason", status.error().message}}}});
+                  {{"reason", status.error().message()}}}});
     return Done{};
   }
 
@@ -253,9 +253,9 @@ class Server {
     if (!configuration_.keeps_state) return Done{};
     directory_.reset();
     auto files = storage::PosixFiles::open_exclusively(configuration_.data_dir);
-    if (!files) return files.error().message;
+    if (!files) return files.error().message();
     const auto has_moved = files.value()->keep_log_in(configuration_.wal_dir);
-    if (!has_moved) return has_moved.error().message;
+    if (!has_moved) return has_moved.error().message();
     if (!has_moved.value()) logger_.log({{LogLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
     directory_ = std::make_unique<Directory>(std::move(files).value(), configuration_);
     return take_over(configuration_, !has_moved.value(),
@@ -282,7 +282,7 @@ class Server {
   Step run_startup() {
     port::Files& files = directory_ != nullptr ? static_cast<port::Files&>(*directory_->files) : no_disk_;
     auto state = read_directory(files, rejoins(configuration_));
-    if (!state) return state.error().message;
+    if (!state) return state.error().message();
     const auto flags = flags_for(state.value());
     if (!flags) return flags.error();
     net::StopLoop stop(loop_);
@@ -302,7 +302,7 @@ class Server {
         member_ = std::move(member).value();
         return Done{};
       }
-      if (!startup.on_boot_failed(member.error())) return member.error().message;
+      if (!startup.on_boot_failed(member.error())) return member.error().message();
     }
   }
 

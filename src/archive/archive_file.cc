@@ -25,7 +25,10 @@ constexpr std::size_t frame_bytes = 12;
 /// The negative levels save little time on Kubernetes' objects, and need a third more room.
 constexpr int zstd_level = 1;
 
-port::StorageError unreadable(std::string message) { return {std::move(message), port::StorageError::Kind::damage}; }
+port::StorageError unreadable(port::StorageError error) {
+  error.kind = port::StorageError::Kind::damage;
+  return error;
+}
 
 void append_u32(std::string& out, std::uint64_t value) {
   for (int shift = 0; shift < 32; shift += 8) out += static_cast<char>(value >> shift);
@@ -145,7 +148,7 @@ StorageStatus FileWriter::finish() {
 StorageResult<FileReader> FileReader::open(port::Files& files, const std::string& name, std::string path) {
   auto file = files.open(name, port::OpenMode::read);
   const auto bytes = file ? file.value()->size() : file.error();
-  if (!bytes) return unreadable(bytes.error().message);
+  if (!bytes) return unreadable(bytes.error());
   FileReader reader;
   reader.file_ = std::move(file).value();
   reader.path_ = std::move(path);
@@ -174,7 +177,7 @@ StorageStatus FileReader::read(std::uint64_t bytes, std::string& out) {
   if (bytes > bytes_ - offset_) return damaged("it ends too early");
   out.resize(bytes);
   const StorageResult<std::size_t> got = file_->read_at(offset_, out);
-  if (!got) return unreadable(got.error().message);
+  if (!got) return unreadable(got.error());
   if (got.value() < bytes) return damaged("it ends too early");
   offset_ += bytes;
   return Done{};
@@ -198,7 +201,7 @@ StorageResult<BytesView> FileReader::next() {
 }
 
 port::StorageError FileReader::damaged(const std::string& what) const {
-  return unreadable(path_ + " is damaged: " + what);
+  return unreadable({path_ + " is damaged: " + what});
 }
 
 StorageResult<const Entry*> EntryReader::next() {

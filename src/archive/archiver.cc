@@ -240,8 +240,8 @@ void Archiver::take_findings() {
 }
 
 void Archiver::on_failed(const port::StorageError& error) {
-  // The rest of the error advises a restart, which an archive does not need.
-  failure_ = error.message.substr(0, error.message.find("; "));
+  // The remedy advises a restart, which an archive does not need.
+  failure_ = error.cause;
   if (!std::exchange(figures_.is_failing, true))
     ports_.logger.log({{LogLevel::warn, "the archive fails; trying again and again", {{"error", failure_}}}});
   writes_at_ = ports_.loop.now() + options_.interval;

@@ -27,8 +27,8 @@ StorageResult<BaseReader::Slice> BaseReader::begin(port::Engine& engine) {
     if (table == Table::records) continue;
     storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       append_row(slice.rows, table, key, value);
-      const Status<std::string> status = table == Table::state ? image.take(table, key, value) : Done{};
-      return status ? StorageStatus(Done{}) : port::StorageError{status.error()};
+      const Status<RowError> status = table == Table::state ? image.take(table, key, value) : Done{};
+      return status ? StorageStatus(Done{}) : port::StorageError{status.error().cause};
     });
     if (const StorageStatus status = engine.read(table, take); !status) return status.error();
   }

@@ -75,7 +75,7 @@ void History::add(std::vector<Filed> series) {
 
 void History::exclude(const Filed& file, const port::StorageError& damage) {
   files_[static_cast<std::size_t>(&file - files_.data())].is_damaged = true;
-  damages_.push_back(damage.message);
+  damages_.push_back(damage.message());
 }
 
 template <typename Visit>
@@ -203,7 +203,7 @@ port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port:
     if (head) {
       file.head = head.value();
     } else {
-      catalog.damages.push_back(head.error().message);
+      catalog.damages.push_back(head.error().message());
       file.head.kind = file.name.kind;
       file.head.first.index = file.name.first;
       file.head.last.index = file.name.last;

@@ -64,11 +64,11 @@ class StampWalk {
 
   void visit_entries(const Filed& file) {
     auto opened = file.open();
-    if (!opened) return doubt(opened.error().message, false);
+    if (!opened) return doubt(opened.error().message(), false);
     EntryReader reader(std::move(opened).value());
     for (;;) {
       const port::StorageResult<const Entry*> entry = reader.next();
-      if (!entry) return doubt(entry.error().message, false);
+      if (!entry) return doubt(entry.error().message(), false);
       if (entry.value() == nullptr) return;
       if (entry.value()->stamp.index > last_->index) visit(entry.value()->stamp, true);
     }

@@ -55,7 +55,7 @@ StorageStatus Replay::load_rows(const Filed& base) {
       const BytesView key = in.bytes();
       const BytesView value = in.bytes();
       if (!in.ok()) return file.damaged("a row cannot be read");
-      if (const auto status = image_.take(table, key, value); !status) return file.damaged(status.error());
+      if (const auto status = image_.take(table, key, value); !status) return file.damaged(status.error().cause);
       if (table != Table::records || !state().store().values().find(*decode_revision(key))) continue;
       if (const StorageStatus status = spill(*decode_revision(key), value.substr(1)); !status) return status;
     }
@@ -111,8 +111,9 @@ StorageStatus Replay::apply() {
 StorageStatus Replay::check(const Stamp& expected, const Filed& file) const {
   if (state().hash() == expected.state_hash && state().store().current_revision() == expected.revision) return Done{};
   return StorageError{"the state after entry " + std::to_string(expected.index.value()) + " has another hash than " +
-                      (&file == base_ ? "the archived entries say" : file.path() + " says") + ". Its base is " +
-                      base_->path() + ". One of the members may have been corrupt; read their archives one by one"};
+                          (&file == base_ ? "the archived entries say" : file.path() + " says") + ". Its base is " +
+                          base_->path() + ". One of the members may have been corrupt",
+                      "read their archives one by one"};
 }
 
 StorageStatus Replay::shed() {

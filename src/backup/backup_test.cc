@@ -79,7 +79,7 @@ struct Rig final : port::Inbox {
     return storage::recover(files, disk.engines, {}, {}).value().recovered;
   }
   void post(Event event) override { inbox.push_back(std::move(event)); }
-  void storage_failed(const port::StorageError& error) override { FAIL(error.message); }
+  void storage_failed(const port::StorageError& error) override { FAIL(error.message()); }
 
   void pass(Duration time = {}) {
     now = now + time;
@@ -267,9 +267,9 @@ TEST_CASE("a file that is cut, has a flipped byte or lacks a page is refused") {
 }
 
 TEST_CASE("another program's bbolt file, and a history with a gap, are refused") {
-  CHECK(load_bytes(bolt_file({{"images", {}}})).error().message ==
+  CHECK(load_bytes(bolt_file({{"images", {}}})).error().message() ==
         "file is not a snapshot: it is a bbolt file without etcd's buckets");
-  CHECK(load_changes({change(2, "a"), change(4, "b")}).error().message ==
+  CHECK(load_changes({change(2, "a"), change(4, "b")}).error().message() ==
         "file is damaged: row 2 of the bucket 'key' is missing or not valid");
 }
 
@@ -415,13 +415,13 @@ TEST_CASE("migration applies what etcd's log has behind the database") {
   SUBCASE("a snapshot of the leader must be in the database") {
     frames.add(raft::Mark{LogIndex(9), Term(2), {}});
     frames.add(raft::HardState{Term(2), MemberId(), LogIndex(9)});
-    CHECK(migrate().error().message.starts_with("the log lacks entries after 1"));
+    CHECK(migrate().error().message().starts_with("the log lacks entries after 1"));
     database.applied = LogIndex(9);
     CHECK(migrate().value().index == LogIndex(9));
   }
   SUBCASE("an unknown request is refused") {
     add(1, 2, kv::build_message([](auto& out) { out.text(77, "x"); }));
-    CHECK(migrate().error().message.starts_with("entry 2 cannot be applied"));
+    CHECK(migrate().error().message().starts_with("entry 2 cannot be applied"));
   }
 }
 

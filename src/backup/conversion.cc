@@ -25,8 +25,9 @@ using port::StorageStatus;
 
 namespace {
 
-constexpr const char* start_etcd_once = "; start etcd, write a key, and stop it with SIGTERM";
-constexpr const char* lacks_log = "it has a database but no log; if etcd ran with --wal-dir, give the same flag";
+constexpr const char* start_etcd_once = "start etcd, write a key, and stop it with SIGTERM";
+
+StorageError lacks_log() { return {"it has a database but no log", "if etcd ran with --wal-dir, give the same flag"}; }
 
 /// What etcd would start from.
 struct EtcdMember {
@@ -87,8 +88,8 @@ StorageStatus check_v2_keys(const EtcdMember& etcd, const ConversionOptions& opt
   const std::string keys = "keys of the v2 API, such as " + url_encoded(*first);
   conversion.notes.push_back("The " + keys + ", are not converted.");
   if (options.discards_v2_keys) return Done{};
-  return StorageError{"it has " + keys +
-                      ", and MetaStore serves only v3; move their clients to v3 first, then give --discard-v2-keys to "
+  return StorageError{"it has " + keys + ", and MetaStore serves only v3",
+                      "move their clients to v3 first, then give --discard-v2-keys to "
                       "accept the loss of these keys"};
 }
 
@@ -124,7 +125,7 @@ StorageResult<EtcdMember> open_member(port::Files& files, port::Logger* progress
   } else if (log.hard_state.commit > database.applied) {
     return lacks_entries(database.applied);
   } else if (database.applied_term == Term()) {
-    return StorageError{"etcd's database is ahead of its log" + std::string(start_etcd_once)};
+    return StorageError{"etcd's database is ahead of its log", start_etcd_once};
   } else {
     log.entries.clear();
     members = database.members;
@@ -148,7 +149,7 @@ StorageStatus apply_change(EtcdMember& etcd, const raft::Entry& entry) {
     const Members& known = etcd.database.members;
     is_valid = known.find(change->member.id) != nullptr || known.removed().contains(change->member.id);
     if (!is_valid && entry.index > etcd.database.applied) {
-      return StorageError{named + " adds a second learner, which etcd has not judged yet" + start_etcd_once};
+      return StorageError{named + " adds a second learner, which etcd has not judged yet", start_etcd_once};
     }
   }
   if (is_valid) etcd.members.apply_conf_change(entry);
@@ -162,13 +163,13 @@ StorageResult<LogIndex> checkpoint_index(const EtcdMember& etcd) {
   for (const raft::Entry& entry : etcd.log.entries) {
     if (entry.type == raft::EntryType::normal || entry.index <= index) continue;
     if (entry.index > etcd.log.hard_state.commit) {
-      return StorageError{"entry " + std::to_string(entry.index.value()) +
-                          " changes the members, and etcd has not applied it" + start_etcd_once};
+      return StorageError{
+          "entry " + std::to_string(entry.index.value()) + " changes the members, and etcd has not applied it",
+          start_etcd_once};
     }
     index = entry.index;
   }
-  if (index == LogIndex())
-    return StorageError{"the member has not joined its cluster yet" + std::string(start_etcd_once)};
+  if (index == LogIndex()) return StorageError{"the member has not joined its cluster yet", start_etcd_once};
   return index;
 }
 
@@ -263,7 +264,7 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   etcd.members.restore_provisional();
   const Term term = index.value() == database.applied ? database.applied_term : *etcd.log.term_at(index.value());
   const raft::Mark mark{index.value(), term, conf_state_of(etcd.members)};
-  if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member" + std::string(start_etcd_once)};
+  if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member", start_etcd_once};
   const StorageStatus written = !to ? Done{}
                                     : write_checkpoint(*database.state, database.values.get(), etcd.members,
                                                        database.cluster_version, mark, to->engines, progress);
@@ -315,7 +316,7 @@ StorageStatus check_never_begun(port::Files& files) {
   const Database& found = database.value();
   const bool has_keys = found.state->store().current_revision() > Revision(1);
   if (found.applied == LogIndex() && !has_keys && found.members.all().empty()) return Done{};
-  return StorageError{lacks_log};
+  return lacks_log();
 }
 
 }  // namespace
@@ -366,7 +367,7 @@ StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOpt
   const StorageResult<bool> has_log = storage::holds_member(files);
   if (!has_log) return has_log.error();
   if (!has_log.value()) {
-    if (const StorageStatus status = is_etcd_running ? StorageError{lacks_log} : check_never_begun(files); !status)
+    if (const StorageStatus status = is_etcd_running ? lacks_log() : check_never_begun(files); !status)
       return status.error();
     return Conversion{};
   }
@@ -395,16 +396,17 @@ StorageStatus check_log_is_ours(port::Files& files) {
   // Recovery explains a missing log.
   if (!has_log.value()) return Done{};
   const StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, LogIndex(), LogIndex());
-  if (!log) return StorageError{"etcd was started on this data directory, and " + log.error().message};
+  if (!log) return log.error().prefixed("etcd was started on this data directory, and ");
   const std::vector<raft::Entry>& entries = log.value().entries;
   const auto first = std::ranges::find_if(entries, is_written_by_etcd);
   if (first == entries.end()) return Done{};
   return StorageError{"etcd was started on this data directory, and has appended the entries " +
-                      std::to_string(first->index.value()) + " to " + std::to_string(entries.back().index.value()) +
-                      " to its log; nothing was changed. If other members have a quorum, remove this one from the "
+                          std::to_string(first->index.value()) + " to " + std::to_string(entries.back().index.value()) +
+                          " to its log",
+                      "nothing was changed. If other members have a quorum, remove this one from the "
                       "cluster and add it again on a new, empty directory. A lone member can go on with what etcd has "
                       "served, which may lack earlier writes: keep a copy of the directory, and remove " +
-                      std::string(storage::identity_path)};
+                          std::string(storage::identity_path)};
 }
 
 }  // namespace metastore::backup

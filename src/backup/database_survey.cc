@@ -115,7 +115,7 @@ StorageStatus add_slice(port::File& file, Tally& tally) {
     tally = std::move(next);
     return status;
   }
-  return reader ? StorageError{name + " changes too fast to be read; try again"} : reader.error();
+  return reader ? StorageError{name + " changes too fast to be read", "try again"} : reader.error();
 }
 
 }  // namespace
@@ -145,11 +145,11 @@ StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& 
   const std::uint64_t growth_bytes = log_bytes / 2;
   const std::uint64_t file_bytes = survey.checkpoint_bytes + growth_bytes;
   if (const std::uint64_t largest = std::max(file_bytes, log_bytes); largest > machine.file_bytes_max) {
-    return StorageError{"the member needs files of " + mebibytes(largest) +
-                        "; raise the limit of a file's size (ulimit -f)"};
+    return StorageError{"the member needs files of " + mebibytes(largest),
+                        "raise the limit of a file's size (ulimit -f)"};
   }
   if (file_bytes > machine.limits.engine_file_bytes_max) {
-    return StorageError{"the checkpoint needs " + mebibytes(file_bytes) + "; raise engine_file_bytes_max in --limits"};
+    return StorageError{"the checkpoint needs " + mebibytes(file_bytes), "raise engine_file_bytes_max in --limits"};
   }
   // A member that waits for the majority misses writes. It then gets the leader's state, in a second file.
   const std::uint64_t copies = (is_written ? 0U : 1U) + (survey.has_peers ? 1U : 0U);
@@ -162,7 +162,7 @@ StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& 
     if (!free) return free.error();
     figures += (figures.empty() ? "the member needs " : "; its log needs ") + mebibytes(bytes) +
                " of disk space, and " + mebibytes(free.value()) + " are free";
-    if (free.value() < bytes) return StorageError{figures + "; make room, or compact and defragment etcd"};
+    if (free.value() < bytes) return StorageError{figures, "make room, or compact and defragment etcd"};
   }
   return figures;
 }
@@ -175,7 +175,7 @@ StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const Mach
   // The conversion also lists the records, and where their values lie in etcd's file.
   const Limits limits{.memory_bytes_max = machine.memory_bytes};
   if (survey.kept_bytes + survey.kept_bytes / 4 > Memory(limits).loadable())
-    return StorageError{figures + "; give it more, or compact etcd"};
+    return StorageError{figures, "give it more, or compact etcd"};
   if (needed > machine.memory_bytes) {
     notes.push_back("The member would be full after the swap, and raise NOSPACE. Give it more than " +
                     mebibytes(needed) + " of memory, or compact etcd.");

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "backup/v2_keys.h"
-#include "core/host/port/remedy.h"
 #include "storage/progress_meter.h"
 #include "storage/wal_reader.h"
 
@@ -18,7 +17,7 @@ namespace {
 
 /// The remedy for a member of ours does not fit here.
 StorageError without_remedy(const StorageError& error) {
-  return {error.message.substr(0, error.message.find(port::remedy_for_damage))};
+  return error.kind == StorageError::Kind::damage ? StorageError{error.cause} : error;
 }
 
 /// Builds an EtcdLog from its records.
@@ -108,9 +107,8 @@ StorageResult<EtcdLog> read_etcd_log(port::Files& files, std::string_view direct
 }
 
 StorageError lacks_entries(LogIndex after) {
-  return {
-      "the log lacks entries after " + std::to_string(after.value()) +
-      "; start and stop etcd once. If etcd fails too, keep these files, and repair the member as etcd's manual says"};
+  return {"the log lacks entries after " + std::to_string(after.value()),
+          "start and stop etcd once. If etcd fails too, keep these files, and repair the member as etcd's manual says"};
 }
 
 StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry& entry, const EtcdSettings& settings) {
@@ -120,8 +118,9 @@ StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry&
            : std::optional<std::string>("it is not a request of etcd 3.4 to 3.7");
   if (!dispute) return dispute.error();
   if (!dispute.value()) return *std::move(data);
-  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute.value() +
-                      "). A clean stop of etcd applies it: start etcd, write a key, and stop it with SIGTERM"};
+  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute.value() + ")",
+                      "A clean stop of etcd applies it: start etcd, write a key, and stop it with SIGTERM",
+                      StorageError::Kind::other, '.'};
 }
 
 StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const EtcdSettings& settings,

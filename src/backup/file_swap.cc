@@ -43,7 +43,8 @@ StorageError undo(port::Files& files, const Renames& done, const StorageError& e
     if (status) status = files.sync_directory(storage::directory_of(rename->first));
   }
   if (status) status = remove_journal(files);
-  return {error.message + (status ? ". All files have their former names again" : ". Then: " + status.error().message)};
+  return error.followed_by(status ? ". All files have their former names again"
+                                  : ". Then: " + status.error().message());
 }
 
 /// A rename is done if its target exists. That holds for a staged file too, because the former file with its name is
@@ -53,8 +54,9 @@ StorageStatus rename_all(port::Files& files, const Renames& renames) {
   for (const auto& [from, to] : renames) {
     if (!files.exists(to)) {
       if (!files.exists(from)) {
-        return StorageError{"an interrupted conversion cannot be finished, because " + std::string(from) +
-                            " is missing; give the same --wal-dir as before"};
+        return StorageError{
+            "an interrupted conversion cannot be finished, because " + std::string(from) + " is missing",
+            "give the same --wal-dir as before"};
       }
       const StorageStatus status = files.rename(from, to);
       if (!status) return files.exists(from) ? undo(files, done, status.error()) : status.error();
@@ -151,7 +153,7 @@ StorageError FileSwap::abandon(const StorageError& error, std::string_view direc
   for (const Staged& file : staged_) {
     if (status && file.from != directory && is_staged(file)) status = files_.remove(file.from);
   }
-  return {error.message + (status ? "" : ". Then: " + status.error().message), error.kind};
+  return status ? error : error.followed_by(". Then: " + status.error().message());
 }
 
 bool is_swap_unfinished(port::Files& files) { return files.exists(journal_path); }
@@ -162,7 +164,7 @@ StorageStatus finish_swap(port::Files& files) {
   const StorageResult<std::string> journal = storage::read_file(files, journal_path);
   const StorageError foreign{"the data directory has '" + std::string(journal_path) +
                              "', which MetaStore has not written; it may belong to etcd's v2 proxy"};
-  if (!journal) return StorageError{foreign.message + " (" + journal.error().message + ")"};
+  if (!journal) return foreign.followed_by(" (" + journal.error().message() + ")");
   if (!journal.value().starts_with(journal_head)) return foreign;
   Renames renames;
   for (std::string_view rest = std::string_view(journal.value()).substr(journal_head.size()); !rest.empty();) {

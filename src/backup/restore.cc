@@ -46,8 +46,8 @@ StorageStatus write_records(const mvcc::Store& store, port::RecordSource* values
 
 StorageStatus check_storable(BytesView account_name) {
   if (account_name.size() <= auth::name_bytes_max) return Done{};
-  return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) +
-                            " bytes; replace it in etcd first"};
+  return port::StorageError{"a user or role has a name of more than " + std::to_string(auth::name_bytes_max) + " bytes",
+                            "replace it in etcd first"};
 }
 
 StorageStatus check_storable(const kv::Applier& state) {

@@ -88,10 +88,10 @@ StorageStatus translate_for_etcd(StoppedMember& member) {
     if (dispute.value()) {
       return StorageError{
           "entry " + std::to_string(entry.index.value()) + " is not applied yet, and cannot be left to etcd (" +
-              *dispute.value() +
-              "). Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
-              "gone back to etcd already, remove the member there and add it again on a new, empty directory",
-          StorageError::Kind::too_early};
+              *dispute.value() + ")",
+          "Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
+          "gone back to etcd already, remove the member there and add it again on a new, empty directory",
+          StorageError::Kind::too_early, '.'};
     }
     entry.data = to_etcd(entry);
   }
@@ -108,9 +108,9 @@ StorageStatus check_room_for_etcd(port::Files& files) {
     const StorageResult<std::uint64_t> free = files.free_bytes(directory);
     if (!free) return free.error();
     if (free.value() >= bytes) continue;
-    return StorageError{"etcd would lack " + mebibytes(bytes - free.value()) + " of disk space for " +
-                        std::string(directory) +
-                        "; make room, for example by moving away the files *.etcd-N that a conversion has kept"};
+    return StorageError{
+        "etcd would lack " + mebibytes(bytes - free.value()) + " of disk space for " + std::string(directory),
+        "make room, for example by moving away the files *.etcd-N that a conversion has kept"};
   }
   return Done{};
 }
@@ -136,7 +136,8 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
       return status.error();
     }
   }
-  if (image.empty()) return StorageError{"the member has no entry of its cluster yet", StorageError::Kind::too_early};
+  if (image.empty())
+    return StorageError{"the member has no entry of its cluster yet", {}, StorageError::Kind::too_early};
   return member;
 }
 
@@ -154,8 +155,8 @@ bool can_revert_to(std::string_view etcd_version) {
 StorageResult<std::string> revert(port::Files& files, StoppedMember member, std::string_view etcd_version,
                                   port::Logger* progress) {
   if (member.image.members.find(member.metadata.member_id) == nullptr) {
-    return StorageError{"the member was removed from its cluster, or has not caught up with it yet",
-                        StorageError::Kind::too_early};
+    return StorageError{
+        "the member was removed from its cluster, or has not caught up with it yet", {}, StorageError::Kind::too_early};
   }
   FileSwap swap(files, "metastore");
   const std::string directory = swap.stage(snap_path);
@@ -190,9 +191,8 @@ StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, c
         {.id = in.tagged<MemberId>(), .data_id = in.tagged<DataId>(), .version = std::string(in.bytes())});
   }
   if (!in.ok() || decode_number(crc) != crc32c_extend(0, body)) {
-    return StorageError{
-        std::string(reverted_path) +
-        " is damaged; etcd still opens the directory. Move that file away once no other member runs MetaStore"};
+    return StorageError{std::string(reverted_path) + " is damaged",
+                        "etcd still opens the directory. Move that file away once no other member runs MetaStore"};
   }
   if (written != metadata) return std::optional<RevertedMember>();
   return std::optional(std::move(member));

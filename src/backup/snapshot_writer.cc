@@ -132,8 +132,8 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
       // There may be many leases, and they take less memory as pages than in an image.
       if (table == Table::leases) {
         writer_.add(key, lease_message(*decode_number(key), Decoder(value).i64()).view());
-      } else if (const Status<std::string> status = image.take(table, key, value); !status) {
-        return StorageError{status.error()};
+      } else if (const Status<RowError> status = image.take(table, key, value); !status) {
+        return StorageError{status.error().cause};
       }
       return Done{};
     });

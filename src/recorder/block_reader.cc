@@ -134,7 +134,7 @@ class BlockReader : public Decoder {
       std::erase_if(records,
                     [&](mvcc::Record one) { return one.revision() < saved && !lent.contains(one.revision()); });
       const auto messages = recall_messages(values, records, disk_);
-      if (!messages) return fail_with(messages.error().message);
+      if (!messages) return fail_with(messages.error().message());
       if (!messages.value()) return fail_with("its values were erased");
       const auto lend = [&](bool is_cached) {
         for (std::size_t i = 0; i < records.size(); ++i) {

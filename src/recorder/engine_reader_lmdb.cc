@@ -53,7 +53,7 @@ class RowsRequest final : private port::RowVisitor {
 
   std::string answer() {
     const port::StorageStatus status = read();
-    return status ? std::move(answer_) : error_follows + status.error().message;
+    return status ? std::move(answer_) : error_follows + storage::encode_error(status.error());
   }
 
  private:
@@ -78,8 +78,8 @@ class RowsRequest final : private port::RowVisitor {
     code = ::mdb_env_info(environment.value()->get(), &now);
     if (code != 0) return storage::failed("read", path_, code);
     if (now.me_last_txnid <= ::mdb_txn_id(transaction.get()) + 1) return Done{};
-    return port::StorageError{"cannot read " + path_ +
-                              ": its member changes it too fast; send it SIGUSR1 to get a copy"};
+    return port::StorageError{"cannot read " + path_ + ": its member changes it too fast",
+                              "send it SIGUSR1 to get a copy"};
   }
 
   port::StorageStatus row(BytesView key, BytesView value) override {
@@ -151,11 +151,12 @@ port::StorageResult<std::string> EngineReader::ask(const std::string& path, std:
     if (const auto status = child_ < 0 ? start_child() : Done{}; !status) return status.error();
     if (!send_message(socket_, request) || !receive_message(socket_, answer)) {
       end_child();
-      answer = error_follows + path + " is damaged: the process that read it has crashed or was killed";
+      answer = error_follows +
+               storage::encode_error({path + " is damaged: the process that read it has crashed or was killed"});
     }
     if (answer[0] == rows_follow) return answer.substr(1);
   }
-  return port::StorageError{answer.substr(1)};
+  return *storage::decode_error(answer.substr(1));
 }
 
 port::StorageStatus EngineReader::read(const std::string& path, port::RowVisitor& visitor) {

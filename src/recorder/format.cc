@@ -140,7 +140,7 @@ port::StorageResult<Head> FileReader::next_head() {
 }
 
 port::StorageError FileReader::damage(std::string_view what, port::StorageError::Kind kind) const {
-  return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what), kind};
+  return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what), {}, kind};
 }
 
 }  // namespace metastore::recorder

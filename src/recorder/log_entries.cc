@@ -22,7 +22,7 @@ std::vector<std::string> LogEntries::index(port::Files& files, const std::vector
   std::optional<Segment> previous;
   for (const std::string& name : segments) {
     const auto segment = index_segment(name);
-    if (!segment) damage.push_back(segment.error().message);
+    if (!segment) damage.push_back(segment.error().message());
     // A cut between two records shows only in the chain of checksums.
     if (segment && previous && previous->last_crc != segment.value().first_crc) {
       damage.push_back("records are missing in " + previous->name + " at offset " + std::to_string(previous->end));
@@ -99,7 +99,7 @@ Result<Bytes, std::string> LogEntries::find(LogIndex index, Term term) const {
   auto found = std::ranges::find(loaded_, stretch, &Loaded::stretch);
   if (found == loaded_.end()) {
     port::StorageResult<Loaded> loaded = load(*stretch);
-    if (!loaded) return lack() + ": " + loaded.error().message;
+    if (!loaded) return lack() + ": " + loaded.error().message();
     if (loaded_.size() == loaded_stretches_max) loaded_.pop_back();
     loaded_.push_front(std::move(loaded).value());
     found = loaded_.begin();

@@ -158,10 +158,10 @@ void Playback::give_up(Found found, std::string text) {
 }
 
 void Playback::fail(const port::StorageError& damage) {
-  if (!directory_.is_live()) return give_up(Found::damage, damage.message);
+  if (!directory_.is_live()) return give_up(Found::damage, damage.message());
   // The member was in the middle of a write.
   if (opened_ == numbers_.size() && damage.kind == port::StorageError::Kind::too_early) return file_.reset();
-  if (directory_.files().exists(file_name())) return give_up(Found::damage, damage.message);
+  if (directory_.files().exists(file_name())) return give_up(Found::damage, damage.message());
   give_up(Found::skipped, file_name() + ": the member has removed it meanwhile");
 }
 

@@ -226,12 +226,12 @@ void Recorder::Write::run() {
 
 void Recorder::on_written() {
   const Write& job = writes_.front();
-  if (!job.written) drop(job.written.error().message, failure_pause);
+  if (!job.written) drop(job.written.error().message(), failure_pause);
   warn(job.kept_up);
   oldest_compaction_ = job.oldest_compaction;
   ring_needs_anchor_ = job.needs_anchor && job.number == number_;
   resize(job.bytes_max);
-  if (!job.written && job.head) lose(job.number, job.number + 1, job.written.error().message);
+  if (!job.written && job.head) lose(job.number, job.number + 1, job.written.error().message());
   lose(0, job.oldest_number, "the ring has no room");
   unwritten_bytes_ -= job.block.size();
   writes_.pop_front();
@@ -266,7 +266,7 @@ void Recorder::drop(std::string reason, Duration pause) {
 }
 
 void Recorder::warn(const port::StorageStatus& status) {
-  if (status || std::exchange(last_warning_, status.error().message) == status.error().message) return;
+  if (status || std::exchange(last_warning_, status.error().message()) == status.error().message()) return;
   ports_.log.log({{LogLevel::warn, "the trace may be incomplete", {{"error", last_warning_}}}});
 }
 

@@ -139,7 +139,7 @@ StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) 
   trace.user_ = user;
   trace.is_live_ = is_tool && PosixFiles::is_locked(path + "/lock");
   if (user == User::tool && trace.is_live_) {
-    return StorageError{"a member is writing " + path + "; stop it, or send it SIGUSR1 to get a copy"};
+    return StorageError{"a member is writing " + path, "stop it, or send it SIGUSR1 to get a copy"};
   }
   std::ifstream sources(storage::path_in(path, sources_name));
   std::string directory = path;
@@ -183,7 +183,7 @@ StorageResult<std::vector<std::string>> TraceDirectory::segment_files() const {
 
 std::vector<std::string> TraceDirectory::read_log(LogEntries& entries) const {
   const auto names = segment_files();
-  if (!names) return {names.error().message};
+  if (!names) return {names.error().message()};
   return entries.index(*log_, names.value());
 }
 

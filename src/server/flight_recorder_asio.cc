@@ -185,7 +185,7 @@ void FlightRecorder::report(std::string_view message, const std::string& cause, 
   LogLine line{status && cause == "signal" ? LogLevel::info : LogLevel::error,
                message,
                {{"cause", cause}, {"path", path}, {"replay", "metastore-sim replay " + path}}};
-  if (!status) line.fields.push_back({"error", status.error().message});
+  if (!status) line.fields.push_back({"error", status.error().message()});
   log_.log({line});
 }
 

@@ -41,7 +41,7 @@ class Proposer final : public port::Inbox, private port::Task {
     }
   }
   void storage_failed(const port::StorageError& error) override {
-    FAIL_CHECK(error.message);
+    FAIL_CHECK(error.message());
     loop_.stop();
   }
 
@@ -89,7 +89,7 @@ TEST_CASE("entries that the log store acknowledged survive a shutdown under load
     REQUIRE(files.ok());
     storage::EnginesMemory engines;
     port::StorageResult<storage::Recovery> recovery = storage::recover(*files.value(), engines, limits, member);
-    if (!recovery) FAIL(recovery.error().message);
+    if (!recovery) FAIL(recovery.error().message());
     const std::vector<raft::Entry>& found = recovery.value().recovered.log.entries;
     REQUIRE(found.size() >= acknowledged.size());
     REQUIRE(found.size() <= proposed.size());

@@ -86,7 +86,8 @@ port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Imag
 port::StorageStatus force(storage::Recovery& recovery, TokenHash token) {
   BootError refusal{
       "--force-new-cluster goes on with what the data directory holds, and this member has no entry of its cluster "
-      "yet; start it without the flag, or use it on a member that has served. If this one has served, check its volume "
+      "yet",
+      "start it without the flag, or use it on a member that has served. If this one has served, check its volume "
       "and --data-dir"};
   const raft::Recovered& log = recovery.recovered.log;
   if (log.entries.empty() && log.compacted.index == LogIndex(0)) return refusal;
@@ -162,7 +163,7 @@ Status<BootError> LocalMember::listen(const std::vector<ListenAddress>& addresse
     port::Network& network = address.encrypted != nullptr ? *address.encrypted : ports_.network;
     auto listener = network.listen(address.host, address.port, acceptor);
     if (!listener) {
-      return BootError{listener.error().message + "; stop what uses it, or change " + std::string(flag)};
+      return BootError{listener.error().message, "stop what uses it, or change " + std::string(flag)};
     }
     listeners_.push_back(std::move(listener).value());
   }

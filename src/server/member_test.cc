@@ -53,7 +53,7 @@ struct Lines final : port::Logger {
 };
 
 struct Failures final : port::Supervisor {
-  void member_failed(const port::StorageError& error) override { FAIL(error.message); }
+  void member_failed(const port::StorageError& error) override { FAIL(error.message()); }
   void member_removed() override { FAIL("removed"); }
 };
 
@@ -165,7 +165,7 @@ struct Fixture {
   }
   void boot() {
     const Status<BootError> status = try_boot(options());
-    REQUIRE_MESSAGE(status.ok(), status.error().message);
+    REQUIRE_MESSAGE(status.ok(), status.error().message());
   }
 
   template <typename Condition>
@@ -226,15 +226,15 @@ TEST_CASE_FIXTURE(Fixture, "the error for a port in use names the flag to change
   second.client_addresses = {{"127.0.0.1", other.network.chosen()}};
   const Status<BootError> status = try_boot(second);
   REQUIRE_FALSE(status.ok());
-  CHECK(status.error().message == "cannot listen on 127.0.0.1:" + std::to_string(other.network.chosen()) +
-                                      ": Address already in use; stop what uses it, or change --listen-client-urls");
+  CHECK(status.error().message() == "cannot listen on 127.0.0.1:" + std::to_string(other.network.chosen()) +
+                                        ": Address already in use; stop what uses it, or change --listen-client-urls");
   CHECK_FALSE(files->exists("member"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "without a new cluster only a directory with data is accepted") {
   const Status<BootError> status = try_boot(options(false));
   REQUIRE_FALSE(status.ok());
-  CHECK(status.error().message.find("the data directory is empty") == 0);
+  CHECK(status.error().message().find("the data directory is empty") == 0);
   boot();
   member.reset();
   CHECK(try_boot(options(false)).ok());
@@ -273,9 +273,9 @@ TEST_CASE_FIXTURE(Fixture, "--force-new-cluster is refused before the member has
   const Status<BootError> status = try_boot(forces);
   member.reset();
   REQUIRE_FALSE(status.ok());
-  CHECK(status.error().message.find("--force-new-cluster") == 0);
+  CHECK(status.error().message().find("--force-new-cluster") == 0);
   const Status<BootError> again = try_boot(options(false));
-  CHECK_MESSAGE(again.ok(), again.error().message);
+  CHECK_MESSAGE(again.ok(), again.error().message());
 }
 
 TEST_CASE_FIXTURE(Fixture, "a draining member answers open requests, sends GOAWAY and reports its end") {

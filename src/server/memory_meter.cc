@@ -44,10 +44,11 @@ port::StorageStatus MemoryMeter::check_room(const Replica& replica) {
   if (rows_bytes == 0 || memory.total() + coming_bytes <= memory.limit_bytes()) return Done{};
   const std::uint64_t real_bytes = process_.memory_limit_bytes();
   if (real_bytes == 0 || process_.anonymous_bytes() + coming_bytes <= real_bytes) return Done{};
-  return port::StorageError{"the store outgrows " + std::to_string(real_bytes >> 20) +
-                            " MiB of memory. The data directory is whole: raise the limit to at least " +
-                            std::to_string(memory_needed_for(settled_bytes_, store.deletion_bytes()) >> 20) +
-                            " MiB, and start again"};
+  return port::StorageError{"the store outgrows " + std::to_string(real_bytes >> 20) + " MiB of memory",
+                            "The data directory is whole: raise the limit to at least " +
+                                std::to_string(memory_needed_for(settled_bytes_, store.deletion_bytes()) >> 20) +
+                                " MiB, and start again",
+                            port::StorageError::Kind::other, '.'};
 }
 
 }  // namespace metastore::server

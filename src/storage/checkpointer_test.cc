@@ -46,7 +46,7 @@ class RecordingInbox final : public port::Inbox {
       defragmented.push_back(get_as<Defragmented>(event).failure);
     }
   }
-  void storage_failed(const port::StorageError& error) override { failures.push_back(error.message); }
+  void storage_failed(const port::StorageError& error) override { failures.push_back(error.message()); }
 
   sim::World world;
   sim::LoopSim loop{world, Prng(1, "loop")};

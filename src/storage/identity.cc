@@ -65,8 +65,8 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
   const std::optional<std::uint64_t> version = take_line(rest, version_name, 10);
   if (version && *version > identity_version) {
     return StorageError{std::string(identity_path) + " has format " + std::to_string(*version) +
-                        ", and this build of metastore knows formats up to " + std::to_string(identity_version) +
-                        "; start a newer build on it"};
+                            ", and this build of metastore knows formats up to " + std::to_string(identity_version),
+                        "start a newer build on it"};
   }
   const std::optional<Identity> identity = decode_identity(text);
   if (!identity) return port::damage_error(std::string(identity_path) + " is damaged");

@@ -35,7 +35,7 @@ class ManualWorker final : public port::Worker {
 class RecordingInbox final : public port::Inbox {
  public:
   void post(Event event) override { written.push_back(get_as<LogWritten>(event).id.value()); }
-  void storage_failed(const port::StorageError& error) override { failures.push_back(error.message); }
+  void storage_failed(const port::StorageError& error) override { failures.push_back(error.message()); }
   std::vector<std::uint64_t> written;
   std::vector<std::string> failures;
 };

@@ -91,7 +91,7 @@ class ImageLoader final : public port::RowVisitor {
       if (const StorageStatus status = engine.read(table, *this); !status) return status.error();
       if (has_given_up_) return std::optional<Image>();
     }
-    if (const Status<std::string> status = image_.finish(); !status) return refused(status.error());
+    if (const Status<std::string> status = image_.finish(); !status) return refused({status.error()});
     has_given_up_ = may_give_up_ && has_many_gaps();
     if (image_.empty() || has_given_up_) return std::optional<Image>();
     EachRow keep_copy([this](BytesView key, BytesView value) -> StorageStatus {
@@ -104,7 +104,7 @@ class ImageLoader final : public port::RowVisitor {
   }
 
   StorageStatus row(BytesView key, BytesView value) override {
-    const Status<std::string> status = image_.take(table_, key, value);
+    const Status<RowError> status = image_.take(table_, key, value);
     if (!status) return refused(status.error());
     if (table_ == Table::state && key == row_keys::revisions) {
       Decoder in(value);
@@ -119,9 +119,11 @@ class ImageLoader final : public port::RowVisitor {
     if (kv::resident_bytes(*image_.applier, true) + store.gap_bytes() <= memory_->loadable()) return Done{};
     has_given_up_ = may_give_up_ && store.unsaved_erases() > 0;
     if (has_given_up_) return Done{};
-    return StorageError{"the store does not fit into " + std::to_string(memory_->limit_bytes() >> 20) +
-                        " MiB of memory. The data directory is whole: raise the limit of the container or "
-                        "--memory-limit to the logged needs-at-most-bytes, and start again"};
+    return StorageError{
+        "the store does not fit into " + std::to_string(memory_->limit_bytes() >> 20) + " MiB of memory",
+        "The data directory is whole: raise the limit of the container or "
+        "--memory-limit to the logged needs-at-most-bytes, and start again",
+        StorageError::Kind::other, '.'};
   }
 
   bool wants_more() const override { return !has_given_up_; }
@@ -146,10 +148,10 @@ class ImageLoader final : public port::RowVisitor {
     return store.unsaved_erases() > 0 && store.gap_bytes() > std::max(memory_->kept_max(), memory_bytes_min) / 8;
   }
 
-  static StorageError refused(const std::string& why) {
-    if (why.ends_with("unknown to this version"))
-      return {std::string(engine_directory) + " cannot be served: " + why + "; start a newer build on it"};
-    return port::damage_error(std::string(engine_directory) + " contains data that no member writes: " + why);
+  static StorageError refused(const RowError& error) {
+    if (error.kind == RowError::Kind::unknown)
+      return {std::string(engine_directory) + " cannot be served: " + error.cause, "start a newer build on it"};
+    return port::damage_error(std::string(engine_directory) + " contains data that no member writes: " + error.cause);
   }
 
   const mvcc::Residence residence_;
@@ -388,7 +390,7 @@ StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
   if (!identity.value()) return StorageError{"it holds no member of MetaStore"};
   const StorageResult<bool> has_log = holds_member(files);
   if (!has_log) return has_log.error();
-  if (!has_log.value()) return StorageError{"it has no log; if the member ran with --wal-dir, give the same flag"};
+  if (!has_log.value()) return StorageError{"it has no log", "if the member ran with --wal-dir, give the same flag"};
   const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
   if (!segments) return segments.error();
   StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();

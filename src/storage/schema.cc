@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
+#include "core/host/port/remedy.h"
 
 namespace metastore::storage {
 
@@ -70,18 +71,19 @@ std::string encode_format(const Summary& summary) {
   return text + " crc32c " + std::to_string(crc32c_extend(0, text)) + "\n";
 }
 
-Result<Summary, std::string> decode_format(BytesView item) {
+port::StorageResult<Summary> decode_format(BytesView item) {
   std::string_view rest = item;
   std::uint64_t version = 0;
-  if (!take_field(rest, format_begin, version)) return std::string("its format row is damaged");
+  if (!take_field(rest, format_begin, version)) return port::damage_error("its format row is damaged");
   if (version > format_version) {
-    return "it has format " + std::to_string(version) + ", and this build of metastore knows formats up to " +
-           std::to_string(format_version) + "; start a newer build on it";
+    return port::StorageError{"it has format " + std::to_string(version) +
+                                  ", and this build of metastore knows formats up to " + std::to_string(format_version),
+                              "start a newer build on it"};
   }
   Summary summary{.has_outlines = version == 2};
   const bool whole = take_field(rest, " items ", summary.items) && take_field(rest, " sum ", summary.sum);
   // There is only one valid text, so comparing it also checks the checksum.
-  if (!whole || encode_format(summary) != item) return std::string("its format row is damaged");
+  if (!whole || encode_format(summary) != item) return port::damage_error("its format row is damaged");
   return summary;
 }
 

@@ -17,6 +17,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/host/port/files.h"
 #include "core/replica/stored/checkpoint.h"
 #include "core/replica/stored/state_rows.h"
 
@@ -60,8 +61,8 @@ struct Summary {
 };
 
 std::string encode_format(const Summary& summary);
-/// Errors: part of a sentence that says whether the row is damaged or newer.
-Result<Summary, std::string> decode_format(BytesView item);
+/// Errors: the row is damaged, or of a newer format. The cause does not name the file.
+port::StorageResult<Summary> decode_format(BytesView item);
 
 /// The size of the item under the row's own key: a checksum, the length of the value, and as much of the value as fits.
 std::size_t head_size(std::size_t value_size);

@@ -154,7 +154,7 @@ void Scrub::end_pass() {
   ++passes_;
   finding_ = status_ ? std::nullopt : std::optional(status_.error());
   if (!finding_) return ports_.log.log({{LogLevel::info, "the scrub found no damage", {}}});
-  ports_.log.log({{LogLevel::error, "the scrub found that a restart may fail", {{"error", finding_->message}}}});
+  ports_.log.log({{LogLevel::error, "the scrub found that a restart may fail", {{"error", finding_->message()}}}});
   if (finding_->kind == port::StorageError::Kind::damage) ports_.loop.run_soon(ports_.damage_found);
 }
 

@@ -23,11 +23,11 @@ struct Scrubbed final : port::Inbox, port::Logger, port::Task {
   /// What the next pass finds; empty if nothing.
   std::string pass() {
     for (const std::uint64_t before = scrub->passes(); scrub->passes() == before;) REQUIRE(world.step());
-    return scrub->finding() ? scrub->finding()->message : "";
+    return scrub->finding() ? scrub->finding()->message() : "";
   }
 
   void post(Event) override {}
-  void storage_failed(const port::StorageError& error) override { FAIL(error.message); }
+  void storage_failed(const port::StorageError& error) override { FAIL(error.message()); }
   void log(const std::vector<LogLine>&) override {}
   void run() override {}
 

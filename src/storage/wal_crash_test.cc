@@ -77,7 +77,7 @@ class Storage final : public port::Inbox {
   bool boot() {
     port::StorageResult<storage::Recovery> recovery = storage::recover(files_, engines_, limits_, new_member_);
     if (!recovery) {
-      if (files_.powered()) FAIL(recovery.error().message);
+      if (files_.powered()) FAIL(recovery.error().message());
       return false;
     }
     CHECK(recovery.value().identity.data_id == new_member_.data_id);
@@ -159,7 +159,7 @@ class Storage final : public port::Inbox {
 
   void post(Event event) override { acknowledged_ = get_as<LogWritten>(event).id.value(); }
   void storage_failed(const port::StorageError& error) override {
-    if (files_.powered()) FAIL(error.message);
+    if (files_.powered()) FAIL(error.message());
   }
 
   sim::FilesSim files_;
@@ -274,7 +274,7 @@ TEST_CASE("a snapshot's mark that is only in the page cache becomes durable befo
       if (files.powered()) files.power_off();
       files.power_on();
       const port::StorageResult<storage::Recovery> third = storage::recover(files, engines, Limits{}, member);
-      REQUIRE_MESSAGE(third.ok(), third.error().message);
+      REQUIRE_MESSAGE(third.ok(), third.error().message());
       const bool has_mark = third.value().recovered.log.compacted == mark;
       CHECK(has_mark == third.value().recovered.image.has_value());
       marks_lost += has_mark ? 0 : 1;

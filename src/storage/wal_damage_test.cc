@@ -86,13 +86,13 @@ void check_flips_of_last_batch(Written& written) {
         written.files.contents[first_segment] = flipped;
         EnginesMemory engines;
         const port::StorageResult<Recovery> recovery = recover(written.files, engines, Limits{}, new_member());
-        const bool is_right = recovery
-                                  ? same(recovery.value().recovered.log, written.states.back())
-                                  : recovery.error().message.find(first_segment + " at offset ") != std::string::npos &&
-                                        written.files.contents[first_segment] == flipped;
+        const bool is_right =
+            recovery ? same(recovery.value().recovered.log, written.states.back())
+                     : recovery.error().message().find(first_segment + " at offset ") != std::string::npos &&
+                           written.files.contents[first_segment] == flipped;
         if (is_right) continue;
         FAIL_CHECK("byte " << at - begin << " of the batch at " << begin << ", bit " << bit << ", zeros " << zeros
-                           << ": " << (recovery ? "entries or votes are lost" : recovery.error().message));
+                           << ": " << (recovery ? "entries or votes are lost" : recovery.error().message()));
       }
     }
   }

@@ -30,11 +30,11 @@ std::string etcd_segment() {
 
 std::string dump_of(port::Files& files) {
   port::StorageResult<WalDump> dump = WalDump::open(files);
-  if (!dump) return dump.error().message;
+  if (!dump) return dump.error().message();
   std::string out;
   while (true) {
     const port::StorageResult<bool> more = dump.value().next(out);
-    if (!more) return out + more.error().message + "\n";
+    if (!more) return out + more.error().message() + "\n";
     if (!more.value()) return out;
   }
 }

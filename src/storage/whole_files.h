@@ -35,7 +35,7 @@ port::StorageStatus write_complete(port::Files& files, const std::string& name, 
   if (status) status = files.sync_directory("");
   if (status) return status;
   const port::StorageStatus removed = remove_part();
-  return port::StorageError{status.error().message + (removed ? "" : ". Then: " + removed.error().message)};
+  return removed ? status : status.error().followed_by(". Then: " + removed.error().message());
 }
 
 }  // namespace metastore::storage

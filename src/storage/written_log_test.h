@@ -66,13 +66,13 @@ inline Recovery recover_in(MemoryFiles& files, const Limits& limits = {}, std::u
                            const NewMember& member = new_member()) {
   EnginesMemory engines = engines_at(applied);
   port::StorageResult<Recovery> recovery = recover(files, engines, limits, member);
-  if (!recovery) FAIL(recovery.error().message);
+  if (!recovery) FAIL(recovery.error().message());
   return std::move(recovery).value();
 }
 
 inline std::string refusal_in(MemoryFiles& files, EnginesMemory engines = {}) {
   const port::StorageResult<Recovery> recovery = recover(files, engines, Limits{}, new_member());
-  return recovery ? "" : recovery.error().message;
+  return recovery ? "" : recovery.error().message();
 }
 
 /// A log of a few batches in one segment, and where each batch ends.

@@ -112,7 +112,7 @@ StorageStatus keep_trace(const Operands& operands) {
         std::ranges::any_of(names.value(), is_partial) && PosixFiles::is_locked(operands[1] + "/lock");
     idle_rounds = is_copying ? 0 : idle_rounds + 1;
   }
-  return StorageError{"the member has not kept its trace; see its log"};
+  return StorageError{"the member has not kept its trace", "see its log"};
 }
 
 [[noreturn]] StorageStatus wait_for_signal(const Operands&) {
@@ -153,7 +153,7 @@ server::Exit run_pod_command(std::span<const std::string_view> arguments) {
       continue;
     const port::StorageStatus status = verb.run(pod::Operands(arguments.begin() + 1, arguments.end()));
     if (std::fflush(stdout) != 0) return {1, {}, "metastore: cannot write to standard output\n"};
-    return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message + "\n"};
+    return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message() + "\n"};
   }
   return wants_help ? server::Exit{0, text, {}} : server::Exit{2, {}, text};
 }

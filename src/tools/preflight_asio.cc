@@ -75,15 +75,15 @@ class Preflight {
   Status<std::string> open_directory() {
     const std::string& directory = configuration_.data_dir;
     auto files = storage::PosixFiles::open_existing(directory);
-    if (!files) return files.error().message;
+    if (!files) return files.error().message();
     files_ = std::move(files).value();
     if (backup::is_swap_unfinished(*files_))
       return directory + " has 'proxy': a swap was interrupted, or it belongs to etcd's v2 proxy";
     if (files_->exists(storage::identity_path)) return directory + " is a data directory of MetaStore already";
     if (const auto names = files_->list(backup::snap_path); !names)
-      return "no member of etcd was found: " + names.error().message;
+      return "no member of etcd was found: " + names.error().message();
     const auto is_used = files_->find_log_in(configuration_.wal_dir);
-    if (!is_used) return is_used.error().message;
+    if (!is_used) return is_used.error().message();
     has_log_elsewhere_ = !is_used.value();
     return Done{};
   }
@@ -91,7 +91,7 @@ class Preflight {
   Status<std::string> check_data() {
     const bool is_running = storage::PosixFiles::is_locked(files_->full_path(storage::etcd_database));
     auto tried = backup::try_conversion(*files_, server::conversion_options(configuration_, *files_), is_running);
-    if (!tried) return configuration_.data_dir + ": " + tried.error().message;
+    if (!tried) return configuration_.data_dir + ": " + tried.error().message();
     if (!tried.value().has_member) return "etcd has never served from " + configuration_.data_dir;
     notes_.insert(notes_.end(), tried.value().notes.begin(), tried.value().notes.end());
     needs_ = tried.value().needs;

@@ -66,7 +66,7 @@ class Redactor {
     if (found == Found::turn && playback.turn().is_finished) {
       const Effects effects = playback.step();
       if (recorder::digest_of(effects) != playback.turn().digest) {
-        return StorageError{"the trace does not replay with this build; use the build " + playback.head().build};
+        return StorageError{"the trace does not replay with this build", "use the build " + playback.head().build};
       }
       outlines_.push_back(server::outline_of(effects, *playback.replica()));
     }
@@ -138,7 +138,7 @@ StorageResult<std::string> save_trace(const std::string& from, storage::PosixFil
 StorageResult<std::string> copy_trace(const std::string& from, const std::string& to, bool redacts) {
   std::error_code error;
   if (std::filesystem::exists(to, error) && !std::filesystem::is_empty(to, error)) {
-    return StorageError{to + " is not empty; name a new directory for the copy (see 'metastore trace --help')"};
+    return StorageError{to + " is not empty", "name a new directory for the copy (see 'metastore trace --help')"};
   }
   const auto copy = recorder::NewDirectory::create(to);
   if (!copy) return copy.error();
@@ -169,7 +169,7 @@ server::Exit run_trace_command(std::span<const std::string_view> arguments) {
   const bool redacts = words.size() == 3 && words[0] == "redact";
   if (!redacts && (words.size() != 2 || words[0] != "save")) return wrong;
   const auto text = copy_trace(redacts ? words[1] : from, words.back(), redacts);
-  return text ? server::Exit{0, text.value(), {}} : server::Exit{1, {}, "metastore: " + text.error().message + "\n"};
+  return text ? server::Exit{0, text.value(), {}} : server::Exit{1, {}, "metastore: " + text.error().message() + "\n"};
 }
 
 }  // namespace metastore::tools

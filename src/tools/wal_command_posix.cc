@@ -11,7 +11,7 @@ namespace metastore::tools {
 server::Exit run_wal_command(std::span<const std::string_view> arguments) {
   if (arguments.size() != 2 || arguments[0] != "dump") return {2, {}, "usage: metastore wal dump DIR\n"};
   const auto failure = [](const port::StorageError& error) {
-    return server::Exit{1, {}, "metastore: " + error.message + "\n"};
+    return server::Exit{1, {}, "metastore: " + error.message() + "\n"};
   };
   const auto files = storage::PosixFiles::open_existing(std::string(arguments[1]));
   if (!files) return failure(files.error());

@@ -100,9 +100,9 @@ class Run {
     storage::EnginesLmdb engines(disk_, std::string(Disk::root),
                                  {.file_bytes_max = 64 << 20, .checks_in_child = is_forked || lies_});
     auto opened = engines.open();
-    if (!opened) return disk_.powered() ? std::optional(opened.error().message) : std::nullopt;
+    if (!opened) return disk_.powered() ? std::optional(opened.error().message()) : std::nullopt;
     const port::StorageResult<Contents> found = contents_of(*opened.value());
-    if (!found) return disk_.powered() ? std::optional(found.error().message) : std::nullopt;
+    if (!found) return disk_.powered() ? std::optional(found.error().message()) : std::nullopt;
     const bool is_after = after_ && found.value() == *after_;
     if (!is_after && found.value() != durable_) return "the rows do not belong to any possible checkpoint";
     if (is_after) durable_ = *after_;
@@ -122,7 +122,7 @@ class Run {
       if (prng_.chance(1, 2)) {
         const auto done = engine_->defragment_some(prng_.chance(1, 2) ? 5'000 : 1'000'000);
         if (!disk_.powered()) break;
-        if (!done) return done.error().message;
+        if (!done) return done.error().message();
         if (done.value() && !done.value()->empty()) return *done.value();
       }
       const Checkpoint checkpoint = draw(prng_, records_);
@@ -133,7 +133,7 @@ class Run {
       if (!twin_engine.value()->write(checkpoint)) return std::string("the engine in memory failed");
       after_ = contents_of(*twin_engine.value()).value();
       const port::StorageStatus status = engine_->write(checkpoint);
-      if (!status) return disk_.powered() ? std::optional(status.error().message) : std::nullopt;
+      if (!status) return disk_.powered() ? std::optional(status.error().message()) : std::nullopt;
       // The checkpoint was acknowledged, so it must survive from now on.
       durable_ = std::move(*after_);
       after_.reset();
@@ -150,7 +150,7 @@ class Run {
   /// Fills a second engine beside this one, then replaces the first one by it.
   std::optional<std::string> replace() {
     const auto failed = [this](const port::StorageError& error) {
-      return disk_.powered() ? std::optional(error.message) : std::nullopt;
+      return disk_.powered() ? std::optional(error.message()) : std::nullopt;
     };
     auto staged = engine_->stage();
     if (!staged) return failed(staged.error());
@@ -174,10 +174,10 @@ class Run {
   std::optional<std::string> finish_install(const Contents& wanted) {
     staged_ = wanted;
     auto staged = engine_->staged();
-    if (!staged) return disk_.powered() ? std::optional(staged.error().message) : std::nullopt;
+    if (!staged) return disk_.powered() ? std::optional(staged.error().message()) : std::nullopt;
     if (staged.value() == nullptr) return std::string("the staged and checked engine is gone");
     const port::StorageResult<Contents> found = contents_of(*staged.value());
-    if (!found) return disk_.powered() ? std::optional(found.error().message) : std::nullopt;
+    if (!found) return disk_.powered() ? std::optional(found.error().message()) : std::nullopt;
     if (found.value() != wanted) return std::string("the staged and checked engine has other rows");
     return install(std::move(staged).value());
   }
@@ -185,7 +185,7 @@ class Run {
   std::optional<std::string> install(std::unique_ptr<port::Engine> staged) {
     after_ = staged_;
     const port::StorageStatus status = engine_->install(std::move(staged));
-    if (!status) return disk_.powered() ? std::optional(status.error().message) : std::nullopt;
+    if (!status) return disk_.powered() ? std::optional(status.error().message()) : std::nullopt;
     durable_ = std::move(*after_);
     after_.reset();
     staged_.reset();

@@ -13,13 +13,13 @@ namespace {
 void check(BytesView bytes, std::uint64_t bump) {
   const port::StorageResult<Database> database = load_bytes(bytes, HashCheck::skipped, bump);
   if (!database) {
-    PROPERTY(database.error().message.find('\n') == std::string::npos);
+    PROPERTY(database.error().message().find('\n') == std::string::npos);
     return;
   }
   kv::Applier& state = *database.value().state;
   MemoryDisk disk;
   if (const port::StorageStatus status = disk.restore(state); !status) {
-    PROPERTY(status.error().message.starts_with("a user or role has a name"));
+    PROPERTY(status.error().message().starts_with("a user or role has a name"));
     return;
   }
   const auto recovery = storage::recover(disk.files, disk.engines, {}, {});
@@ -40,7 +40,7 @@ void check_status(BytesView bytes) {
   const auto reader = open_snapshot(*file.value(), "file", HashCheck::skipped, nullptr);
   if (!reader) return;
   const auto status = status_of(reader.value());
-  PROPERTY(status ? status.value().size_bytes <= bytes.size() : status.error().message.starts_with("file "));
+  PROPERTY(status ? status.value().size_bytes <= bytes.size() : status.error().message().starts_with("file "));
 }
 
 }  // namespace

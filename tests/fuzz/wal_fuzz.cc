@@ -24,7 +24,7 @@ std::vector<Record> read(BytesView bytes, std::string& refusal) {
   for (;;) {
     auto next = reader.next();
     if (!next) {
-      refusal = next.error().message;
+      refusal = next.error().message();
       PROPERTY(refusal.find(name) != std::string::npos);
       return records;
     }

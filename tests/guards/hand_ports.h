@@ -29,7 +29,7 @@ class HandNetwork final : public port::Network {
 
 struct Silence final : port::Logger, port::Supervisor {
   void log(const std::vector<LogLine>&) override {}
-  void member_failed(const port::StorageError& error) override { FAIL(error.message); }
+  void member_failed(const port::StorageError& error) override { FAIL(error.message()); }
   void member_removed() override { FAIL("removed"); }
 };
 

@@ -126,7 +126,7 @@ void Host::execute(Effects effects) {
   }
   if (effects.stop_as_corrupt != Corruption::none) {
     using enum port::StorageError::Kind;
-    storage_failed({"found data inconsistency with peers; " + std::string(port::replace_member),
+    storage_failed({"found data inconsistency with peers", port::replace_member,
                     effects.stop_as_corrupt == Corruption::outvoted ? damage : other});
   }
 }

@@ -5,7 +5,9 @@
 namespace metastore::server {
 namespace {
 
-constexpr const char* closed_by_server = "the server closed the connection";
+CallFailure closed_by_server() {
+  return {.text = "the server closed the connection", .kind = CallFailure::Kind::closed_by_server};
+}
 
 }  // namespace
 
@@ -30,7 +32,7 @@ Status<CallFailure> BlockingClient::connect(port::Network& network, Duration tim
 }
 
 Result<Bytes, CallFailure> BlockingClient::call(std::string_view path, BytesView request, Duration timeout) {
-  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  if (!http2_.usable()) return closed_by_server();
   http2_.call(path, Bytes::copy_of(request), timeout, metadata_);
   for (const Instant deadline = loop_.now() + timeout; results_.empty();) {
     if (!wait(deadline)) return failure();
@@ -42,7 +44,7 @@ Result<Bytes, CallFailure> BlockingClient::call(std::string_view path, BytesView
 
 Status<CallFailure> BlockingClient::await_responses(std::string_view path, BytesView request, std::size_t count,
                                                     Duration time) {
-  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  if (!http2_.usable()) return closed_by_server();
   const auto stream = http2_.open(path, std::nullopt, metadata_);
   http2_.send(stream, Bytes::copy_of(request));
   const Instant deadline = loop_.now() + time;
@@ -55,7 +57,7 @@ Status<CallFailure> BlockingClient::await_responses(std::string_view path, Bytes
 }
 
 Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const std::function<bool(BytesView)>& take) {
-  if (!http2_.usable()) return CallFailure{.text = closed_by_server};
+  if (!http2_.usable()) return closed_by_server();
   const auto stream = http2_.open(wish.path, std::nullopt, metadata_);
   http2_.send(stream, Bytes::copy_of(wish.request));
   Instant reminder_due = loop_.now() + wish.period;
@@ -102,7 +104,7 @@ void BlockingClient::on_connected(std::unique_ptr<port::Connection> connection) 
 }
 
 void BlockingClient::on_connect_failed(const port::ConnectError& error) {
-  failure_ = error.message;
+  failure_ = CallFailure{.text = error.message};
   loop_.stop();
 }
 
@@ -117,7 +119,7 @@ void BlockingClient::on_drained() {
 }
 
 void BlockingClient::on_closed() {
-  failure_ = closed_by_server;
+  failure_ = closed_by_server();
   loop_.stop();
 }
 

@@ -23,8 +23,11 @@ namespace metastore::server {
 void run_for(net::LoopAsio& loop, Duration time);
 
 struct CallFailure {
+  enum class Kind : std::uint8_t { other, closed_by_server };
+
   StatusCode code = StatusCode::unavailable;
   std::string text;
+  Kind kind = Kind::other;
 };
 
 struct StreamWish {
@@ -61,7 +64,7 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
 
   /// Sends what is due and waits for one event. False once the connection has failed or the deadline has passed.
   bool wait(Instant deadline);
-  CallFailure failure() const { return {.text = failure_.value_or("no answer in time")}; }
+  CallFailure failure() const { return failure_.value_or(CallFailure{.text = "no answer in time"}); }
 
   net::LoopAsio& loop_;
   const Url url_;
@@ -70,7 +73,7 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
   std::unique_ptr<port::Connection> connection_;
   bool is_writing_ = false;
   std::vector<api::CallResult> results_;
-  std::optional<std::string> failure_;
+  std::optional<CallFailure> failure_;
 };
 
 }  // namespace metastore::server

@@ -77,7 +77,7 @@ class Registration {
     request.set_password(plan_.password);
     const auto response = call<etcdserverpb::AuthenticateResponse>("Auth/Authenticate", request, plan_.request_timeout);
     if (response) client_.set_token(response.value().token());
-    if (response || response.error().text == "etcdserver: authentication is not enabled") return Done{};
+    if (response || response.error().text == text(ErrorCode::auth_not_enabled)) return Done{};
     return response.error();
   }
 

@@ -87,7 +87,7 @@ StorageResult<bool> find_member(port::Files& files, net::PeerIdentity& owner) {
 }  // namespace
 
 std::string DirectoryState::reason() const {
-  return fault.message.substr(0, fault.message.find(port::remedy_for_damage));
+  return fault.kind == StorageError::Kind::damage ? fault.cause : fault.message();
 }
 
 StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
@@ -136,15 +136,16 @@ StorageStatus check_room(port::Files& files, DirectoryState::Kind kind) {
   }
   if (kind == DirectoryState::Kind::damaged && suffixes.size() >= damaged_directories_max) {
     return StorageError{"--auto-rejoin has put damaged files aside " + std::to_string(suffixes.size()) +
-                        " times before, so this disk keeps failing. Replace it, or remove member/*.damaged-*"};
+                            " times before, so this disk keeps failing",
+                        "Replace it, or remove member/*.damaged-*", StorageError::Kind::other, '.'};
   }
   const std::uint64_t needed = first_files_bytes + size_of(files, storage::engine_file);
   const StorageResult<std::uint64_t> free = files.free_bytes("");
   if (!free) return free.error();
   if (free.value() >= needed) return Done{};
   return StorageError{"a replacement member needs " + std::to_string(needed) +
-                      " free bytes in the data directory, which has " + std::to_string(free.value()) +
-                      "; make room, or move the former files to another disk"};
+                          " free bytes in the data directory, which has " + std::to_string(free.value()),
+                      "make room, or move the former files to another disk"};
 }
 
 StorageStatus check_permissions(port::Files& files) {

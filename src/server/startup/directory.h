@@ -35,7 +35,7 @@ struct DirectoryState {
   net::PeerIdentity owner = {};
   Promise promise = {};
 
-  /// The fault without its remedy.
+  /// The fault, without the remedy for damage: --auto-rejoin does that work.
   std::string reason() const;
 };
 

@@ -31,7 +31,7 @@ void Retirement::member_failed(const port::StorageError& error) {
   if (error.kind == damage && rejoins() && ports_.host.replica().members().all().size() > 1)
     marked = mark(storage::damaged_path);
   if (!marked)
-    ports_.logger.log({{LogLevel::error, "failed to mark the data directory", {{"error", marked.error().message}}}});
+    ports_.logger.log({{LogLevel::error, "failed to mark the data directory", {{"error", marked.error().message()}}}});
   ports_.supervisor.member_failed(error);
 }
 
@@ -54,10 +54,9 @@ void Retirement::run() {
   if (!rejoins()) return;
   if (can_rejoin_ && is_refused()) {
     const port::StorageStatus marked = mark(storage::removed_path);
-    const port::StorageError refused{
-        "most voters have registered another data directory for this member; nothing was changed. At its next start, "
-        "--auto-rejoin asks them to replace it",
-        port::StorageError::Kind::foreign};
+    const port::StorageError refused{"most voters have registered another data directory for this member",
+                                     "nothing was changed. At its next start, --auto-rejoin asks them to replace it",
+                                     port::StorageError::Kind::foreign};
     return ports_.host.storage_failed(marked ? refused : marked.error());
   }
   if (is_damaged()) ask_for_replacement();
@@ -82,7 +81,7 @@ void Retirement::ask_for_replacement() {
     if (std::exchange(has_warned_, true)) return;
     return ports_.logger.log({{LogLevel::warn,
                                "cannot replace this damaged member; it goes on serving",
-                               {{"error", room.error().message}}}});
+                               {{"error", room.error().message()}}}});
   }
   if (!std::exchange(has_asked_, true)) {
     ports_.logger.log(

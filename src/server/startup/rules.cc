@@ -85,7 +85,7 @@ int support_of(const Situation& situation) {
 Decision run_on_data(const Situation& situation, const std::optional<net::Roster>& roster) {
   const auto& [flags, directory, answers] = situation;
   if (!flags.member.forces_new_cluster) {
-    if (directory.kind == DirectoryKind::outdated) return refusal(directory.fault.message);
+    if (directory.kind == DirectoryKind::outdated) return refusal(directory.fault.message());
     return {.outcome = Outcome::run, .roster = roster};
   }
   // A restored directory may take the place of the real members on purpose.
@@ -146,7 +146,7 @@ Decision bootstrap_at_once(const Configuration& flags, const std::optional<net::
 Decision decide_at_once(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
   const auto roster = answers.rosters.empty() ? std::nullopt : std::optional(answers.rosters.front());
-  if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message);
+  if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message());
   if (directory.kind != DirectoryKind::empty) return run_on_data(situation, roster);
   if (!flags.bootstrap_mistake.empty()) return refusal(flags.bootstrap_mistake);
   if (flags.member.forces_new_cluster && !bootstraps_alone(flags)) return forced_without_data();
@@ -295,7 +295,7 @@ Decision decide_alone(const Situation& situation) {
   }
   if (has_files && answers.own_clusters.empty() &&
       answers.listened >= (urls_of_others(flags).empty() ? listening_time : silence_time))
-    return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message);
+    return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message());
   if (answers_as_empty(situation)) return bootstrap_if_all_are_empty(situation);
   if (has_files || !flags.starts_new_cluster) return wait_for("an answer or a call of a member with data");
   return wait_for(

@@ -178,7 +178,7 @@ Status<std::string> Startup::prepare(const Decision& decision) {
 Status<std::string> Startup::check_boot() {
   port::StorageStatus status = check_room(ports_.files, directory_.kind);
   if (status) status = check_permissions(ports_.files);
-  if (!status) return directory_.reason() + "; " + status.error().message;
+  if (!status) return directory_.reason() + "; " + status.error().message();
   for (const auto& [addresses, flag] : {std::pair(&flags_.member.client_addresses, "--listen-client-urls"),
                                         std::pair(&flags_.member.http_addresses, "--listen-client-http-urls")}) {
     for (const ListenAddress& address : *addresses) {
@@ -192,7 +192,7 @@ Status<std::string> Startup::check_boot() {
 Status<std::string> Startup::draw_data_id(bool has_asked, bool is_kept) {
   const DataId drawn = DataId::with_token(ports_.loop.entropy()[0], token_of(flags_));
   const port::StorageStatus status = write_promise(ports_.files, {is_kept ? drawn : DataId(), has_asked});
-  if (!status) return status.error().message;
+  if (!status) return status.error().message();
   directory_.promise = {drawn, has_asked};
   answers_.verdict.reset();
   return Done{};
@@ -238,7 +238,7 @@ Result<std::optional<MemberOptions>, std::string> Startup::finish() {
                {{"local-member-id", hexadecimal(decision_->new_cluster->self.value())}}};
   if (directory_.kind != DirectoryState::Kind::empty) {
     const port::StorageResult<std::string> suffix = put_member_aside(ports_.files, directory_.kind);
-    if (!suffix) return suffix.error().message;
+    if (!suffix) return suffix.error().message();
     line.fields.push_back({"former-files-end-in", suffix.value()});
   }
   ports_.logger.log({std::move(line)});

@@ -223,7 +223,7 @@ class DriftCheck {
         store.count(mvcc::KeyRange::all(), committed.revision) == 0)
       return;
     const auto hash = backup::hash_stored_keys(store, committed.database.values.get(), committed.revision);
-    if (!hash) return own->note(hash.error().message);
+    if (!hash) return own->note(hash.error().message());
     own->sample.hashes = {hash.value()};
   }
 

@@ -115,7 +115,7 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
   if (!listeners) return listeners.error();
   ports.logger.log({{LogLevel::info, "converting etcd's data directory", {{"data-dir", configuration.data_dir}}}});
   auto conversion = ConversionJob(configuration, ports).execute();
-  if (!conversion) return conversion.error().message;
+  if (!conversion) return conversion.error().message();
   return std::move(conversion).value();
 }
 
@@ -123,13 +123,13 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
 
 Status<std::string> take_over(const Configuration& configuration, bool has_log_elsewhere, const TakeoverPorts& ports) {
   if (backup::is_swap_unfinished(ports.files)) {
-    if (const auto status = backup::finish_swap(ports.files); !status) return status.error().message;
+    if (const auto status = backup::finish_swap(ports.files); !status) return status.error().message();
     ports.logger.log(
         {{LogLevel::info, "finished an interrupted swap of files; former files end in .etcd-N or the like", {}}});
   }
   if (!backup::belongs_to_etcd(ports.files)) {
     const auto status = backup::check_log_is_ours(ports.files);
-    return status ? Status<std::string>(Done{}) : status.error().message;
+    return status ? Status<std::string>(Done{}) : status.error().message();
   }
   const std::string refusal = "cannot convert etcd's data directory " + configuration.data_dir + ": ";
   if (const auto status = check_layout(configuration, ports.files, has_log_elsewhere); !status)
@@ -173,7 +173,7 @@ Status<std::string> check_addresses(const Configuration& configuration, port::Lo
 
 Status<std::string> keep_etcd_out(storage::PosixFiles& files, port::Logger& logger) {
   const auto suffix = backup::place_guard(files);
-  if (!suffix) return suffix.error().message;
+  if (!suffix) return suffix.error().message();
   if (suffix.value().empty()) return Done{};
   logger.log({{LogLevel::warn,
                "etcd was started on this data directory and wrote no entry; its files can be deleted",

@@ -56,7 +56,7 @@ std::string hash_clear_password(BytesView password, BytesView salt) {
 Status<std::string> check_writable(const std::string& path) {
   for (std::filesystem::path at = path;; at = at.parent_path()) {
     if (::faccessat(AT_FDCWD, at.empty() ? "." : at.c_str(), W_OK, AT_EACCESS) == 0) return Done{};
-    if (errno != ENOENT || !at.has_relative_path()) return storage::failed("write to", path).message;
+    if (errno != ENOENT || !at.has_relative_path()) return storage::failed("write to", path).message();
   }
 }
 
@@ -74,7 +74,7 @@ Status<std::string> check_layout(const Configuration& configuration, storage::Po
   }
   if (files.exists(storage::wal_directory)) {
     const auto names = files.list(storage::wal_directory);
-    if (!names) return names.error().message;
+    if (!names) return names.error().message();
     for (const std::string& name : names.value()) {
       const std::string path = files.full_path(storage::path_in(storage::wal_directory, name));
       if (const auto status = name.ends_with(".wal") ? check_renamable(path) : Done{}; !status) return status.error();

@@ -38,11 +38,10 @@ namespace {
 
 /// Only the initial size: LMDB never maps a file smaller than it is.
 constexpr std::uint64_t checked_map_bytes = 1 << 20;
-constexpr std::size_t sentence_bytes_max = 2048;
-/// The child's output if the file can be trusted. Otherwise it writes the reason.
-/// Precedes the child's sentence if that is about damage.
-constexpr const char* damage_mark = "!";
+/// The child's output if the file can be trusted.
 constexpr std::string_view trusted = "trusted";
+/// Precedes an error in the child's output.
+constexpr char error_mark = '!';
 
 [[noreturn]] void die_by_assertion(MDB_env*, const char*) { std::abort(); }
 
@@ -73,17 +72,14 @@ std::string signal_name(int number) {
   on_crash.sa_flags = SA_SIGINFO;
   for (const int number : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::sigaction(number, &on_crash, nullptr);
   const StorageStatus status = check(path);
-  const bool is_damage = !status && status.error().kind == StorageError::Kind::damage;
-  const std::string verdict =
-      status ? std::string(trusted)
-             : (is_damage ? damage_mark : "") + status.error().message.substr(0, sentence_bytes_max);
+  const std::string verdict = status ? std::string(trusted) : error_mark + encode_error(status.error());
   const bool written = ::write(STDIN_FILENO, verdict.data(), verdict.size()) == static_cast<ssize_t>(verdict.size());
   ::_exit(written ? 0 : 2);
 }
 
 std::string read_all(int in) {
   std::string text;
-  char part[sentence_bytes_max];
+  char part[2048];
   while (true) {
     const ssize_t got = ::read(in, part, sizeof part);
     if (got < 0 && errno == EINTR) continue;
@@ -94,7 +90,7 @@ std::string read_all(int in) {
 
 StorageError no_child(std::string_view what) {
   const int error = errno;
-  return StorageError{"cannot " + std::string(what) + " for the check of the engine's file: " + std::strerror(error) +
+  return StorageError{"cannot " + std::string(what) + " for the check of the engine's file: " + std::strerror(error),
                       remedy_for(error)};
 }
 
@@ -325,11 +321,12 @@ StorageStatus check_in_child(const std::string& path) {
   // Several threads may crash at once.
   if (!verdict.empty() && verdict[0] > 0 && verdict[0] < ' ')
     return damaged(path, "reading it ended in " + signal_name(verdict[0]));
-  if (verdict.starts_with(damage_mark)) return StorageError{verdict.substr(1), StorageError::Kind::damage};
-  if (!verdict.empty()) return StorageError{verdict};
+  if (const auto error = verdict.starts_with(error_mark) ? decode_error(verdict.substr(1)) : std::nullopt)
+    return *error;
   return StorageError{"the check of " + path + " did not finish, because its process was killed" +
-                      (WIFSIGNALED(status) ? " by " + signal_name(WTERMSIG(status)) : "") +
-                      " or lacked memory. That says nothing about the file; check the memory limit, and start again"};
+                          (WIFSIGNALED(status) ? " by " + signal_name(WTERMSIG(status)) : "") +
+                          " or lacked memory. That says nothing about the file",
+                      "check the memory limit, and start again"};
 }
 
 }  // namespace metastore::storage

@@ -384,7 +384,7 @@ class EngineLmdb final : public port::Engine {
     if (status) status = files_.rename(file_before, engine_file);
     if (!status) {
       const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
-      return status.error().message + (removed ? "" : "; " + removed.error().message);
+      return status.error().message() + (removed ? "" : "; " + removed.error().message());
     }
     // The rename must be durable now. Otherwise a power cut could bring back the old file, after the log has removed
     // entries that it lacks.
@@ -491,8 +491,8 @@ class EngineLmdb final : public port::Engine {
       if (code == 0) code = attempt();
     }
     if (code == MDB_MAP_FULL) {
-      return StorageError{path_ + " is full: it may grow to " + std::to_string(options_.file_bytes_max) +
-                          " bytes; start again with more: --limits=engine_file_bytes_max=BYTES"};
+      return StorageError{path_ + " is full: it may grow to " + std::to_string(options_.file_bytes_max) + " bytes",
+                          "start again with more: --limits=engine_file_bytes_max=BYTES"};
     }
     if (code != 0) return failed("write", path_, code);
     if (const StorageStatus status = readers_.renew(map_bytes_); !status) return status.error();

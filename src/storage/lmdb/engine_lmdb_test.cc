@@ -43,12 +43,12 @@ struct Rig {
   }
   std::unique_ptr<port::Engine> opened() {
     auto engine = open();
-    REQUIRE_MESSAGE(engine, engine.error().message);
+    REQUIRE_MESSAGE(engine, engine.error().message());
     return std::move(engine).value();
   }
   std::string refusal() {
     const auto engine = open();
-    return engine ? "" : engine.error().message;
+    return engine ? "" : engine.error().message();
   }
   std::string path() const { return directory.path() + "/member/db/data.mdb"; }
   std::string bytes() const {
@@ -67,14 +67,14 @@ Contents contents_of(port::Engine& engine) {
   for (const Table table : tables) {
     Collector collector(table, contents);
     const auto status = engine.read(table, collector);
-    REQUIRE_MESSAGE(status, status.error().message);
+    REQUIRE_MESSAGE(status, status.error().message());
   }
   return contents;
 }
 
 void write(port::Engine& engine, RowWriter rows) {
   const auto status = engine.write({LogIndex(1), rows.take()});
-  REQUIRE_MESSAGE(status, status.error().message);
+  REQUIRE_MESSAGE(status, status.error().message());
 }
 
 std::string record_key(std::uint64_t main) {
@@ -209,7 +209,7 @@ TEST_CASE("a full file is an error that names the file and the limit, and durabl
       rows.put(Table::records, record_key(main + 1), std::string(100'000, 'v'));
       const auto status = engine->write({LogIndex(1), rows.take()});
       if (status) ++main;
-      if (!status) refusal = status.error().message;
+      if (!status) refusal = status.error().message();
     }
     CHECK(refusal.find(rig.path() + " is full") != std::string::npos);
     CHECK(refusal.find("engine_file_bytes_max") != std::string::npos);
@@ -328,7 +328,7 @@ TEST_CASE(
     auto engine = rig.open();
     if (!engine) {
       ++refused;
-      REQUIRE_MESSAGE(engine.error().message.find("data.mdb") != std::string::npos, engine.error().message);
+      REQUIRE_MESSAGE(engine.error().message().find("data.mdb") != std::string::npos, engine.error().message());
       continue;
     }
     const Contents found = contents_of(*engine.value());
@@ -422,7 +422,7 @@ TEST_CASE("defragmenting frees unused space and changes nothing else") {
   // A partial file left by a power cut does not disturb the next attempt.
   std::ofstream(next) << "half of it";
   const auto done = engine->defragment();
-  REQUIRE_MESSAGE(done, done.error().message);
+  REQUIRE_MESSAGE(done, done.error().message());
   CHECK(done.value() == "");
   CHECK(engine->file_bytes() < 250'000);
   CHECK(contents_of(*engine) == contents);

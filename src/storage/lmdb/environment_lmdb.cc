@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "core/base/encoder.h"
 #include "core/host/port/remedy.h"
 #include "storage/posix/remedy_posix.h"
 
@@ -23,12 +24,29 @@ StorageError failed(std::string_view operation, const std::string& path, int cod
     case MDB_INCOMPATIBLE:
       return damaged(path, std::string(::mdb_strerror(code)) + " (LMDB " + std::to_string(code) + ")");
     case MDB_VERSION_MISMATCH:
-      // A newer LMDB may have written it.
-      return {damaged(path, ::mdb_strerror(code)).message};
+      return {damaged(path, ::mdb_strerror(code)).cause, port::remedy_for_damage, StorageError::Kind::possible_damage};
     default:
       break;
   }
-  return StorageError{"cannot " + std::string(operation) + " " + path + ": " + ::mdb_strerror(code) + remedy_for(code)};
+  return StorageError{"cannot " + std::string(operation) + " " + path + ": " + ::mdb_strerror(code), remedy_for(code)};
+}
+
+std::string encode_error(const StorageError& error) {
+  std::string bytes;
+  Encoder out(bytes);
+  out.bytes(BytesView(error.cause));
+  out.bytes(BytesView(error.remedy));
+  out.u64(static_cast<std::uint64_t>(error.kind));
+  out.u64(static_cast<unsigned char>(error.punctuation));
+  return bytes;
+}
+
+std::optional<StorageError> decode_error(BytesView bytes) {
+  Decoder in(bytes);
+  StorageError error{std::string(in.bytes()), std::string(in.bytes()), static_cast<StorageError::Kind>(in.u64()),
+                     static_cast<char>(in.u64())};
+  if (!in.ok()) return std::nullopt;
+  return error;
 }
 
 StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string& path, std::uint64_t map_bytes,

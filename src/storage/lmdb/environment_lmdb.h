@@ -11,6 +11,7 @@
 #include <bit>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -139,6 +140,11 @@ int find_tables(Opened& file);
 
 /// An error such as "cannot write member/db/data.mdb: No space left on device; ..."
 port::StorageError failed(std::string_view operation, const std::string& path, int code);
+
+/// A child process that reads the file sends its error to the parent in this form.
+std::string encode_error(const port::StorageError& error);
+/// None if the bytes are cut short.
+std::optional<port::StorageError> decode_error(BytesView bytes);
 /// The file contains something that was never written to it.
 port::StorageError damaged(const std::string& path, std::string_view what);
 

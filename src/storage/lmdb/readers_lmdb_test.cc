@@ -38,7 +38,7 @@ std::string fetch(port::Engine& engine, std::int64_t main, Lane lane = Lane::lig
   const mvcc::Digest digest{mvcc::hash_of(message, at(main), false), static_cast<std::uint32_t>(message.size())};
   std::string got(message.size(), '\0');
   port::RecordRead read{{at(main), digest}, got.data()};
-  if (const auto status = fetch_checked(engine, {&read, 1}, lane); !status) return status.error().message;
+  if (const auto status = fetch_checked(engine, {&read, 1}, lane); !status) return status.error().message();
   return !read.is_found ? "none" : got == message ? "whole" : "other bytes";
 }
 
@@ -47,7 +47,7 @@ struct LargeRecords {
   void open() {
     engine.reset();
     auto opened = EnginesLmdb(*files.value(), directory.path(), {.file_bytes_max = 1 << 30, .syncs = false}).open();
-    REQUIRE_MESSAGE(opened, opened.error().message);
+    REQUIRE_MESSAGE(opened, opened.error().message());
     engine = std::move(opened).value();
   }
   void put(std::int64_t first, std::int64_t last) {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/host/port/remedy.h"
 #include "core/mvcc/hash.h"
 
 namespace metastore::storage {
@@ -17,10 +16,8 @@ StorageResult<Summary> Rows::format() const {
   const int code = ::mdb_get(transaction_.get(), handles_.format, &key, &item);
   if (code == MDB_NOTFOUND) return damaged(path_, "it has no format row");
   if (code != 0) return failed("read", path_, code);
-  Result<Summary, std::string> summary = decode_format(to_view(item));
-  if (summary) return summary.value();
-  const std::string what = path_ + " cannot be served: " + summary.error();
-  return what.ends_with("damaged") ? port::damage_error(what) : port::StorageError{what};
+  const StorageResult<Summary> summary = decode_format(to_view(item));
+  return summary ? summary : summary.error().prefixed(path_ + " cannot be served: ");
 }
 
 StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor, BytesView end) {

@@ -41,7 +41,7 @@ std::optional<std::size_t> direct_block_bytes(int descriptor) {
 
 port::StorageError failed(std::string_view operation, std::string_view path) {
   const int error = errno;
-  return {"cannot " + std::string(operation) + " " + std::string(path) + ": " + std::generic_category().message(error) +
+  return {"cannot " + std::string(operation) + " " + std::string(path) + ": " + std::generic_category().message(error),
           remedy_for(error)};
 }
 

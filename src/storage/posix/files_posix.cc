@@ -81,8 +81,8 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_exclusively(const st
     // The former holder has removed the file between the two calls.
     ::close(lock);
   }
-  return StorageError{"another process is using the data directory " + directory + " (it holds " + lock_path +
-                      "); stop it, or choose another data directory"};
+  return StorageError{"another process is using the data directory " + directory + " (it holds " + lock_path + ")",
+                      "stop it, or choose another data directory"};
 }
 
 bool PosixFiles::has_named_lock() const {
@@ -129,7 +129,7 @@ StorageResult<bool> PosixFiles::use_log_in(const std::string& directory, decltyp
     if (!segments.value().empty()) return std::filesystem::equivalent(directory, full_path(wal_directory), error);
   }
   if (std::filesystem::equivalent(directory, directory_, error)) {
-    return StorageError{"--wal-dir and --data-dir are both " + directory + "; leave out --wal-dir"};
+    return StorageError{"--wal-dir and --data-dir are both " + directory, "leave out --wal-dir"};
   }
   StorageResult<std::unique_ptr<PosixFiles>> log = open_directory(std::filesystem::absolute(directory, error));
   if (!log) return log.error();

@@ -50,7 +50,7 @@ TEST_CASE("a data directory is created with its parents, accessible only to its 
 
   const auto second = PosixFiles::open_exclusively(path);
   REQUIRE_FALSE(second.ok());
-  CHECK(second.error().message.find("another process is using the data directory " + path) != std::string::npos);
+  CHECK(second.error().message().find("another process is using the data directory " + path) != std::string::npos);
   CHECK(PosixFiles::open_existing(path).ok());
   files.value().reset();
   CHECK(PosixFiles::open_exclusively(path).ok());
@@ -133,20 +133,20 @@ TEST_CASE("an error names the operation, the path, the system's error and what t
   const auto files = PosixFiles::open_existing(directory.path());
   REQUIRE(files.ok());
   const std::string& root = directory.path();
-  CHECK(files.value()->open("x", port::OpenMode::read).error().message ==
+  CHECK(files.value()->open("x", port::OpenMode::read).error().message() ==
         "cannot open " + root + "/x: No such file or directory; fix that, or correct the path");
   REQUIRE(files.value()->open("x", port::OpenMode::create).ok());
-  CHECK(files.value()->open("x", port::OpenMode::create).error().message ==
+  CHECK(files.value()->open("x", port::OpenMode::create).error().message() ==
         "cannot create " + root + "/x: File exists; fix that and start again");
-  CHECK(files.value()->list("x").error().message ==
+  CHECK(files.value()->list("x").error().message() ==
         "cannot open the directory " + root + "/x: Not a directory; fix that, or correct the path");
-  CHECK(files.value()->remove("y").error().message ==
+  CHECK(files.value()->remove("y").error().message() ==
         "cannot remove " + root + "/y: No such file or directory; fix that, or correct the path");
   const BytesView part = "bytes";
   auto read_only = files.value()->open("x", port::OpenMode::read);
-  CHECK(read_only.value()->write_at(5, {&part, 1}).error().message ==
+  CHECK(read_only.value()->write_at(5, {&part, 1}).error().message() ==
         "cannot write at offset 5 of " + root + "/x: Bad file descriptor; fix that and start again");
-  CHECK(PosixFiles::open_existing(root + "/none").error().message ==
+  CHECK(PosixFiles::open_existing(root + "/none").error().message() ==
         "cannot open the directory " + root + "/none: No such file or directory; fix that, or correct the path");
 }
 

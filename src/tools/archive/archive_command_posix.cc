@@ -125,7 +125,7 @@ class ArchiveReading {
       if (files) {
         sources_.push_back({directories_.emplace_back(std::move(files).value()).get(), path});
       } else {
-        unread_folders_.push_back(files.error().message);
+        unread_folders_.push_back(files.error().message());
       }
     }
     StorageStatus status = read_catalog();
@@ -183,7 +183,7 @@ class ArchiveReading {
     for (const char* directory : {"/var/tmp", "/tmp", command_.directories.front().c_str(), "/dev/shm"}) {
       if (auto file = open_scratch(directory)) return file;
     }
-    return StorageError{"cannot create a scratch file; set TMPDIR to a directory that can be written"};
+    return StorageError{"cannot create a scratch file", "set TMPDIR to a directory that can be written"};
   }
   archive::Workplace workplace() { return {*scratch_, &progress_}; }
   std::string heading(const History* history) const {
@@ -358,7 +358,7 @@ server::Exit run_archive_command(std::span<const std::string_view> arguments) {
   const StorageStatus status = reading.run();
   if (std::fflush(stdout) != 0) return {1, {}, "metastore: cannot write to standard output\n"};
   reading.print_damages();
-  return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message + "\n"};
+  return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message() + "\n"};
 }
 
 StorageResult<std::unique_ptr<port::File>> export_to_scratch(const ArchiveCommand& command) {

@@ -99,7 +99,7 @@ std::string restored_at(History& history, const Target& target, const ArchivedLo
   storage::MemoryFiles files;
   const auto scratch = files.open("scratch", port::OpenMode::create);
   const auto replay = replay_to(history, target, {*scratch.value(), nullptr, 0});
-  if (!replay) return replay.error().message;
+  if (!replay) return replay.error().message();
   if (replay.value() == nullptr) return "refused";
   const std::uint64_t index = replay.value()->stamp().index.value();
   CHECK(replay.value()->state().hash() == log.stamps[index].state_hash);
@@ -272,7 +272,7 @@ TEST_CASE("archive: it yields to a filling disk, and keeps its newest point") {
     member.entries(index, index + 10);
   }
   folder.files.disk_bytes = 256 << 20;
-  CHECK(member.try_entries(20, 30).error().message.starts_with("its disk is nearly full"));
+  CHECK(member.try_entries(20, 30).error().message().starts_with("its disk is nearly full"));
   CHECK(member.shelf.take_findings().gaps == 1);
   Catalog catalog = catalog_of(folder);
   CHECK(restored_at(catalog.histories.at(0), after_entry(9), log) == "refused");

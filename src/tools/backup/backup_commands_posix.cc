@@ -47,7 +47,7 @@ StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) 
     return StorageError{"cannot read " + path + ": " + (error ? error.message() : "it is not a regular file")};
   }
   // A running etcd holds a lock on its database.
-  if (PosixFiles::is_locked(path)) return StorageError{path + " is in use; stop etcd first"};
+  if (PosixFiles::is_locked(path)) return StorageError{path + " is in use", "stop etcd first"};
   return PosixFiles::open_to_read(path);
 }
 
@@ -69,7 +69,7 @@ StorageStatus check_empty(const server::Configuration& member) {
     if (!names) return names.error();
     for (const std::string& name : names.value()) {
       if (name == "lost+found" || name == "lock" || server::is_promise(name)) continue;
-      return StorageError{flag + (" \"" + directory) + "\" not empty; move it away, or choose another one"};
+      return StorageError{flag + (" \"" + directory) + "\" not empty", "move it away, or choose another one"};
     }
   }
   return Done{};
@@ -152,7 +152,7 @@ StorageResult<std::string> run_migrate(const BackupCommand& command, ProgressLin
   if (!command.is_dry_run) {
     for (const std::string& target : {command.member.data_dir, command.member.wal_dir}) {
       if (!is_within(target, command.source) && !is_within(target, wal_dir)) continue;
-      return StorageError{target + " is within etcd's directory, which is never changed; choose another one"};
+      return StorageError{target + " is within etcd's directory, which is never changed", "choose another one"};
     }
     if (const StorageStatus status = check_empty(command.member); !status) return status.error();
   }
@@ -160,10 +160,10 @@ StorageResult<std::string> run_migrate(const BackupCommand& command, ProgressLin
       load(command.source + "/" + std::string(storage::etcd_database), backup::HashCheck::skipped, 0, progress);
   if (!database) return database.error();
   const auto log = PosixFiles::open_existing(wal_dir);
-  if (!log) return StorageError{log.error().message + "; if etcd ran with --wal-dir, give it as --from-wal-dir"};
+  if (!log) return log.error().followed_by("; if etcd ran with --wal-dir, give it as --from-wal-dir");
   const auto end =
       backup::apply_etcd_log(*log.value(), database.value(), server::etcd_settings(command.member), &progress);
-  if (!end) return StorageError{wal_dir + ": " + end.error().message};
+  if (!end) return end.error().prefixed(wal_dir + ": ");
   database.value().notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
                                    std::to_string(end.value().index.value()) +
                                    ". Of several members, take the one with the highest term, then the highest index.");
@@ -183,7 +183,7 @@ server::Exit run_backup_command(std::span<const std::string_view> arguments) {
   constexpr std::array runs = {run_status, run_restore, run_migrate, run_save, run_revert};
   const StorageResult<std::string> text =
       runs.at(static_cast<std::size_t>(command.value().kind))(command.value(), progress);
-  if (!text) return {1, {}, "metastore: " + text.error().message + "\n"};
+  if (!text) return {1, {}, "metastore: " + text.error().message() + "\n"};
   return {0, text.value(), {}};
 }
 

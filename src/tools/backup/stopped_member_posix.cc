@@ -68,8 +68,8 @@ StorageResult<std::unique_ptr<PosixFiles>> open_stopped(const server::Configurat
   const StorageResult<bool> has_moved = files.value()->keep_log_in(member.wal_dir);
   if (!has_moved) return has_moved.error();
   if (!has_moved.value()) {
-    return StorageError{"the log is in " + member.data_dir +
-                        ", not in --wal-dir; move it, or leave out the flag everywhere"};
+    return StorageError{"the log is in " + member.data_dir + ", not in --wal-dir",
+                        "move it, or leave out the flag everywhere"};
   }
   return files;
 }
@@ -80,7 +80,7 @@ StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const serve
   storage::EnginesLmdb engines(files, member.data_dir,
                                {.file_bytes_max = member.member.config.limits.engine_file_bytes_max});
   auto read = backup::read_stopped_member(files, engines, &progress);
-  if (!read) return StorageError{member.data_dir + ": " + read.error().message};
+  if (!read) return read.error().prefixed(member.data_dir + ": ");
   return read;
 }
 
@@ -93,8 +93,8 @@ StorageResult<backup::StoppedMember> read_for_snapshot(const server::Configurati
   files = std::move(opened).value();
   if (const StorageStatus status = backup::finish_swap(*files); !status) return status.error();
   if (backup::belongs_to_etcd(*files)) {
-    return StorageError{member.data_dir + " is a data directory of etcd; copy its " +
-                        std::string(storage::etcd_database)};
+    return StorageError{member.data_dir + " is a data directory of etcd",
+                        "copy its " + std::string(storage::etcd_database)};
   }
   return read_stopped(*files, member, progress);
 }
@@ -174,11 +174,11 @@ StorageResult<std::string> salvage(const server::Configuration& configuration, c
   if (!opened) return opened.error();
   PosixFiles& data = *opened.value();
   if (PosixFiles::is_locked(data.full_path("lock"))) {
-    return StorageError{"another process is using " + configuration.data_dir +
-                        "; for a running member, use 'etcdctl snapshot save'"};
+    return StorageError{"another process is using " + configuration.data_dir,
+                        "for a running member, use 'etcdctl snapshot save'"};
   }
   if (backup::is_swap_unfinished(data) || data.exists(storage::etcd_database)) {
-    return StorageError{configuration.data_dir + " has files of etcd; leave out --salvage"};
+    return StorageError{configuration.data_dir + " has files of etcd", "leave out --salvage"};
   }
   std::string notes = data.exists(storage::engine_file) ? "" : data.full_path(storage::engine_file) + " is missing.\n";
   for (const std::string_view base : {storage::staged_file, storage::engine_file, std::string_view()}) {
@@ -187,13 +187,13 @@ StorageResult<std::string> salvage(const server::Configuration& configuration, c
     if (report && !report.value().empty()) return notes + report.value();
     if (report) continue;
     // Only damage is a reason to take an older state.
-    const std::size_t remedy = report.error().message.find(port::remedy_for_damage);
-    if (remedy == std::string::npos) return report.error();
-    notes += report.error().message.substr(0, remedy) + ".\n";
+    const StorageError& error = report.error();
+    if (error.kind != StorageError::Kind::damage && error.kind != StorageError::Kind::possible_damage) return error;
+    notes += error.cause + ".\n";
   }
-  return StorageError{notes +
-                      "No consistent state is left: there is no whole checkpoint, and the log lacks its first entry. "
-                      "Keep the files, and use another member's data or a backup"};
+  return StorageError{
+      notes + "No consistent state is left: there is no whole checkpoint, and the log lacks its first entry",
+      "Keep the files, and use another member's data or a backup", StorageError::Kind::other, '.'};
 }
 
 }  // namespace
@@ -207,15 +207,15 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
   if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
   if (files.exists(storage::outdated_path)) {
-    return StorageError{"cannot revert " + data_dir + ": " + port::outdated_error().message};
+    return port::outdated_error().prefixed("cannot revert " + data_dir + ": ");
   }
   StorageResult<std::string> version =
       command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;
   if (!version) return version;
   if (!backup::can_revert_to(version.value())) {
     return StorageError{(version.value().empty() ? data_dir + " does not say from which etcd it came"
-                                                 : "there is no way back to etcd " + version.value()) +
-                        "; give --etcd-version 3.5, 3.6 or 3.7"};
+                                                 : "there is no way back to etcd " + version.value()),
+                        "give --etcd-version 3.5, 3.6 or 3.7"};
   }
   auto member = read_stopped(files, command.member, progress);
   if (!member) return member.error();
@@ -224,7 +224,7 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
       ", entries that are not known to be committed: " + std::to_string(member.value().tail.size());
   const StorageResult<std::string> suffix =
       backup::revert(files, std::move(member).value(), version.value(), &progress);
-  if (!suffix) return StorageError{"cannot revert " + data_dir + ": " + suffix.error().message};
+  if (!suffix) return suffix.error().prefixed("cannot revert " + data_dir + ": ");
   files.adopt_locks();
   return summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
          ".\nMetaStore's files are kept as " + server::kept_files(files, suffix.value()) +

@@ -143,7 +143,7 @@ Status<server::CallFailure> Cluster::retry(const Attempt& attempt) {
 }
 
 std::string Cluster::sentence(const server::CallFailure& failure) const {
-  const bool may_lack_tls = !has_answered_ && failure.text == "the server closed the connection";
+  const bool may_lack_tls = !has_answered_ && failure.kind == server::CallFailure::Kind::closed_by_server;
   const Url& url = settings_.endpoints[endpoint_];
   // The errors of a connection attempt begin with the address.
   const std::string place = failure.text.starts_with(address_text(url.host, url.port)) ? "" : to_string(url) + ": ";

@@ -17,7 +17,7 @@ constexpr std::size_t snapshot_page_bytes = 1 << 20;
 Answer<KeyState> state_of(mvcc::Record record, port::RecordSource* values) {
   std::string buffer;
   const auto message = backup::message_of(record, values, buffer);
-  if (!message) return message.error().message;
+  if (!message) return message.error().message();
   // The message was parsed when the file was loaded, and its hash has just been checked.
   mvcc::RecordFields fields;
   ASSERT(mvcc::parse(message.value(), fields));
@@ -81,9 +81,9 @@ Source history_source(Cluster& cluster, Revision revision) {
 
 Answer<Source> snapshot_source(port::StorageResult<std::unique_ptr<port::File>> file, const std::string& path,
                                backup::HashCheck check, std::optional<Revision> revision, port::Logger& progress) {
-  if (!file) return file.error().message;
+  if (!file) return file.error().message();
   auto loaded = backup::load_snapshot(std::move(file).value(), path, check, 0, &progress);
-  if (!loaded) return loaded.error().message;
+  if (!loaded) return loaded.error().message();
   const auto database = std::make_shared<backup::Database>(std::move(loaded).value());
   const mvcc::Store& store = database->state->store();
   const Revision point = revision.value_or(store.current_revision());
@@ -106,7 +106,7 @@ Answer<std::size_t> read_archived_changes(ArchiveCommand command, const Selectio
     if (status)
       status = add_changes(replay.state().store(), &replay, entry.stamp.revision, entry.stamp.time, selection, changes);
   });
-  if (!history) return history.error().message;
+  if (!history) return history.error().message();
   if (!status) return status.error();
   return history.value();
 }

@@ -19,17 +19,33 @@
 
 namespace metastore::port {
 
-/// A storage failure in one sentence: the operation, the path and the system's error text.
+/// A failure of storage, or of a command on files. Code decides only by the kind; the texts are for the operator.
 struct StorageError {
   enum class Kind : std::uint8_t {
     other,
     too_early,  ///< The files are whole, but the member must run for longer first.
     damage,     ///< The files are not what the member has written. Errors of the system and newer formats are not.
-    outdated,   ///< The files are whole, but an older copy.
-    foreign,    ///< The files are whole, but the cluster has registered another directory at the member's URL.
+    possible_damage,  ///< The engine's file is either damaged, or written by a newer version of its library.
+    outdated,         ///< The files are whole, but an older copy.
+    foreign,          ///< The files are whole, but the cluster has registered another directory at the member's URL.
   };
-  std::string message;
+
+  std::string cause;        ///< What has failed, such as the operation, the path and the system's error text.
+  std::string remedy = {};  ///< What the operator can do. May be empty.
   Kind kind = Kind::other;
+  char punctuation = ';';  ///< Between the cause and the remedy.
+
+  /// For printing.
+  std::string message() const { return remedy.empty() ? cause : cause + punctuation + ' ' + remedy; }
+  /// The same error, with `context` before its cause.
+  StorageError prefixed(const std::string& context) const { return {context + cause, remedy, kind, punctuation}; }
+  /// The same error, with `more` at the end of its message.
+  StorageError followed_by(const std::string& more) const {
+    StorageError longer = *this;
+    (remedy.empty() ? longer.cause : longer.remedy) += more;
+    return longer;
+  }
+
   bool operator==(const StorageError&) const = default;
 };
 

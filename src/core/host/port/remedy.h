@@ -15,27 +15,27 @@ inline constexpr const char* replace_member =
     "new, empty directory with --initial-cluster-state=existing";
 
 inline constexpr const char* remedy_for_damage =
-    "; nothing was changed. If other members have a quorum, remove this one from the cluster and add it again on a "
+    "nothing was changed. If other members have a quorum, remove this one from the cluster and add it again on a "
     "new, empty directory. Otherwise keep these files, and restore a new cluster from another member's data, a backup, "
     "or 'metastore snapshot save FILE --data-dir DIR --salvage'";
 
 inline StorageError damage_error(std::string what) {
-  return {std::move(what.append(remedy_for_damage)), StorageError::Kind::damage};
+  return {std::move(what), remedy_for_damage, StorageError::Kind::damage};
 }
 
 inline StorageError outdated_error() {
   return {
       "this member has lost entries that it acknowledged, so its data directory is an older copy and it must not vote "
-      "again: " +
-          std::string(replace_member) +
-          "; otherwise start the member with the newest data once with --force-new-cluster",
-      StorageError::Kind::outdated};
+      "again",
+      std::string(replace_member) + "; otherwise start the member with the newest data once with --force-new-cluster",
+      StorageError::Kind::outdated, ':'};
 }
 
 inline StorageError second_cluster_error() {
   return {
       "this member began a new cluster on an empty data directory, but other members with the same cluster id list "
-      "another directory at its URL; nothing was changed. If its volume is not mounted, mount it. If its data is "
+      "another directory at its URL",
+      "nothing was changed. If its volume is not mounted, mount it. If its data is "
       "lost, " +
           std::string(replace_member) + ". If the new cluster is the right one, stop those other members",
       StorageError::Kind::foreign};

@@ -88,7 +88,7 @@ Status<std::string> SnapshotReceiver::take_part(const SnapshotPart& part, Effect
   if (!are_rows(part.rows.view())) return std::string("a part does not contain valid rows");
   RowReader rows(part.rows.view());
   while (const std::optional<Row> row = rows.next()) {
-    if (Status<std::string> taken = transfer.image.take(row->table, row->key, *row->value); !taken) return taken;
+    if (const auto taken = transfer.image.take(row->table, row->key, *row->value); !taken) return taken.error().cause;
   }
   transfer.has_last = part.is_last;
   transfer.state_hash = part.state_hash;

@@ -20,7 +20,7 @@ using testing::test_config;
 const std::string number_key(NumberKey(1).view());
 const std::string revision_key(NumberKey(mvcc::RevisionPair{Revision(2), 0}).view());
 
-std::string text(const Status<std::string>& status) { return status ? "" : status.error(); }
+std::string text(const Status<RowError>& status) { return status ? "" : status.error().cause; }
 
 TEST_CASE("an image refuses invalid rows and names them") {
   const auto taken = [](Table table, std::string key, std::string value) {
@@ -40,6 +40,8 @@ TEST_CASE("an image refuses invalid rows and names them") {
         "the row 00000000000000000000000000000007 of table alarms is an alarm that is unknown to this version");
   CHECK(taken(static_cast<Table>(9), "k", "v") ==
         "the row 6b of table 9 belongs to a table that is unknown to this version");
+  CHECK(Image().take(Table::state, "nonsense", "").error().kind == RowError::Kind::unknown);
+  CHECK(Image().take(Table::records, "k", "v").error().kind == RowError::Kind::invalid);
   Image twice;
   CHECK(twice.take(Table::leases, number_key, "\2").ok());
   CHECK(!twice.take(Table::leases, number_key, "\2").ok());

@@ -11,8 +11,9 @@
 namespace metastore {
 namespace {
 
-std::string refusal(std::string_view table, BytesView key, std::string_view reason) {
-  return "the row " + hexadecimal_bytes(key) + " of table " + std::string(table) + " " + std::string(reason);
+RowError refusal(std::string_view table, BytesView key, std::string_view reason,
+                 RowError::Kind kind = RowError::Kind::invalid) {
+  return {"the row " + hexadecimal_bytes(key) + " of table " + std::string(table) + " " + std::string(reason), kind};
 }
 
 }  // namespace
@@ -22,7 +23,7 @@ Image::Image(Source source, const mvcc::Residence& residence)
       source_(source),
       records_(std::make_unique<mvcc::Restoration>(applier->store())) {}
 
-Status<std::string> Image::take(Table table, BytesView key, BytesView value) {
+Status<RowError> Image::take(Table table, BytesView key, BytesView value) {
   switch (table) {
     case Table::state:
       return take_state_row(key, value);
@@ -35,11 +36,12 @@ Status<std::string> Image::take(Table table, BytesView key, BytesView value) {
     case Table::alarms:
       return take_alarm(key, value);
   }
-  return refusal(std::to_string(static_cast<int>(table)), key, "belongs to a table that is unknown to this version");
+  return refusal(std::to_string(static_cast<int>(table)), key, "belongs to a table that is unknown to this version",
+                 RowError::Kind::unknown);
 }
 
-Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
-  const auto restore = [&](BytesView prefix, auto account) -> Status<std::string> {
+Status<RowError> Image::take_state_row(BytesView key, BytesView value) {
+  const auto restore = [&](BytesView prefix, auto account) -> Status<RowError> {
     if (!account.has_value()) return refusal("state", key, "cannot be read");
     applier->accounts().restore(key.substr(prefix.size()), *std::move(account));
     return Done{};
@@ -67,13 +69,13 @@ Status<std::string> Image::take_state_row(BytesView key, BytesView value) {
     const bool is_enabled = in.boolean();
     applier->accounts().restore(is_enabled, in.u64());
   } else {
-    return refusal("state", key, "is unknown to this version");
+    return refusal("state", key, "is unknown to this version", RowError::Kind::unknown);
   }
   if (!in.ok() || !in.at_end()) return refusal("state", key, "cannot be read");
   return Done{};
 }
 
-Status<std::string> Image::take_record(BytesView key, BytesView value) {
+Status<RowError> Image::take_record(BytesView key, BytesView value) {
   const auto revision = decode_revision(key);
   if (const auto outline = source_ == Source::checkpoint && revision ? decode_outline(value) : std::nullopt) {
     if (!records_->add(*revision, outline->message, outline->digest))
@@ -91,7 +93,7 @@ Status<std::string> Image::take_record(BytesView key, BytesView value) {
   return Done{};
 }
 
-Status<std::string> Image::take_lease(BytesView key, BytesView value) {
+Status<RowError> Image::take_lease(BytesView key, BytesView value) {
   const auto id = decode_number(key);
   Decoder in(value);
   const std::int64_t ttl_seconds = in.i64();
@@ -104,7 +106,7 @@ Status<std::string> Image::take_lease(BytesView key, BytesView value) {
   return Done{};
 }
 
-Status<std::string> Image::take_member(BytesView key, BytesView value) {
+Status<RowError> Image::take_member(BytesView key, BytesView value) {
   const auto id = decode_number(key);
   Decoder in(value);
   const bool is_removed = in.boolean();
@@ -130,11 +132,12 @@ Status<std::string> Image::take_member(BytesView key, BytesView value) {
   return Done{};
 }
 
-Status<std::string> Image::take_alarm(BytesView key, BytesView value) {
+Status<RowError> Image::take_alarm(BytesView key, BytesView value) {
   const auto type = decode_number(key.substr(0, 8));
   const auto member = decode_number(key.substr(std::min<std::size_t>(8, key.size())));
   if (!type.has_value() || !member.has_value() || !value.empty()) return refusal("alarms", key, "cannot be read");
-  if (!kv::is_known_alarm(*type)) return refusal("alarms", key, "is an alarm that is unknown to this version");
+  if (!kv::is_known_alarm(*type))
+    return refusal("alarms", key, "is an alarm that is unknown to this version", RowError::Kind::unknown);
   applier->alarms().restore({static_cast<kv::AlarmType>(*type), MemberId(*member)});
   return Done{};
 }

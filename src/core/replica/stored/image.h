@@ -15,6 +15,16 @@
 
 namespace metastore {
 
+struct RowError {
+  enum class Kind : std::uint8_t {
+    invalid,  ///< No version writes such a row.
+    unknown,  ///< A newer version may have written it.
+  };
+
+  std::string cause;
+  Kind kind = Kind::invalid;
+};
+
 class Image {
  public:
   enum class Source : std::uint8_t {
@@ -24,7 +34,7 @@ class Image {
   explicit Image(Source source = Source::checkpoint, const mvcc::Residence& residence = {});
 
   /// Adds the next row.
-  [[nodiscard]] Status<std::string> take(Table table, BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take(Table table, BytesView key, BytesView value);
   /// Completes the state after the last row. The other members may be used only after that.
   [[nodiscard]] Status<std::string> finish();
   /// The same in slices of about `keys` keys. Returns true once the state is complete.
@@ -40,11 +50,11 @@ class Image {
   std::string cluster_version;
 
  private:
-  [[nodiscard]] Status<std::string> take_state_row(BytesView key, BytesView value);
-  [[nodiscard]] Status<std::string> take_record(BytesView key, BytesView value);
-  [[nodiscard]] Status<std::string> take_lease(BytesView key, BytesView value);
-  [[nodiscard]] Status<std::string> take_member(BytesView key, BytesView value);
-  [[nodiscard]] Status<std::string> take_alarm(BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take_state_row(BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take_record(BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take_lease(BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take_member(BytesView key, BytesView value);
+  [[nodiscard]] Status<RowError> take_alarm(BytesView key, BytesView value);
 
   Source source_;
   Revision current_{1};

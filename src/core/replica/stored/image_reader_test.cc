@@ -90,7 +90,7 @@ void take(Image& image, BytesView rows) {
   RowReader reader(rows);
   while (const auto row = reader.next()) {
     const auto taken = image.take(row->table, row->key, *row->value);
-    REQUIRE_MESSAGE(taken.ok(), (taken ? "" : taken.error()));
+    REQUIRE_MESSAGE(taken.ok(), (taken ? "" : taken.error().cause));
   }
 }
 
