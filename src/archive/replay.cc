@@ -57,7 +57,7 @@ StorageStatus Replay::load_rows(const Filed& base) {
       if (!in.ok()) return file.damaged("a row cannot be read");
       if (const auto status = image_.take(table, key, value); !status) return file.damaged(status.error().cause);
       if (table != Table::records || !state().store().values().find(*decode_revision(key))) continue;
-      if (const StorageStatus status = spill(*decode_revision(key), value.substr(1)); !status) return status;
+      if (const StorageStatus status = spill(*decode_revision(key), whole_row_message(value)); !status) return status;
     }
   }
   if (const auto status = image_.finish(); !status) return file.damaged(status.error());

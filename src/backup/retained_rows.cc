@@ -39,9 +39,8 @@ port::StorageStatus RetainedRows::row(BytesView key, BytesView value) {
 }
 
 void RetainedRows::survey(mvcc::RevisionPair revision, BytesView value) {
-  const std::optional<Outline> outline = decode_outline(value);
   mvcc::RecordFields fields;
-  ASSERT(mvcc::parse(outline ? outline->message : value.substr(1), fields));
+  ASSERT(parse_record_row(value, fields));
   Sha256 hash;
   hash.add(fields.key);
   Digest digest;
@@ -49,8 +48,7 @@ void RetainedRows::survey(mvcc::RevisionPair revision, BytesView value) {
   const auto [newest, is_first] = newest_.try_emplace(digest, revision);
   if (!is_first && newest->second.main < compacted_) left_out_.insert(newest->second);
   newest->second = revision;
-  const bool is_tombstone = value.front() == 1;
-  if (is_tombstone && revision.main < compacted_) left_out_.insert(revision);
+  if (fields.tombstone && revision.main < compacted_) left_out_.insert(revision);
 }
 
 }  // namespace metastore::backup

@@ -131,7 +131,9 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
     storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       // There may be many leases, and they take less memory as pages than in an image.
       if (table == Table::leases) {
-        writer_.add(key, lease_message(*decode_number(key), Decoder(value).i64()).view());
+        const std::optional<LeaseRow> row = decode_lease_row(key, value);
+        ASSERT(row.has_value());
+        writer_.add(key, lease_message(kv::to_varint(row->id), row->ttl_seconds).view());
       } else if (const Status<RowError> status = image.take(table, key, value); !status) {
         return StorageError{status.error().cause};
       }
@@ -150,13 +152,14 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
 }
 
 void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
-  const std::optional<Outline> outline = decode_outline(value);
+  const std::optional<RecordRow> row = decode_record_row(value);
+  ASSERT(row.has_value());
   // The counter looks only at the size.
-  if (outline && filler_.size() < outline->digest.size) filler_.resize(outline->digest.size);
-  const BytesView message = outline ? BytesView(filler_).substr(0, outline->digest.size) : value.substr(1);
+  if (row->digest && filler_.size() < row->digest->size) filler_.resize(row->digest->size);
+  const BytesView message = row->digest ? BytesView(filler_).substr(0, row->digest->size) : row->message;
   BoltWriter& writer = counter_ ? *counter_ : writer_;
   add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
-  add_change(writer, revision, value.front() == 1, message);
+  add_change(writer, revision, row->is_tombstone, message);
 }
 
 StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, std::size_t bytes) {

@@ -327,12 +327,8 @@ port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
   ++rows_;
   const Bytes redacted = redaction_ != nullptr ? redaction_->in_record(value) : Bytes();
   if (redaction_ != nullptr) value = redacted.view();
-  if (revision.has_value() && !value.empty()) {
-    const std::optional<Outline> outline = decode_outline(value);
-    if (outline ? records_.add(*revision, outline->message, outline->digest)
-                : records_.add(*revision, value[0] == 1, value.substr(1)))
-      return Done{};
-  }
+  const std::optional<RecordRow> record = decode_record_row(value);
+  if (revision && record && record->add_to(records_, *revision)) return Done{};
   return port::StorageError{"a row is not a valid record"};
 }
 

@@ -9,13 +9,12 @@
 namespace metastore::recorder {
 namespace {
 
-/// A row is one byte and the message.
 void take_if_wanted(port::RecordRead& read, BytesView row) {
   const mvcc::Wanted& wanted = read.record;
-  if (row.size() != wanted.digest.size + 1U ||
-      mvcc::hash_of(row.substr(1), wanted.revision, false) != wanted.digest.hash)
+  if (row.size() != whole_row_size(wanted.digest.size) ||
+      mvcc::hash_of(whole_row_message(row), wanted.revision, false) != wanted.digest.hash)
     return;
-  row.copy(read.message, wanted.digest.size, 1);
+  whole_row_message(row).copy(read.message, wanted.digest.size);
   read.is_found = true;
 }
 
@@ -67,7 +66,7 @@ port::StorageStatus RecordedValues::fetch_from_rows(const std::string& name, con
   for (const auto& [revision, read] : reads) {
     const auto found = std::ranges::lower_bound(offsets, revision, {}, &Offsets::value_type::first);
     if (found == offsets.end() || found->first != revision) continue;
-    std::string row(read->record.digest.size + 1U, '\0');
+    std::string row(whole_row_size(read->record.digest.size), '\0');
     if (const auto got = file.value()->read_at(found->second, row); !got) return got.error();
     take_if_wanted(*read, row);
   }

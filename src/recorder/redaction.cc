@@ -4,6 +4,7 @@
 
 #include "core/kv/wire.h"
 #include "core/replica/stored/checkpoint.h"
+#include "core/replica/stored/state_rows.h"
 
 namespace metastore::recorder {
 
@@ -65,7 +66,7 @@ void Redaction::in_request(kv::Method method, Bytes& message) {
   if (method == kv::Method::txn) message = replaced(Message::txn, message.view());
 }
 
-Bytes Redaction::in_record(BytesView row) { return replaced(Message::key_value, row, 1); }
+Bytes Redaction::in_record(BytesView row) { return replaced(Message::key_value, row, put_mark.size()); }
 
 void Redaction::in_address(Bytes& address) {
   if (address.empty()) return;

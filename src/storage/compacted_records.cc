@@ -45,10 +45,9 @@ class ErasingPass final : private port::RowVisitor {
   port::StorageStatus row(BytesView key, BytesView value) override {
     next_key_.assign(key) += '\0';
     const auto revision = decode_revision(key);
-    const auto outline = decode_outline(value);
     mvcc::RecordFields fields;
     // The load reports invalid rows.
-    if (!revision || value.empty() || !mvcc::parse(outline ? outline->message : value.substr(1), fields)) return Done{};
+    if (!revision || !parse_record_row(value, fields)) return Done{};
     is_over_ = revision->main > compacted_;
     if (is_over_ || (mvcc::hash_of(fields.key) & mask_) != bits_) return Done{};
     if (const auto former = newest_.find(fields.key); former != newest_.end()) {

@@ -83,7 +83,7 @@ class ImageLoader final : public port::RowVisitor {
         image_(Image::Source::checkpoint, residence) {}
 
   bool has_given_up() const { return has_given_up_; }
-  Revision compacted() const { return compacted_; }
+  Revision compacted() const { return image_.compacted(); }
 
   StorageResult<std::optional<Image>> load(port::Engine& engine) {
     for (const Table table : tables) {
@@ -95,7 +95,7 @@ class ImageLoader final : public port::RowVisitor {
     has_given_up_ = may_give_up_ && has_many_gaps();
     if (image_.empty() || has_given_up_) return std::optional<Image>();
     EachRow keep_copy([this](BytesView key, BytesView value) -> StorageStatus {
-      image_.applier->store().values().keep_copy(*decode_revision(key), value.substr(1));
+      image_.applier->store().values().keep_copy(*decode_revision(key), whole_row_message(value));
       return Done{};
     });
     const StorageStatus copied = residence_.keeps_copies ? engine.read(Table::records, keep_copy) : Done{};
@@ -106,11 +106,6 @@ class ImageLoader final : public port::RowVisitor {
   StorageStatus row(BytesView key, BytesView value) override {
     const Status<RowError> status = image_.take(table_, key, value);
     if (!status) return refused(status.error());
-    if (table_ == Table::state && key == row_keys::revisions) {
-      Decoder in(value);
-      in.tagged<Revision>();
-      compacted_ = in.tagged<Revision>();
-    }
     if (memory_ == nullptr) return Done{};
     has_given_up_ = may_give_up_ && table_ == Table::records && are_compacted_records_too_many(key);
     // The simulator's limits are lower than any real one, and a lagging member may exceed them.
@@ -139,7 +134,7 @@ class ImageLoader final : public port::RowVisitor {
     peak_bytes_ = std::max(peak_bytes_, store.resident_bytes());
     // A full store is a little larger than kept_max(), and keeps its trace too.
     return peak_bytes_ + store.unsaved_erases() * erase_memory_bytes > memory_->kept_max() + 2 * memory_->reserve() &&
-           (store.unsaved_erases() > 0 || decode_revision(last_key)->main <= compacted_);
+           (store.unsaved_erases() > 0 || decode_revision(last_key)->main <= compacted());
   }
 
   /// A restart must free the gaps of the store, and compacted records bring them back.
@@ -159,7 +154,6 @@ class ImageLoader final : public port::RowVisitor {
   const bool may_give_up_;
   Image image_;
   Table table_ = Table::state;
-  Revision compacted_ = mvcc::never_compacted;
   std::uint64_t peak_bytes_ = 0;
   bool has_given_up_ = false;
 };
@@ -208,11 +202,10 @@ class MemoryForecast final : public port::RowVisitor {
 
  private:
   StorageStatus row(BytesView, BytesView value) override {
-    const auto outline = decode_outline(value);
     mvcc::RecordFields fields;
     // The load reports invalid rows.
-    if (value.empty() || !mvcc::parse(outline ? outline->message : value.substr(1), fields)) return Done{};
-    const bool is_large = outline || fields.value.size() > limits_.small_value_bytes;
+    if (!parse_record_row(value, fields)) return Done{};
+    const bool is_large = fields.digest.size > 0 || fields.value.size() > limits_.small_value_bytes;
     deletion_bytes_ += mvcc::deletion_bytes(1, fields.key.size());
     bytes_ += mvcc::index_bytes_a_key +
               mvcc::resident_bytes(fields.key.size(), value.size(), is_large, fields.lease != LeaseId());
@@ -225,29 +218,18 @@ class MemoryForecast final : public port::RowVisitor {
   std::uint64_t deletion_bytes_ = 0;
 };
 
-/// Reads how far the rows of an engine were applied, and ignores all other rows.
-class AppliedReader final : public port::RowVisitor {
- public:
-  StorageStatus row(BytesView key, BytesView value) override {
-    if (key != row_keys::applied) return Done{};
-    Decoder in(value);
-    index = in.tagged<LogIndex>();
-    term = in.tagged<Term>();
-    return Done{};
-  }
-
-  LogIndex index;
-  Term term;
-};
-
 /// The staged rows of a snapshot, if the log begins at the mark of that snapshot. Then the member stopped between the
 /// two steps of installing it (law 3). Null otherwise.
 StorageResult<std::unique_ptr<port::Engine>> interrupted_install(port::Engine& engine, const raft::Mark& mark) {
   StorageResult<std::unique_ptr<port::Engine>> staged = engine.staged();
   if (!staged || staged.value() == nullptr) return staged;
-  AppliedReader applied;
-  if (const StorageStatus status = staged.value()->read(Table::state, applied); !status) return status.error();
-  if (applied.index != mark.index || applied.term != mark.term) return std::unique_ptr<port::Engine>();
+  std::optional<raft::Mark> applied;
+  EachRow find_applied([&applied](BytesView key, BytesView value) -> StorageStatus {
+    if (key == row_keys::applied) applied = decode_applied_row(value);
+    return Done{};
+  });
+  if (const StorageStatus status = staged.value()->read(Table::state, find_applied); !status) return status.error();
+  if (!applied || applied->index != mark.index || applied->term != mark.term) return std::unique_ptr<port::Engine>();
   return staged;
 }
 

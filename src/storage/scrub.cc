@@ -84,8 +84,10 @@ port::StorageStatus Scrub::check_records() {
 
 port::StorageStatus Scrub::row(BytesView key, BytesView value) {
   // The engine has checked the row.
-  if (table_ == Table::state && key == row_keys::applied) at_.checkpoint = Decoder(value).tagged<LogIndex>();
-  if (table_ == Table::state && key == row_keys::revisions) at_.revision = Decoder(value).tagged<Revision>();
+  if (table_ == Table::state && key == row_keys::applied)
+    at_.checkpoint = decode_applied_row(value).value_or(raft::Mark()).index;
+  if (table_ == Table::state && key == row_keys::revisions)
+    at_.revision = decode_revisions_row(value).value_or(RevisionsRow()).current;
   if (table_ != Table::records) return Done{};
   read_bytes_ += key.size() + value.size();
   at_.next_key.assign(key) += '\0';

@@ -29,8 +29,9 @@ inline port::StorageStatus fetch_rows(const RowsMemory& records, std::span<port:
     const auto row = records.find(NumberKey(read.record.revision).view());
     read.is_found = row != records.end();
     if (!read.is_found) continue;
-    if (row->second.size() != read.record.digest.size + 1) return port::StorageError{"a record has a wrong size"};
-    row->second.copy(read.message, read.record.digest.size, 1);
+    if (row->second.size() != whole_row_size(read.record.digest.size))
+      return port::StorageError{"a record has a wrong size"};
+    whole_row_message(row->second).copy(read.message, read.record.digest.size);
   }
   return Done{};
 }

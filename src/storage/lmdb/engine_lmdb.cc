@@ -48,8 +48,8 @@ bool has_many_tombstones(BytesView rows) {
   if (rows.size() < many_bytes) return false;
   std::uint64_t bytes = 0;
   for (RowReader reader(rows); const std::optional<Row> row = reader.next();) {
-    if (row->table == Table::records && row->value && row->value->starts_with('\1'))
-      bytes += row_size(row->key, row->value->size());
+    const auto record = row->table == Table::records && row->value ? decode_record_row(*row->value) : std::nullopt;
+    if (record && record->is_tombstone) bytes += row_size(row->key, row->value->size());
   }
   return bytes >= many_bytes;
 }

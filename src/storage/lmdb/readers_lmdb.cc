@@ -84,14 +84,14 @@ StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead&
   if (!read.is_found) return Done{};
   const Head& head = *found.value();
   const std::size_t size = read.record.digest.size;
-  if (head.outline ? head.outline->digest.size != size : head.value_size != size + 1) {
+  if (head.outline ? head.outline->digest.size != size : head.value_size != whole_row_size(size)) {
     return damaged(environment.path(), describe_row(Table::records, key.view()) + " has a wrong size");
   }
   if (!head.outline) {
     Summary unused;
     const StorageResult<BytesView> value = rows.value(Table::records, key.view(), head, unused);
     if (!value) return value.error();
-    value.value().copy(read.message, size, 1);
+    whole_row_message(value.value()).copy(read.message, size);
     return Done{};
   }
   char* out = read.message;

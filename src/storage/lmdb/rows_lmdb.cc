@@ -78,10 +78,10 @@ StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MD
 }
 
 StorageStatus Rows::add_pieces(BytesView key, const mvcc::Digest& digest) {
-  value_.assign(1, '\0');
+  value_.assign(put_mark);
   StorageStatus status =
       pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) { value_ += to_view(piece); });
-  if (!status || mvcc::hash_of(BytesView(value_).substr(1), *decode_revision(key), false) == digest.hash) return status;
+  if (!status || mvcc::hash_of(whole_row_message(value_), *decode_revision(key), false) == digest.hash) return status;
   return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");
 }
 

@@ -58,10 +58,10 @@ int Writer::put(Table table, BytesView key, BytesView value, BytesView message) 
     if (const int code = erase(table, key); code != 0) return code;
   }
   std::string made = table == Table::records && message.empty() ? outline_row(key, value) : std::string();
-  if (!made.empty()) message = std::exchange(value, made).substr(1);
+  if (!made.empty()) message = whole_row_message(std::exchange(value, made));
   // With a very long key, the outline does not fit a head.
   const bool is_outlined = !message.empty() && part_count(value.size()) == 0;
-  if (!message.empty() && !is_outlined) value = made.assign(1, '\0').append(message);
+  if (!message.empty() && !is_outlined) value = made.assign(put_mark).append(message);
   char* out = nullptr;
   if (const int code = reserve(handles_.of(table), last, key, head_size(value.size()), out); code != 0) return code;
   summary_.add(write_head(table, key, value, out, is_outlined));

@@ -52,18 +52,22 @@ Status<RowError> Image::take_state_row(BytesView key, BytesView value) {
     applier->store().restore_bump(*bump);
     return Done{};
   }
-  Decoder in(value);
   if (key == row_keys::applied) {
-    applied.index = in.tagged<LogIndex>();
-    applied.term = in.tagged<Term>();
-    std::optional<raft::ConfState> conf_state = raft::decode_conf_state(in);
-    if (!conf_state.has_value()) return refusal("state", key, "cannot be read");
-    applied.conf_state = std::move(*conf_state);
-  } else if (key == row_keys::revisions) {
-    current_ = in.tagged<Revision>();
-    compacted_ = in.tagged<Revision>();
+    std::optional<raft::Mark> mark = decode_applied_row(value);
+    if (!mark) return refusal("state", key, "cannot be read");
+    applied = *std::move(mark);
+    return Done{};
+  }
+  if (key == row_keys::revisions) {
+    const std::optional<RevisionsRow> revisions = decode_revisions_row(value);
+    if (!revisions) return refusal("state", key, "cannot be read");
+    current_ = revisions->current;
+    compacted_ = revisions->compacted;
     records_->expect_compaction(compacted_);
-  } else if (key == row_keys::cluster_version) {
+    return Done{};
+  }
+  Decoder in(value);
+  if (key == row_keys::cluster_version) {
     cluster_version = in.bytes();
   } else if (key == row_keys::auth) {
     const bool is_enabled = in.boolean();
@@ -77,30 +81,20 @@ Status<RowError> Image::take_state_row(BytesView key, BytesView value) {
 
 Status<RowError> Image::take_record(BytesView key, BytesView value) {
   const auto revision = decode_revision(key);
-  if (const auto outline = source_ == Source::checkpoint && revision ? decode_outline(value) : std::nullopt) {
-    if (!records_->add(*revision, outline->message, outline->digest))
-      return refusal("records", key, "is not a valid outline");
-    return Done{};
-  }
-  if (!revision.has_value() || value.empty() || static_cast<unsigned char>(value[0]) > 1) {
+  const std::optional<RecordRow> row = decode_record_row(value);
+  if (!revision || !row || (row->digest && source_ != Source::checkpoint))
     return refusal("records", key, "cannot be read");
-  }
-  const bool is_tombstone = value[0] == 1;
   const bool is_settled = source_ == Source::snapshot && revision->main < compacted_;
-  const bool is_good = is_settled ? !is_tombstone && records_->settle(*revision, value.substr(1))
-                                  : records_->add(*revision, is_tombstone, value.substr(1));
-  if (!is_good) return refusal("records", key, "is not a valid record");
+  const bool is_good =
+      is_settled ? !row->is_tombstone && records_->settle(*revision, row->message) : row->add_to(*records_, *revision);
+  if (!is_good) return refusal("records", key, row->digest ? "is not a valid outline" : "is not a valid record");
   return Done{};
 }
 
 Status<RowError> Image::take_lease(BytesView key, BytesView value) {
-  const auto id = decode_number(key);
-  Decoder in(value);
-  const std::int64_t ttl_seconds = in.i64();
-  // Leases that the first version wrote have no remaining time.
-  const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
-  if (!id.has_value() || !in.ok() || !in.at_end()) return refusal("leases", key, "cannot be read");
-  if (!applier->lessor().restore(LeaseId(static_cast<std::int64_t>(*id)), ttl_seconds, remaining_seconds)) {
+  const std::optional<LeaseRow> row = decode_lease_row(key, value);
+  if (!row) return refusal("leases", key, "cannot be read");
+  if (!applier->lessor().restore(row->id, row->ttl_seconds, row->remaining_seconds)) {
     return refusal("leases", key, "appears twice");
   }
   return Done{};

@@ -40,6 +40,8 @@ class Image {
   /// The same in slices of about `keys` keys. Returns true once the state is complete.
   [[nodiscard]] Result<bool, std::string> finish_some(std::uint64_t keys);
 
+  /// From the rows so far.
+  Revision compacted() const { return compacted_; }
   /// Whether there was no checkpoint.
   bool empty() const { return applied.index == LogIndex(); }
 

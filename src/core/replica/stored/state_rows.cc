@@ -72,8 +72,23 @@ void put_applied(RowWriter& rows, const raft::Mark& applied) {
   rows.put(Table::state, row_keys::applied, value);
 }
 
+std::optional<raft::Mark> decode_applied_row(BytesView value) {
+  Decoder in(value);
+  const auto index = in.tagged<LogIndex>();
+  const auto term = in.tagged<Term>();
+  std::optional<raft::ConfState> conf_state = raft::decode_conf_state(in);
+  if (!conf_state || !in.ok() || !in.at_end()) return std::nullopt;
+  return raft::Mark{index, term, *std::move(conf_state)};
+}
+
 void put_revisions(RowWriter& rows, const mvcc::Store& store) {
   put_two_revisions(rows, store.current_revision(), store.compact_revision());
+}
+
+std::optional<RevisionsRow> decode_revisions_row(BytesView value) {
+  Decoder in(value);
+  const RevisionsRow row{in.tagged<Revision>(), in.tagged<Revision>()};
+  return in.ok() && in.at_end() ? std::optional(row) : std::nullopt;
 }
 
 void put_bump(RowWriter& rows, Revision bump) {
@@ -82,9 +97,8 @@ void put_bump(RowWriter& rows, Revision bump) {
 
 std::optional<Revision> decode_bump(const Row& row) {
   if (row.table != Table::state || (row.key != row_keys::revisions && row.key != row_keys::bump)) return std::nullopt;
-  Decoder in(row.value.value_or(""));
-  const auto revision = in.tagged<Revision>();
-  return in.tagged<Revision>() == bump_mark && in.at_end() ? std::optional(revision) : std::nullopt;
+  const std::optional<RevisionsRow> revisions = decode_revisions_row(row.value.value_or(""));
+  return revisions && revisions->compacted == bump_mark ? std::optional(revisions->current) : std::nullopt;
 }
 
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version) {
@@ -97,7 +111,7 @@ void put_cluster_version(RowWriter& rows, std::string_view cluster_version) {
 void put_record(RowWriter& rows, mvcc::Record record) { put_record(rows, record, record.encoded()); }
 
 void put_record(RowWriter& rows, mvcc::Record record, BytesView message) {
-  const BytesView is_tombstone = record.tombstone() ? BytesView("\1", 1) : BytesView("\0", 1);
+  const BytesView is_tombstone = record.tombstone() ? BytesView("\1", 1) : put_mark;
   rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, message);
 }
 
@@ -144,7 +158,7 @@ Bytes whole_rows(const Checkpoint& checkpoint) {
   RowWriter rows;
   for (RowReader reader(checkpoint.rows.view()); const std::optional<Row> row = reader.next();) {
     if (const BytesView message = take_message(*row, messages); !message.empty()) {
-      rows.put(row->table, row->key, BytesView("\0", 1), message);
+      rows.put(row->table, row->key, put_mark, message);
     } else if (decode_bump(*row)) {
       rows.put(row->table, row_keys::bump, *row->value);
     } else {
@@ -158,10 +172,10 @@ std::string outline_row(BytesView key, BytesView value) {
   if (value.size() <= mvcc::small_value_bytes_max || value.front() != 0) return {};
   const std::optional<mvcc::RevisionPair> revision = decode_revision(key);
   mvcc::RecordFields fields;
-  if (!revision || !mvcc::parse(value.substr(1), fields) || fields.value.size() <= mvcc::small_value_bytes_max)
+  if (!revision || !mvcc::parse(whole_row_message(value), fields) || fields.value.size() <= mvcc::small_value_bytes_max)
     return {};
   fields.mod.sub = revision->sub;
-  fields = mvcc::outline_of(fields, value.substr(1));
+  fields = mvcc::outline_of(fields, whole_row_message(value));
   return begin_outline(fields.digest).append(mvcc::encode(fields).view());
 }
 
@@ -174,12 +188,37 @@ std::optional<Outline> decode_outline(BytesView row) {
   return Outline{in.rest(), {hash, static_cast<std::uint32_t>(size)}};
 }
 
+std::optional<RecordRow> decode_record_row(BytesView row) {
+  if (!row.empty() && (row[0] == 0 || row[0] == 1)) return RecordRow{whole_row_message(row), row[0] == 1};
+  const std::optional<Outline> outline = decode_outline(row);
+  if (!outline) return std::nullopt;
+  return RecordRow{outline->message, false, outline->digest};
+}
+
+bool parse_record_row(BytesView row, mvcc::RecordFields& fields) {
+  const std::optional<RecordRow> record = decode_record_row(row);
+  if (!record || !mvcc::parse(record->message, fields)) return false;
+  fields.tombstone = record->is_tombstone;
+  fields.digest = record->digest.value_or(mvcc::Digest());
+  return true;
+}
+
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
   std::string value;
   Encoder out(value);
   out.i64(ttl_seconds);
   out.i64(remaining_seconds);
   rows.put(Table::leases, key_of(id).view(), value);
+}
+
+std::optional<LeaseRow> decode_lease_row(BytesView key, BytesView value) {
+  const std::optional<std::uint64_t> id = decode_number(key);
+  Decoder in(value);
+  const std::int64_t ttl_seconds = in.i64();
+  // Leases that the first version wrote have no remaining time.
+  const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
+  if (!id || !in.ok() || !in.at_end()) return std::nullopt;
+  return LeaseRow{LeaseId(static_cast<std::int64_t>(*id)), ttl_seconds, remaining_seconds};
 }
 
 void erase_lease(RowWriter& rows, LeaseId id) { rows.erase(Table::leases, key_of(id).view()); }

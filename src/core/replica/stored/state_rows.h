@@ -1,5 +1,6 @@
-// The keys and values of the rows that hold a replica's state. Checkpoints, snapshots and restores write them, and
-// Image reads them. docs/disk_format.md describes the format.
+// The keys and values of the rows that hold a replica's state. Checkpoints, snapshots and restores write them.
+// Code outside this folder reads them only through Image and the functions here.
+// docs/disk_format.md describes the format.
 #ifndef METASTORE_CORE_REPLICA_STORED_STATE_ROWS_H_
 #define METASTORE_CORE_REPLICA_STORED_STATE_ROWS_H_
 
@@ -62,10 +63,32 @@ struct Outline {
   mvcc::Digest digest;
 };
 /// The row that may stand for a row of Table::records, for a store with a disk. Empty unless the value is large in
-/// every store. The whole row is a zero byte and the message.
+/// every store.
 std::string outline_row(BytesView key, BytesView value);
 /// None if the row is whole.
 std::optional<Outline> decode_outline(BytesView row);
+
+/// The value of a row of Table::records, whole or as an outline.
+struct RecordRow {
+  BytesView message;  ///< That of an outline lacks the value.
+  bool is_tombstone = false;
+  std::optional<mvcc::Digest> digest = {};  ///< Only an outline has it.
+
+  /// Returns false if the message is not a valid record.
+  [[nodiscard]] bool add_to(mvcc::Restoration& records, mvcc::RevisionPair revision) const {
+    return digest ? records.add(revision, message, *digest) : records.add(revision, is_tombstone, message);
+  }
+};
+/// None if the row is neither whole nor an outline. It does not look into the message.
+std::optional<RecordRow> decode_record_row(BytesView row);
+/// Also parses the message. Returns false if the row or the message is not valid.
+[[nodiscard]] bool parse_record_row(BytesView row, mvcc::RecordFields& fields);
+
+/// A whole row has this before the message, or a mark of the same size for a tombstone.
+inline constexpr BytesView put_mark{"\0", 1};
+constexpr std::size_t whole_row_size(std::size_t message_size) { return put_mark.size() + message_size; }
+/// Requires: the row is whole.
+inline BytesView whole_row_message(BytesView row) { return row.substr(put_mark.size()); }
 
 /// A checkpoint with the rows of the records between other rows. It shares the values that outline_row() would leave
 /// out, and copies the others once.
@@ -78,6 +101,22 @@ Bytes whole_rows(const Checkpoint& checkpoint);
 
 /// None unless put_bump() has written the row.
 std::optional<Revision> decode_bump(const Row& row);
+
+struct RevisionsRow {
+  Revision current;
+  Revision compacted;
+};
+
+struct LeaseRow {
+  LeaseId id;
+  std::int64_t ttl_seconds = 0;
+  std::int64_t remaining_seconds = 0;
+};
+
+/// These read one kind of row each. None if it is not valid.
+std::optional<raft::Mark> decode_applied_row(BytesView value);
+std::optional<RevisionsRow> decode_revisions_row(BytesView value);
+std::optional<LeaseRow> decode_lease_row(BytesView key, BytesView value);
 
 /// These write one kind of row each.
 void put_applied(RowWriter& rows, const raft::Mark& applied);
