@@ -10,8 +10,7 @@
 #include <utility>
 
 #include "archive/catalog.h"
-#include "core/host/port/engine.h"
-#include "core/replica/stored/image.h"
+#include "backup/offline_state.h"
 
 namespace metastore::archive {
 
@@ -24,9 +23,9 @@ struct Workplace {
 };
 
 /// A damaged file is excluded from the history, and is no error. Errors: a hash differs, or the scratch file fails.
-class Replay final : public port::RecordSource {
+class Replay {
  public:
-  Replay(History& history, const Workplace& workplace);
+  Replay(History& history, const Workplace& workplace) : history_(history), workplace_(workplace) {}
 
   /// Returns false if the base is damaged. Call it once.
   port::StorageResult<bool> load(const Filed& base);
@@ -36,33 +35,27 @@ class Replay final : public port::RecordSource {
   port::StorageStatus apply();
 
   const Stamp& stamp() const { return stamp_; }
-  const kv::Applier& state() const { return *image_.applier; }
-  /// Writes the state as an ordinary snapshot, and does not sync.
-  port::StorageStatus write_snapshot(port::File& file);
-
-  std::string name() const override { return "the scratch file"; }
-  port::StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override;
+  /// It has no members. Requires: load() has returned true.
+  const backup::OfflineState& state() const { return state_; }
+  /// The state goes on to read the scratch file.
+  backup::OfflineState take_state() && { return std::move(state_); }
 
  private:
   port::StorageStatus load_rows(const Filed& base);
   port::StorageStatus check(const Stamp& expected, const Filed& file) const;
   /// Does what a member's checkpoints, compactions and cache do.
   port::StorageStatus shed();
-  port::StorageStatus spill(mvcc::RevisionPair revision, BytesView message);
-  port::StorageStatus flush();
 
   History& history_;
   const Workplace workplace_;
-  Image image_;
+  backup::OfflineState state_;
+  backup::FileValues* scratch_ = nullptr;  ///< The values of `state_`.
   Stamp stamp_;
   const Filed* base_ = nullptr;
   const Filed* file_ = nullptr;
   std::optional<EntryReader> reader_;
   const Entry* next_ = nullptr;
   std::deque<mvcc::RevisionPair> cached_;  ///< Large records in memory, oldest first. Some may be freed.
-  std::deque<std::pair<mvcc::RevisionPair, std::uint64_t>> offsets_;
-  std::string unwritten_;
-  std::uint64_t written_bytes_ = 0;
 };
 
 }  // namespace metastore::archive

@@ -64,7 +64,7 @@ struct Rig final : port::Inbox {
 
   explicit Rig(Limits limits = {}, bool has_engine = true)
       : engine(disk.engines.open().value()), exporter(has_engine ? engine.get() : nullptr, nullptr, *this, 100) {
-    REQUIRE(disk.restore(kv::Applier()).ok());
+    REQUIRE(disk.restore({Image()}).ok());
     Config config{
         .member = MemberId(7), .cluster = ClusterId(9), .incarnation = Incarnation(2), .name = "m", .limits = limits};
     config.limits.stream_credit_bytes = 1;
@@ -189,8 +189,8 @@ TEST_CASE("a snapshot has the state at its call, whatever is written and compact
     rig.write_on();
     REQUIRE(!rig.read_to_end());
     const Database database = load_bytes(rig.file).value();
-    CHECK(database.state->store().hash() == hash);
-    CHECK(database.state->store().encoded_bytes() == bytes);
+    CHECK(database.state.store().hash() == hash);
+    CHECK(database.state.store().encoded_bytes() == bytes);
     rig.write_on();
     CHECK(rig.stored_records() == 3);
   }
@@ -202,7 +202,7 @@ TEST_CASE("a key that is deleted and compacted during a snapshot stays deleted i
   rig.ask(kv::Method::delete_range, texts("k3"));
   rig.ask(kv::Method::put, texts("other"));
   rig.compact();
-  CHECK(load_bytes(rig.disk.snapshot(100)).value().state->store().hash() == rig.replica->store().hash());
+  CHECK(load_bytes(rig.disk.snapshot(100)).value().state.store().hash() == rig.replica->store().hash());
 }
 
 TEST_CASE("a snapshot ends when too many erases wait for it") {
@@ -232,7 +232,7 @@ TEST_CASE("of two snapshots only the older one ends, and the newer one has no co
   rig.write_on();
   CHECK(rig.stored_records() == 15);
   REQUIRE(!rig.read_to_end());
-  CHECK(load_bytes(rig.file).value().state->store().hash() == hash);
+  CHECK(load_bytes(rig.file).value().state.store().hash() == hash);
   CHECK(rig.file.find("k3") == std::string::npos);
 }
 
@@ -275,18 +275,19 @@ TEST_CASE("another program's bbolt file, and a history with a gap, are refused")
 
 TEST_CASE("a key whose lease is missing is kept, with a note") {
   const Database database = load_changes({change(2, "a", 5)}).value();
-  CHECK(database.state->lessor().keys(LeaseId(5)).value() == std::vector<std::string>{"a"});
+  CHECK(database.state.applier->lessor().keys(LeaseId(5)).value() == std::vector<std::string>{"a"});
   CHECK(database.notes.size() == 1);
 }
 
 TEST_CASE("alarms and leases survive a snapshot, and leases get their whole time") {
-  kv::Applier state;
+  const OfflineState offline{Image()};
+  kv::Applier& state = *offline.applier;
   state.alarms().raise({kv::AlarmType::nospace, MemberId(3)});
   REQUIRE(state.lessor().restore(LeaseId(-4), 600, 70));
   MemoryDisk disk;
-  REQUIRE(disk.restore(state).ok());
+  REQUIRE(disk.restore(offline).ok());
   state.lessor().note({LeaseId(-4), 0}, Instant());
-  CHECK(load_bytes(disk.snapshot(100)).value().state->hash() == state.hash());
+  CHECK(load_bytes(disk.snapshot(100)).value().state.applier->hash() == state.hash());
 }
 
 TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot, but not in the state's hash") {
@@ -296,17 +297,17 @@ TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot
     const auto load = [&] {
       return load_bytes(bolt_file({{"key", rows}, {"meta", meta}}), HashCheck::skipped).value();
     };
-    const std::uint64_t state_hash = load().state->hash();
+    const std::uint64_t state_hash = load().state.applier->hash();
     rows[change(bump, "").first] = "";
     std::uint32_t expected = crc32c_extend(0, "key");
     for (const auto& [key, value] : rows) expected = crc32c_extend(expected, key + value);
     const Database database = load();
     MemoryDisk disk;
-    REQUIRE(disk.restore(*database.state).ok());
-    CHECK(database.state->hash() == state_hash);
-    CHECK(mvcc::hash_kv(load_bytes(disk.snapshot(1)).value().state->store(), Revision(6)) == expected);
+    REQUIRE(disk.restore(database.state).ok());
+    CHECK(database.state.applier->hash() == state_hash);
+    CHECK(mvcc::hash_kv(load_bytes(disk.snapshot(1)).value().state.store(), Revision(6)) == expected);
 
-    const Bytes sent = small_tables(*database.state, {}, "");
+    const Bytes sent = small_tables(*database.state.applier, {}, "");
     Image peer(Image::Source::snapshot);
     for (RowReader reader(sent.view()); const std::optional<Row> row = reader.next();) {
       CHECK(row->key != row_keys::bump);
@@ -376,8 +377,9 @@ TEST_CASE("migration applies what etcd's log has behind the database") {
   frames.add(raft::Mark{});
   add(1, 1, put("applied"));
   frames.add(raft::HardState{Term(1), MemberId(), LogIndex(1)});
-  Database database{std::make_unique<kv::Applier>(), LogIndex(1), {}};
-  const mvcc::Store& store = database.state->store();
+  Database database{{Image()}};
+  database.state.applied.index = LogIndex(1);
+  const mvcc::Store& store = database.state.store();
   const auto migrate = [&](std::size_t cut = 0) {
     storage::MemoryFiles log;
     std::string& bytes = log.contents[storage::file_name({})];
@@ -406,17 +408,17 @@ TEST_CASE("migration applies what etcd's log has behind the database") {
     add(1, 7, kv::with_caller(kv::encode_compaction(proposal, Revision(1)).view(), {}));
     add(1, 8, kv::with_caller(kv::encode_alarm(proposal, {kv::AlarmType::nospace, MemberId(1)}).view(), {}));
     REQUIRE(migrate().ok());
-    CHECK(database.state->accounts().find_user("root")->password_hash == "hash of pw");
+    CHECK(database.state.applier->accounts().find_user("root")->password_hash == "hash of pw");
     CHECK(store.live_keys() == 0);
     CHECK(store.compact_revision() == Revision(1));
-    CHECK(database.state->lessor().exists(LeaseId(5)));
-    CHECK(database.state->alarms().is_raised(kv::AlarmType::nospace));
+    CHECK(database.state.applier->lessor().exists(LeaseId(5)));
+    CHECK(database.state.applier->alarms().is_raised(kv::AlarmType::nospace));
   }
   SUBCASE("a snapshot of the leader must be in the database") {
     frames.add(raft::Mark{LogIndex(9), Term(2), {}});
     frames.add(raft::HardState{Term(2), MemberId(), LogIndex(9)});
     CHECK(migrate().error().message().starts_with("the log lacks entries after 1"));
-    database.applied = LogIndex(9);
+    database.state.applied.index = LogIndex(9);
     CHECK(migrate().value().index == LogIndex(9));
   }
   SUBCASE("an unknown request is refused") {

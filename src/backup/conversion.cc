@@ -31,10 +31,12 @@ StorageError lacks_log() { return {"it has a database but no log", "if etcd ran 
 
 /// What etcd would start from.
 struct EtcdMember {
+  OfflineState& state() { return database.state; }
+
   Database database;
   EtcdLog log;
-  Members members;
-  LogIndex members_at;  ///< The entries behind this one may change `members`.
+  Members stored_members;  ///< Those in the database's file. The state has those from which etcd starts.
+  LogIndex members_at;     ///< The entries after this one may change the members of the state.
   V2Keys v2_keys;
 };
 
@@ -60,19 +62,21 @@ StorageResult<SnapFile> newest_snap_file(port::Files& files, LogIndex applied) {
 
 /// Adds what etcd keeps outside its database.
 StorageResult<EtcdMember> read_beside(port::Files& files, Database database) {
-  StorageResult<SnapFile> snap = SnapFile{database.applied, database.members};
-  if (database.cluster_version.empty() || is_newer("3.6.0", database.cluster_version)) {
-    snap = newest_snap_file(files, database.applied);
+  StorageResult<SnapFile> snap = SnapFile{database.state.applied.index, database.state.members};
+  if (database.state.cluster_version.empty() || is_newer("3.6.0", database.state.cluster_version)) {
+    snap = newest_snap_file(files, database.state.applied.index);
     if (!snap) return snap.error();
   }
-  StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, snap.value().index, database.applied);
+  StorageResult<EtcdLog> log =
+      read_etcd_log(files, storage::wal_directory, snap.value().index, database.state.applied.index);
   if (!log) return log.error();
   SnapFile& file = snap.value();
   for (const raft::Entry& entry : log.value().entries) {
     if (entry.index <= file.index || entry.type != raft::EntryType::normal) continue;
     if (const std::optional<V2Request> request = v2_request(entry.data.view())) file.v2_keys.apply(*request);
   }
-  return EtcdMember{std::move(database), std::move(log).value(), std::move(file.members), file.index,
+  Members stored = std::exchange(database.state.members, std::move(file.members));
+  return EtcdMember{std::move(database), std::move(log).value(), std::move(stored), file.index,
                     std::move(file.v2_keys)};
 }
 
@@ -107,31 +111,32 @@ StorageResult<DatabaseSurvey> check_machine(port::Files& files, const Machine& m
 /// Also finds the term of the database's last entry, and drops a log that the database has overtaken.
 StorageResult<EtcdMember> open_member(port::Files& files, port::Logger* progress) {
   StorageResult<EtcdMember> read = read_member(files, std::string(storage::etcd_database), progress);
-  if (read && read.value().log.snapshot.index > read.value().database.applied) {
+  if (read && read.value().log.snapshot.index > read.value().database.state.applied.index) {
     // etcd was stopped before it gave a snapshot from the leader the name of its database.
     const std::string name = snap_file_name(read.value().log.snapshot);
     const std::string received = storage::path_in(snap_path, name.substr(name.find('-') + 1) + ".db");
     if (files.exists(received)) read = read_member(files, received, progress);
   }
   if (!read) return read;
-  auto& [database, log, members, members_at, v2_keys] = read.value();
-  const std::optional<Term> logged = log.term_at(database.applied);
+  auto& [database, log, stored_members, members_at, v2_keys] = read.value();
+  raft::Mark& applied = database.state.applied;
+  const std::optional<Term> logged = log.term_at(applied.index);
   // A follower applies committed entries while it still writes them to its log.
-  const bool is_overtaken = database.applied > log.end().index ||
-                            (logged && database.applied > log.hard_state.commit && database.applied_term > *logged);
+  const bool is_overtaken =
+      applied.index > log.end().index || (logged && applied.index > log.hard_state.commit && applied.term > *logged);
   if (!is_overtaken) {
-    database.applied_term = logged.value_or(database.applied_term);
-    if (!logged && database.applied_term == Term()) return lacks_entries(database.applied);
-  } else if (log.hard_state.commit > database.applied) {
-    return lacks_entries(database.applied);
-  } else if (database.applied_term == Term()) {
+    applied.term = logged.value_or(applied.term);
+    if (!logged && applied.term == Term()) return lacks_entries(applied.index);
+  } else if (log.hard_state.commit > applied.index) {
+    return lacks_entries(applied.index);
+  } else if (applied.term == Term()) {
     return StorageError{"etcd's database is ahead of its log", start_etcd_once};
   } else {
     log.entries.clear();
-    members = database.members;
-    members_at = database.applied;
+    database.state.members = stored_members;
+    members_at = applied.index;
   }
-  for (const LogIndex index : {database.applied, members_at}) {
+  for (const LogIndex index : {applied.index, members_at}) {
     if (!log.continues(index)) return lacks_entries(index);
   }
   return read;
@@ -142,24 +147,24 @@ StorageStatus apply_change(EtcdMember& etcd, const raft::Entry& entry) {
   const std::string named = "entry " + std::to_string(entry.index.value());
   const std::optional<MembershipChange> change = decode_membership_change(entry.data.view());
   if (!change) return StorageError{named + " is not a valid change of members"};
-  const std::optional<ErrorCode> objected = objection(etcd.members, *change, 1);
+  const std::optional<ErrorCode> objected = objection(etcd.state().members, *change, 1);
   bool is_valid = !objected;
   if (objected == ErrorCode::too_many_learners) {
     // The limit is a flag of etcd's, so only its database knows the verdict.
-    const Members& known = etcd.database.members;
+    const Members& known = etcd.stored_members;
     is_valid = known.find(change->member.id) != nullptr || known.removed().contains(change->member.id);
-    if (!is_valid && entry.index > etcd.database.applied) {
+    if (!is_valid && entry.index > etcd.database.state.applied.index) {
       return StorageError{named + " adds a second learner, which etcd has not judged yet", start_etcd_once};
     }
   }
-  if (is_valid) etcd.members.apply_conf_change(entry);
+  if (is_valid) etcd.state().members.apply_conf_change(entry);
   return Done{};
 }
 
 /// The entry up to which the checkpoint reaches. It includes all changes of members: etcd counts one from its apply on
 /// and MetaStore from its append on, which is the same only for a committed one.
 StorageResult<LogIndex> checkpoint_index(const EtcdMember& etcd) {
-  LogIndex index = etcd.database.applied;
+  LogIndex index = etcd.database.state.applied.index;
   for (const raft::Entry& entry : etcd.log.entries) {
     if (entry.type == raft::EntryType::normal || entry.index <= index) continue;
     if (entry.index > etcd.log.hard_state.commit) {
@@ -191,7 +196,7 @@ void set_data_ids(Members& members, const Members& reverted, bool is_restored) {
 
 /// Such as "3.5". A cluster has the version 3.0 until all its members have told theirs.
 std::string release_of(const Database& database) {
-  for (const std::string& version : {database.cluster_version, database.storage_version}) {
+  for (const std::string& version : {database.state.cluster_version, database.storage_version}) {
     if (is_newer(version, "3.0.0")) return version.substr(0, version.rfind('.'));
   }
   return "";
@@ -199,7 +204,7 @@ std::string release_of(const Database& database) {
 
 /// Applies the entries up to `last`. Those that the database holds count only for the members.
 StorageStatus advance(EtcdMember& etcd, LogIndex last, const EtcdSettings& settings) {
-  const StateView state{*etcd.database.state, etcd.database.values.get(), etcd.members, etcd.database.cluster_version};
+  OfflineState& state = etcd.state();
   for (const raft::Entry& entry : etcd.log.entries) {
     if (entry.index <= etcd.members_at || entry.index > last) continue;
     if (entry.type != raft::EntryType::normal) {
@@ -218,17 +223,17 @@ CommittedState committed_state(const kv::Applier& state, LogIndex index) {
 /// Translates the entries behind `first`. They are applied too, but only to find disputed ones.
 StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogIndex first, const EtcdSettings& settings,
                                                        CommittedState& committed, port::Logger* sink) {
-  const StateView state{*etcd.database.state, etcd.database.values.get(), etcd.members, etcd.database.cluster_version};
+  OfflineState& state = etcd.state();
   storage::ProgressMeter progress(sink, "translating the log", etcd.log.entries.size());
   std::vector<raft::Entry> tail;
-  committed = committed_state(state.applier, first);
+  committed = committed_state(*state.applier, first);
   for (const raft::Entry& entry : etcd.log.entries) {
     progress.advance(1);
     if (entry.index <= first) continue;
     StorageResult<Bytes> data = apply_etcd_entry(state, entry, settings);
     if (!data) return data.error();
     tail.push_back({entry.term, entry.index, entry.type, std::move(data).value()});
-    if (entry.index == etcd.log.hard_state.commit) committed = committed_state(state.applier, entry.index);
+    if (entry.index == etcd.log.hard_state.commit) committed = committed_state(*state.applier, entry.index);
   }
   return tail;
 }
@@ -256,20 +261,22 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   const StorageResult<std::optional<RevertedMember>> reverted = read_reverted(files, etcd.log.metadata);
   if (!reverted) return reverted.error();
   // etcdutl removes the version. The other members of a restored cluster need the same data.
-  const bool is_restored = database.cluster_version.empty() && database.state->store().current_revision() > Revision(1);
+  const bool is_restored =
+      database.state.cluster_version.empty() && database.state.store().current_revision() > Revision(1);
 
   if (const StorageStatus status = advance(etcd, index.value(), settings); !status) return status.error();
-  if (const StorageStatus status = check_storable(*database.state); !status) return status.error();
-  set_data_ids(etcd.members, reverted.value() ? reverted.value()->members : Members(), is_restored);
-  etcd.members.restore_provisional();
-  const Term term = index.value() == database.applied ? database.applied_term : *etcd.log.term_at(index.value());
-  const raft::Mark mark{index.value(), term, conf_state_of(etcd.members)};
+  if (const StorageStatus status = check_storable(*database.state.applier); !status) return status.error();
+  set_data_ids(etcd.state().members, reverted.value() ? reverted.value()->members : Members(), is_restored);
+  etcd.state().members.restore_provisional();
+  const Term term =
+      index.value() == database.state.applied.index ? database.state.applied.term : *etcd.log.term_at(index.value());
+  const raft::Mark mark{index.value(), term, conf_state_of(etcd.state().members)};
   if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member", start_etcd_once};
   const StorageStatus written = !to ? Done{}
-                                    : write_checkpoint(*database.state, database.values.get(), etcd.members,
-                                                       database.cluster_version, mark, to->engines, progress);
+                                    : write_checkpoint(database.state, etcd.state().members,
+                                                       database.state.cluster_version, mark, to->engines, progress);
   if (!written) return written.error();
-  conversion.revision = database.state->store().current_revision();
+  conversion.revision = database.state.store().current_revision();
 
   CommittedState committed;
   const StorageResult<std::vector<raft::Entry>> tail = translate_tail(etcd, mark.index, settings, committed, progress);
@@ -279,11 +286,12 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   conversion.entries = tail.value().size();
   conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
   conversion.metadata = etcd.log.metadata;
-  committed.members = etcd.members;
-  committed.database = std::move(database);
   // etcdctl 3.4 keeps the version in a restore. A member publishes its client URLs before it serves.
-  const Member* self = etcd.members.find(etcd.log.metadata.member_id);
-  if (!is_restored && self != nullptr && !self->client_urls.empty()) conversion.committed = std::move(committed);
+  const Member* self = etcd.state().members.find(etcd.log.metadata.member_id);
+  if (!is_restored && self != nullptr && !self->client_urls.empty()) {
+    committed.state = std::move(database.state);
+    conversion.committed = std::move(committed);
+  }
   if (!to) return conversion;
 
   raft::HardState hard_state = etcd.log.hard_state;
@@ -313,9 +321,9 @@ StorageStatus check_never_begun(port::Files& files) {
   if (!reader) return reader.error();
   const StorageResult<Database> database = load_database(std::move(reader).value(), 0, {.has_disk = true});
   if (!database) return database.error();
-  const Database& found = database.value();
-  const bool has_keys = found.state->store().current_revision() > Revision(1);
-  if (found.applied == LogIndex() && !has_keys && found.members.all().empty()) return Done{};
+  const OfflineState& found = database.value().state;
+  const bool has_keys = found.store().current_revision() > Revision(1);
+  if (found.empty() && !has_keys && found.members.all().empty()) return Done{};
   return lacks_log();
 }
 
@@ -376,7 +384,10 @@ StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOpt
   const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);
   if (!survey) return survey.error();
   const auto read = [&] {
-    return read_beside(files, {.applied = survey.value().applied, .cluster_version = survey.value().cluster_version});
+    Database surveyed;
+    surveyed.state.applied.index = survey.value().applied;
+    surveyed.state.cluster_version = survey.value().cluster_version;
+    return read_beside(files, std::move(surveyed));
   };
   // A log that is being written can look damaged for a moment, and etcd removes old files.
   constexpr int attempts_max = 10;

@@ -33,8 +33,7 @@ struct CommittedState {
   LogIndex index;
   Revision revision;
   std::vector<LeaseId> leases;
-  Members members = {};
-  Database database = {};  ///< Also has the effects of later entries.
+  OfflineState state = {};  ///< Also has the effects of later entries.
 };
 
 struct Conversion {

@@ -1,7 +1,6 @@
 #include "backup/etcd_database.h"
 
 #include <algorithm>
-#include <deque>
 #include <optional>
 #include <utility>
 
@@ -22,46 +21,23 @@ using port::StorageStatus;
 
 namespace {
 
-/// Knows where the large records lie in etcd's file.
-class BoltValues final : public port::RecordSource {
- public:
-  explicit BoltValues(const BoltReader& reader) : file_(reader.file()), name_(reader.name()) {}
-
-  /// Requires: revisions rise.
-  void add(mvcc::RevisionPair revision, std::uint64_t offset) { offsets_.emplace_back(revision, offset); }
-
-  std::string name() const override { return name_; }
-  StorageStatus fetch(std::span<port::RecordRead> reads, Lane) override {
-    for (port::RecordRead& read : reads) {
-      const auto found = std::ranges::lower_bound(offsets_, read.record.revision, {}, &Place::first);
-      const StorageResult<std::size_t> got = file_.read_at(found->second, {read.message, read.record.digest.size});
-      if (!got) return got.error();
-      read.is_found = got.value() == read.record.digest.size;
-    }
-    return Done{};
-  }
-
- private:
-  using Place = std::pair<mvcc::RevisionPair, std::uint64_t>;
-
-  port::File& file_;
-  const std::string name_;
-  std::deque<Place> offsets_;
-};
-
 /// Each take_ function gets the rows of one bucket, and returns whether the row is valid.
 class Loader {
  public:
-  Loader(Database& database, const BoltReader& reader, BoltValues& values)
-      : database_(database), reader_(reader), values_(values), state_(*database.state), records_(state_.store()) {}
+  Loader(Database& database, const BoltReader& reader, FileValues& values)
+      : database_(database),
+        reader_(reader),
+        values_(values),
+        state_(*database.state.applier),
+        records_(state_.store()) {}
 
   bool take_meta(BytesView key, BytesView value) {
     if (key == etcd_keys::applied_index) {
       const std::optional<std::uint64_t> index = decode_number(value);
-      database_.applied = LogIndex(index.value_or(0));
+      database_.state.applied.index = LogIndex(index.value_or(0));
       return index.has_value() && *index <= std::uint64_t{revision_max};
     }
-    if (key == etcd_keys::applied_term) database_.applied_term = Term(decode_number(value).value_or(0));
+    if (key == etcd_keys::applied_term) database_.state.applied.term = Term(decode_number(value).value_or(0));
     if (key == etcd_keys::storage_version) database_.storage_version = value;
     if (key != etcd_keys::scheduled_compaction && key != etcd_keys::finished_compaction) return true;
     const std::optional<Change> change = decode_change(value);
@@ -127,18 +103,18 @@ class Loader {
   bool take_role(BytesView name, BytesView value) { return take_account(name, kv::decode_role(value)); }
 
   bool take_cluster(BytesView key, BytesView value) {
-    if (key == etcd_keys::cluster_version) database_.cluster_version = value;
+    if (key == etcd_keys::cluster_version) database_.state.cluster_version = value;
     return true;
   }
   bool take_member(BytesView, BytesView value) {
     Member member;
     if (!read_etcd_json(value, member) || member.id == MemberId()) return false;
-    database_.members.restore(std::move(member));
+    database_.state.members.restore(std::move(member));
     return true;
   }
   bool take_removed(BytesView key, BytesView) {
     const std::optional<MemberId> id = decode_member_key(key);
-    if (id && database_.members.find(*id) == nullptr) database_.members.restore_removed(*id);
+    if (id && database_.state.members.find(*id) == nullptr) database_.state.members.restore_removed(*id);
     return id.has_value();
   }
 
@@ -174,7 +150,7 @@ class Loader {
 
   Database& database_;
   const BoltReader& reader_;
-  BoltValues& values_;
+  FileValues& values_;
   kv::Applier& state_;
   mvcc::Restoration records_;
   Revision compacted_ = mvcc::never_compacted;
@@ -191,8 +167,8 @@ struct BucketLoader {
 }  // namespace
 
 StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence) {
-  Database database{.state = std::make_unique<kv::Applier>(residence)};
-  auto values = std::make_unique<BoltValues>(reader);
+  Database database{.state = {{.applier = std::make_unique<kv::Applier>(residence)}}};
+  auto values = std::make_unique<FileValues>(reader.file(), reader.name());
   Loader loader(database, reader, *values);
   const BucketLoader all[] = {
       {buckets::meta, &Loader::take_meta},      {buckets::key, &Loader::take_change},
@@ -214,7 +190,7 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
   const auto bump_max = static_cast<std::uint64_t>(revision_max - loader.revision().value());
   if (bump > bump_max) return StorageError{"--bump-revision can be at most " + std::to_string(bump_max)};
   loader.finish(static_cast<std::int64_t>(bump));
-  database.values = std::move(values);
+  database.state.values = std::move(values);
   return database;
 }
 
@@ -224,7 +200,7 @@ StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const st
   if (!reader) return reader.error();
   StorageResult<Database> database =
       load_database(std::move(reader).value(), bump, {.small_value_bytes = scarce_small_value_bytes, .has_disk = true});
-  if (database) database.value().file = std::move(file);
+  if (database) database.value().state.file = std::move(file);
   return database;
 }
 

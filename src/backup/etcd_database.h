@@ -9,22 +9,17 @@
 #include <vector>
 
 #include "backup/bolt_reader.h"
+#include "backup/offline_state.h"
 #include "backup/snapshot_file.h"
-#include "core/kv/applier.h"
-#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 
 struct Database {
-  std::unique_ptr<kv::Applier> state;
-  LogIndex applied;                       ///< The last entry of the former cluster that is known to be in the state.
-  std::vector<std::string> notes;         ///< Sentences for the operator.
-  Term applied_term = {};                 ///< 0 before etcd 3.5.
-  Members members = {};                   ///< Reliable from etcd 3.6 on (etcd_members.h).
-  std::string cluster_version = {};       ///< Empty in a restored database.
-  std::string storage_version = {};       ///< Empty before etcd 3.6.
-  std::unique_ptr<port::File> file = {};  ///< Set by load_snapshot().
-  std::unique_ptr<port::RecordSource> values = {};  ///< Reads the large values from the file.
+  /// Its applied entry is the last one of the former cluster that is known to be in it; the term is 0 before etcd 3.5.
+  /// Its members are reliable from 3.6 on (etcd_members.h). A restored database has no cluster version.
+  OfflineState state;
+  std::vector<std::string> notes = {};  ///< Sentences for the operator.
+  std::string storage_version = {};     ///< Empty before etcd 3.6.
 };
 
 /// If `bump` is not 0, the revision is raised by it and all history is compacted. If the state has a disk, its large

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "backup/etcd_schema.h"
-#include "backup/stored_values.h"
 #include "backup/v2_keys.h"
 #include "core/base/assert.h"
 #include "core/base/base64.h"
@@ -16,7 +15,6 @@
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
-#include "core/replica/stored/baseline.h"
 #include "core/replica/stored/conf_change.h"
 
 namespace metastore::backup {
@@ -206,20 +204,15 @@ Bytes to_etcd(const raft::Entry& entry) {
   });
 }
 
-port::StorageResult<std::optional<std::string>> apply_undisputed(const StateView& state, BytesView data) {
+port::StorageResult<std::optional<std::string>> apply_undisputed(OfflineState& state, BytesView data) {
   using Dispute = std::optional<std::string>;
   if (data.empty()) return Dispute();
   const std::optional<kv::Command> command = kv::decode_command(data);
   ASSERT(command.has_value());
-  const bool is_disputed = is_permission_disputed(state.applier, *command);
-  port::StorageResult<kv::Applied> result = apply_command(state.applier, state.values, data);
+  const bool is_disputed = is_permission_disputed(*state.applier, *command);
+  const port::StorageResult<kv::Applied> result = state.apply(data);
   if (!result) return result.error();
-  kv::Applied& applied = result.value();
-  if (applied.member_attributes) state.members.publish(*std::move(applied.member_attributes));
-  if (applied.cluster_version) {
-    apply_baseline(applied.cluster_version->baseline, state.applier, state.members, Instant());
-    state.cluster_version = std::move(applied.cluster_version->version);
-  }
+  const kv::Applied& applied = result.value();
   if (is_disputed) return Dispute("releases of etcd disagree about whether its caller has the permission");
   return applied.reply ? std::nullopt : dispute_of_failure(*command, applied.reply.error());
 }

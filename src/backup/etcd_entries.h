@@ -8,11 +8,9 @@
 #include <optional>
 #include <string>
 
+#include "backup/offline_state.h"
 #include "core/base/result.h"
-#include "core/host/port/engine.h"
-#include "core/kv/applier.h"
 #include "core/raft/types.h"
-#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 
@@ -37,17 +35,9 @@ std::optional<Bytes> from_etcd(const raft::Entry& entry, const EtcdSettings& set
 /// The data of the entry for the log of etcd 3.5 to 3.7.
 Bytes to_etcd(const raft::Entry& entry);
 
-/// The parts of the replicated state.
-struct StateView {
-  kv::Applier& applier;
-  port::RecordSource* values;  ///< Reads the applier's missing values. May be null if there are none.
-  Members& members;
-  std::string& cluster_version;
-};
-
 /// Applies a normal entry of ours. Returns why a release of etcd would give it another effect, as part of a sentence.
 /// The entry is applied in that case too.
-port::StorageResult<std::optional<std::string>> apply_undisputed(const StateView& state, BytesView data);
+port::StorageResult<std::optional<std::string>> apply_undisputed(OfflineState& state, BytesView data);
 
 }  // namespace metastore::backup
 

@@ -111,7 +111,7 @@ StorageError lacks_entries(LogIndex after) {
           "start and stop etcd once. If etcd fails too, keep these files, and repair the member as etcd's manual says"};
 }
 
-StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry& entry, const EtcdSettings& settings) {
+StorageResult<Bytes> apply_etcd_entry(OfflineState& state, const raft::Entry& entry, const EtcdSettings& settings) {
   std::optional<Bytes> data = from_etcd(entry, settings);
   const StorageResult<std::optional<std::string>> dispute =
       data ? apply_undisputed(state, data->view())
@@ -125,25 +125,25 @@ StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry&
 
 StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const EtcdSettings& settings,
                                      port::Logger* sink) {
-  const StorageResult<EtcdLog> read = read_etcd_log(log, "", database.applied, database.applied);
+  const LogIndex last = database.state.applied.index;
+  const StorageResult<EtcdLog> read = read_etcd_log(log, "", last, last);
   if (!read) return read.error();
   const EtcdLog& tail = read.value();
-  if (!tail.continues(database.applied)) return lacks_entries(database.applied);
-  const std::uint64_t lacking = std::max(tail.end().index, database.applied).value() - database.applied.value();
+  if (!tail.continues(last)) return lacks_entries(last);
+  const std::uint64_t lacking = std::max(tail.end().index, last).value() - last.value();
   storage::ProgressMeter progress(sink, "applying the log", lacking);
   for (const raft::Entry& entry : tail.entries) {
-    if (entry.index <= database.applied) continue;
+    if (entry.index <= last) continue;
     progress.advance(1);
     if (entry.type != raft::EntryType::normal) continue;
-    const auto applied = apply_etcd_entry(
-        {*database.state, database.values.get(), database.members, database.cluster_version}, entry, settings);
+    const auto applied = apply_etcd_entry(database.state, entry, settings);
     if (!applied) return applied.error();
   }
   std::vector<std::string>& notes = database.notes;
   notes.push_back("Entries of the log that the database lacked: " + std::to_string(lacking) + ".");
   if (tail.is_torn) notes.emplace_back("The last write to the log was torn, and is left out.");
-  if (tail.end().index < database.applied) {
-    notes.push_back("The database is ahead of the log, at index " + std::to_string(database.applied.value()) + ".");
+  if (tail.end().index < last) {
+    notes.push_back("The database is ahead of the log, at index " + std::to_string(last.value()) + ".");
   }
   if (tail.v2_requests > 0) {
     notes.push_back("The log has requests of the v2 API (" + std::to_string(tail.v2_requests) +

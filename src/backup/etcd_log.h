@@ -43,7 +43,7 @@ port::StorageError lacks_entries(LogIndex after);
 
 /// Translates a normal entry of etcd's, applies it, and returns the translation.
 /// Errors: the entry is unknown, or releases of etcd would judge it differently.
-port::StorageResult<Bytes> apply_etcd_entry(const StateView& state, const raft::Entry& entry,
+port::StorageResult<Bytes> apply_etcd_entry(OfflineState& state, const raft::Entry& entry,
                                             const EtcdSettings& settings);
 
 /// Applies all entries that the database lacks, for a new cluster. `log`: the directory of the segments. `progress`

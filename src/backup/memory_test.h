@@ -28,10 +28,10 @@ inline port::StorageResult<Database> load_bytes(BytesView bytes, HashCheck check
 }
 
 struct MemoryDisk {
-  port::StorageStatus restore(const kv::Applier& state) {
+  port::StorageStatus restore(const OfflineState& state) {
     const RestoredMember member{
         DataId(1), {MemberId(7), ClusterId(9)}, {{.id = MemberId(7), .peer_urls = {"http://p"}}}};
-    return backup::restore(state, nullptr, member, files, engines, nullptr);
+    return backup::restore(state, member, files, engines, nullptr);
   }
 
   std::string snapshot(std::size_t slice_bytes) {

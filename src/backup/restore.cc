@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "backup/stored_values.h"
 #include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
 #include "storage/identity.h"
@@ -24,15 +23,14 @@ namespace {
 constexpr std::size_t transaction_bytes = 2 << 20;
 
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
-StorageStatus write_records(const mvcc::Store& store, port::RecordSource* values, port::Engine& engine,
-                            port::Logger* sink) {
-  const auto records = records_by_revision(store, store.compact_revision());
+StorageStatus write_records(const OfflineState& state, port::Engine& engine, port::Logger* sink) {
+  const auto records = records_by_revision(state.store(), state.store().compact_revision());
 
   storage::ProgressMeter progress(sink, "writing the data directory", records.size());
   RowWriter rows;
   std::string buffer;
   for (const auto& [revision, record] : records) {
-    const StorageResult<BytesView> message = message_of(record, values, buffer);
+    const StorageResult<BytesView> message = state.message_of(record, buffer);
     if (!message) return message.error();
     put_record(rows, record, message.value());
     progress.advance(1);
@@ -60,24 +58,22 @@ StorageStatus check_storable(const kv::Applier& state) {
   return Done{};
 }
 
-StorageStatus write_checkpoint(const kv::Applier& state, port::RecordSource* values, const Members& members,
-                               std::string_view cluster_version, const raft::Mark& mark, port::Engines& engines,
-                               port::Logger* progress) {
+StorageStatus write_checkpoint(const OfflineState& state, const Members& members, std::string_view cluster_version,
+                               const raft::Mark& mark, port::Engines& engines, port::Logger* progress) {
   const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
-  if (const StorageStatus status = write_records(state.store(), values, *engine.value(), progress); !status)
-    return status;
+  if (const StorageStatus status = write_records(state, *engine.value(), progress); !status) return status;
   RowWriter applied;
   put_applied(applied, mark);
-  for (const Bytes& rows : {small_tables(state, members, cluster_version), applied.take()}) {
+  for (const Bytes& rows : {small_tables(*state.applier, members, cluster_version), applied.take()}) {
     if (const StorageStatus status = engine.value()->write({mark.index, rows}); !status) return status;
   }
   return Done{};
 }
 
-StorageStatus restore(const kv::Applier& state, port::RecordSource* values, const RestoredMember& member,
-                      port::Files& files, port::Engines& engines, port::Logger* progress) {
-  if (const StorageStatus status = check_storable(state); !status) return status;
+StorageStatus restore(const OfflineState& state, const RestoredMember& member, port::Files& files,
+                      port::Engines& engines, port::Logger* progress) {
+  if (const StorageStatus status = check_storable(*state.applier); !status) return status;
   Members members;
   for (const Member& one : member.members) members.restore(one);
   // A member that starts empty with the same flags has one entry for each member. The mark lies behind these, so that
@@ -88,7 +84,7 @@ StorageStatus restore(const kv::Applier& state, port::RecordSource* values, cons
   if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
   if (const StorageStatus status = storage::write_identity(files, {member.data_id, Incarnation().next()}); !status)
     return status;
-  if (const StorageStatus status = write_checkpoint(state, values, members, "", mark, engines, progress); !status)
+  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress); !status)
     return status;
 
   raft::LogWrite first;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/offline_state.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
 #include "core/kv/applier.h"
@@ -23,9 +24,9 @@ struct RestoredMember {
   std::vector<Member> members;  ///< The whole new cluster.
 };
 
-/// Makes `state` the checkpoint at `mark`. Requires: the engine is empty. `values` has its missing values.
-/// It may be null if there are none, and `progress` may be null, here and below.
-port::StorageStatus write_checkpoint(const kv::Applier& state, port::RecordSource* values, const Members& members,
+/// Makes `state` the checkpoint at `mark`, with these members and this version in place of its own.
+/// Requires: the engine is empty. `progress` may be null, here and below.
+port::StorageStatus write_checkpoint(const OfflineState& state, const Members& members,
                                      std::string_view cluster_version, const raft::Mark& mark, port::Engines& engines,
                                      port::Logger* progress);
 /// Errors: the engine cannot store the state.
@@ -33,8 +34,8 @@ port::StorageStatus check_storable(const kv::Applier& state);
 port::StorageStatus check_storable(BytesView account_name);
 
 /// Requires: the directory holds no member.
-port::StorageStatus restore(const kv::Applier& state, port::RecordSource* values, const RestoredMember& member,
-                            port::Files& files, port::Engines& engines, port::Logger* progress);
+port::StorageStatus restore(const OfflineState& state, const RestoredMember& member, port::Files& files,
+                            port::Engines& engines, port::Logger* progress);
 
 }  // namespace metastore::backup
 

@@ -24,20 +24,15 @@ using port::StorageStatus;
 
 namespace {
 
-StateView view_of(StoppedMember& member) {
-  Image& image = member.image;
-  return {*image.applier, member.engine.get(), image.members, image.cluster_version};
-}
-
 StorageStatus apply_entry(StoppedMember& member, const raft::Entry& entry) {
-  Image& image = member.image;
+  OfflineState& state = member.state;
   if (entry.type == raft::EntryType::normal) {
     // The entry's effect is final here, so a dispute does not matter.
-    if (const auto applied = apply_undisputed(view_of(member), entry.data.view()); !applied) return applied.error();
+    if (const auto applied = apply_undisputed(state, entry.data.view()); !applied) return applied.error();
   } else {
-    image.members.apply_conf_change(entry);
+    state.members.apply_conf_change(entry);
   }
-  image.applied = {entry.index, entry.term, conf_state_of(image.members)};
+  state.applied = {entry.index, entry.term, conf_state_of(state.members)};
   return Done{};
 }
 
@@ -48,7 +43,7 @@ std::string encode_reverted(const StoppedMember& member) {
   out.tagged(member.metadata.cluster_id);
   out.tagged(member.identity.data_id);
   out.tagged(member.identity.incarnation);
-  for (const auto& [id, other] : member.image.members.all()) {
+  for (const auto& [id, other] : member.state.members.all()) {
     out.tagged(id);
     out.tagged(other.data_id);
     out.bytes(other.version);
@@ -59,30 +54,28 @@ std::string encode_reverted(const StoppedMember& member) {
 /// Writes etcd's directory member/snap under the name `directory`.
 StorageStatus write_snap_directory(port::Files& files, const std::string& directory, const StoppedMember& member,
                                    std::string_view etcd_version, port::Logger* progress) {
-  const Image& image = member.image;
+  const OfflineState& state = member.state;
   const std::string version = std::string(etcd_version) + ".0";
   Buckets more;
-  more[buckets::meta][etcd_keys::applied_term] = NumberKey(image.applied.term.value()).view();
-  more[buckets::meta][etcd_keys::conf_state] = conf_state_json(image.applied.conf_state);
+  more[buckets::meta][etcd_keys::applied_term] = NumberKey(state.applied.term.value()).view();
+  more[buckets::meta][etcd_keys::conf_state] = conf_state_json(state.applied.conf_state);
   if (etcd_version != "3.5") more[buckets::meta][etcd_keys::storage_version] = version;
   more[buckets::cluster][etcd_keys::cluster_version] = version;
 
   if (const StorageStatus status = files.create_directory(directory); !status) return status;
   const auto database = files.open(storage::path_in(directory, "db"), port::OpenMode::create);
   if (!database) return database.error();
-  if (const StorageStatus status = write_database(image, member.engine.get(), more, *database.value(), progress);
-      !status)
-    return status;
+  if (const StorageStatus status = write_database(state, more, *database.value(), progress); !status) return status;
   if (const StorageStatus status = database.value()->sync(); !status) return status;
-  const StorageStatus status = storage::write_file(files, storage::path_in(directory, snap_file_name(image.applied)),
-                                                   encode_snap_file(image.applied, image.members, version).view());
+  const StorageStatus status = storage::write_file(files, storage::path_in(directory, snap_file_name(state.applied)),
+                                                   encode_snap_file(state.applied, state.members, version).view());
   return status ? files.sync_directory(directory) : status;
 }
 
 /// The entries are applied too, but only to find disputed ones.
 StorageStatus translate_for_etcd(StoppedMember& member) {
   for (raft::Entry& entry : member.tail) {
-    const auto dispute = entry.type == raft::EntryType::normal ? apply_undisputed(view_of(member), entry.data.view())
+    const auto dispute = entry.type == raft::EntryType::normal ? apply_undisputed(member.state, entry.data.view())
                                                                : std::optional<std::string>("it changes the members");
     if (!dispute) return dispute.error();
     if (dispute.value()) {
@@ -121,22 +114,24 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
   StorageResult<storage::Inspection> inspected = storage::inspect(files, engines);
   if (!inspected) return inspected.error();
   auto& [identity, metadata, recovered, engine] = inspected.value();
-  StoppedMember member{
-      identity, metadata,         recovered.log.hard_state, recovered.image ? *std::move(recovered.image) : Image(),
-      {},       std::move(engine)};
-  Image& image = member.image;
-  member.hard_state.commit = std::max(member.hard_state.commit, image.applied.index);
+  StoppedMember member{identity,
+                       metadata,
+                       recovered.log.hard_state,
+                       {recovered.image ? *std::move(recovered.image) : Image(), std::move(engine)},
+                       {}};
+  OfflineState& state = member.state;
+  member.hard_state.commit = std::max(member.hard_state.commit, state.applied.index);
   storage::ProgressMeter progress(sink, "applying the log", recovered.log.entries.size());
   for (raft::Entry& entry : recovered.log.entries) {
     progress.advance(1);
-    if (entry.index <= image.applied.index) continue;
+    if (entry.index <= state.applied.index) continue;
     if (entry.index > member.hard_state.commit) {
       member.tail.push_back(std::move(entry));
     } else if (const StorageStatus status = apply_entry(member, entry); !status) {
       return status.error();
     }
   }
-  if (image.empty())
+  if (state.empty())
     return StorageError{"the member has no entry of its cluster yet", {}, StorageError::Kind::too_early};
   return member;
 }
@@ -154,7 +149,7 @@ bool can_revert_to(std::string_view etcd_version) {
 
 StorageResult<std::string> revert(port::Files& files, StoppedMember member, std::string_view etcd_version,
                                   port::Logger* progress) {
-  if (member.image.members.find(member.metadata.member_id) == nullptr) {
+  if (member.state.members.find(member.metadata.member_id) == nullptr) {
     return StorageError{
         "the member was removed from its cluster, or has not caught up with it yet", {}, StorageError::Kind::too_early};
   }
@@ -165,7 +160,7 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
   if (status) status = write_snap_directory(files, directory, member, etcd_version, progress);
   if (status) status = swap.stage_file(reverted_path, encode_reverted(member));
   if (status) status = translate_for_etcd(member);
-  if (status) status = swap.stage_log(member.metadata, member.image.applied, member.tail, member.hard_state);
+  if (status) status = swap.stage_log(member.metadata, member.state.applied, member.tail, member.hard_state);
   if (status) status = swap.put_log_aside();
   if (status) status = check_room_for_etcd(files);
   if (!status) return swap.abandon(status.error(), directory);

@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/offline_state.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
-#include "core/replica/stored/image.h"
 #include "storage/identity.h"
 #include "storage/wal_record.h"
 
@@ -22,9 +22,8 @@ struct StoppedMember {
   storage::Identity identity;
   storage::Metadata metadata;
   raft::HardState hard_state;
-  Image image;                           ///< With all entries that the member knows to be committed.
-  std::vector<raft::Entry> tail;         ///< The other entries.
-  std::unique_ptr<port::Engine> engine;  ///< Has the large values.
+  OfflineState state;             ///< With all entries that the member knows to be committed.
+  std::vector<raft::Entry> tail;  ///< The other entries.
 };
 
 /// Changes neither log nor checkpoint. `progress` may be null, here and below.

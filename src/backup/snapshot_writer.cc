@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "backup/etcd_schema.h"
-#include "backup/stored_values.h"
+#include "backup/snapshot_file.h"
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
@@ -26,28 +26,28 @@ namespace {
 constexpr std::uint64_t written_at_once_bytes = 1 << 20;
 
 /// All buckets but those of keys and leases. They name no version, because an older etcd stops at a newer one.
-Buckets small_buckets(const Image& image) {
+Buckets small_buckets(const StoredState& state) {
   Buckets all;
   for (const char* name : {buckets::alarm, buckets::cluster, buckets::members, buckets::members_removed, buckets::auth,
                            buckets::users, buckets::roles}) {
     all.try_emplace(name);
   }
-  all[buckets::meta][etcd_keys::applied_index] = NumberKey(image.applied.index.value()).view();
-  if (const Revision compacted = image.applier->store().compact_revision(); compacted != mvcc::never_compacted) {
+  all[buckets::meta][etcd_keys::applied_index] = NumberKey(state.applied.index.value()).view();
+  if (const Revision compacted = state.applier->store().compact_revision(); compacted != mvcc::never_compacted) {
     for (const char* key : {etcd_keys::scheduled_compaction, etcd_keys::finished_compaction}) {
       all[buckets::meta][key] = mvcc::EtcdKey({compacted}, false).view();
     }
   }
-  for (const kv::Alarm& alarm : image.applier->alarms().list(kv::AlarmType::none)) {
+  for (const kv::Alarm& alarm : state.applier->alarms().list(kv::AlarmType::none)) {
     const Bytes key = kv::build_message([&](auto& out) {
       out.varint(1, alarm.member);
       out.varint(2, alarm.type);
     });
     all[buckets::alarm].emplace(key.view(), "");
   }
-  for (const auto& [id, member] : image.members.all()) all[buckets::members][member_key(id)] = etcd_json(member);
-  for (const MemberId id : image.members.removed()) all[buckets::members_removed][member_key(id)] = "removed";
-  const auth::Accounts& accounts = image.applier->accounts();
+  for (const auto& [id, member] : state.members.all()) all[buckets::members][member_key(id)] = etcd_json(member);
+  for (const MemberId id : state.members.removed()) all[buckets::members_removed][member_key(id)] = "removed";
+  const auth::Accounts& accounts = state.applier->accounts();
   all[buckets::auth][etcd_keys::auth_enabled] = accounts.is_enabled() ? '\1' : '\0';
   all[buckets::auth][etcd_keys::auth_revision] = NumberKey(accounts.revision()).view();
   for (const auto& [name, user] : accounts.users()) all[buckets::users][name] = kv::encode_user(name, user).view();
@@ -84,12 +84,11 @@ void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombsto
 
 }  // namespace
 
-StorageStatus write_database(const Image& image, port::RecordSource* values, const Buckets& more, port::File& file,
-                             port::Logger* sink) {
+StorageStatus write_database(const OfflineState& state, const Buckets& more, port::File& file, port::Logger* sink) {
   BoltWriter writer;
-  Buckets all = small_buckets(image);
+  Buckets all = small_buckets(state);
   for (const auto& [name, rows] : more) all[name].insert(rows.begin(), rows.end());
-  image.applier->lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t) {
+  state.applier->lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t) {
     const std::uint64_t number = kv::to_varint(id);
     all[buckets::lease].emplace(NumberKey(number).view(), lease_message(number, ttl_seconds).view());
   });
@@ -102,13 +101,13 @@ StorageStatus write_database(const Image& image, port::RecordSource* values, con
     return file.write_at(std::exchange(offset, offset + pages.size()), {&part, 1});
   };
   add_buckets(writer, all);
-  const auto records = records_by_revision(image.applier->store(), image.applier->store().compact_revision());
+  const auto records = records_by_revision(state.applier->store(), state.applier->store().compact_revision());
   storage::ProgressMeter progress(sink, "writing the database", records.size());
   std::string buffer;
-  const Revision bump = image.applier->store().bump_revision();
+  const Revision bump = state.applier->store().bump_revision();
   Revision last;
   for (const auto& [revision, record] : records) {
-    const StorageResult<BytesView> message = message_of(record, values, buffer);
+    const StorageResult<BytesView> message = state.message_of(record, buffer);
     if (!message) return message.error();
     add_bump(writer, bump, std::exchange(last, revision.main), revision.main);
     add_change(writer, revision, record.tombstone(), message.value());
@@ -122,6 +121,11 @@ StorageStatus write_database(const Image& image, port::RecordSource* values, con
   if (const StorageStatus status = write_pages(); !status) return status;
   const BytesView part = first;
   return file.write_at(0, {&part, 1});
+}
+
+StorageStatus write_snapshot(const OfflineState& state, port::File& file, port::Logger* progress) {
+  const StorageStatus status = write_database(state, {}, file, progress);
+  return status ? append_hash(file, progress) : status;
 }
 
 StorageStatus SnapshotWriter::begin(port::Engine& engine) {

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "backup/bolt_writer.h"
+#include "backup/offline_state.h"
 #include "backup/retained_rows.h"
 #include "backup/sha256.h"
 #include "core/host/port/engine.h"
@@ -23,10 +24,11 @@ namespace metastore::backup {
 /// Rows by bucket and key.
 using Buckets = std::map<std::string, std::map<std::string, std::string>>;
 
-/// Writes a state as etcd's database, with the rows of `more`. It adds no hash, and does not sync. `values` has the
-/// missing values, and may be null if there are none.
-port::StorageStatus write_database(const Image& image, port::RecordSource* values, const Buckets& more,
-                                   port::File& file, port::Logger* progress);
+/// Writes a state as etcd's database, with the rows of `more`. It adds no hash, and does not sync.
+port::StorageStatus write_database(const OfflineState& state, const Buckets& more, port::File& file,
+                                   port::Logger* progress);
+/// Writes a state as a snapshot, with its hash. It does not sync.
+port::StorageStatus write_snapshot(const OfflineState& state, port::File& file, port::Logger* progress);
 
 class SnapshotWriter {
  public:

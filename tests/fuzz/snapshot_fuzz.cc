@@ -16,9 +16,9 @@ void check(BytesView bytes, std::uint64_t bump) {
     PROPERTY(database.error().message().find('\n') == std::string::npos);
     return;
   }
-  kv::Applier& state = *database.value().state;
+  kv::Applier& state = *database.value().state.applier;
   MemoryDisk disk;
-  if (const port::StorageStatus status = disk.restore(state); !status) {
+  if (const port::StorageStatus status = disk.restore(database.value().state); !status) {
     PROPERTY(status.error().message().starts_with("a user or role has a name"));
     return;
   }
@@ -30,7 +30,7 @@ void check(BytesView bytes, std::uint64_t bump) {
   // A snapshot has no remaining times.
   for (const LeaseId id : state.lessor().list()) state.lessor().note({id, 0}, Instant());
   const port::StorageResult<Database> again = load_bytes(disk.snapshot(1'000));
-  PROPERTY(again.ok() && again.value().state->hash() == state.hash());
+  PROPERTY(again.ok() && again.value().state.applier->hash() == state.hash());
 }
 
 void check_status(BytesView bytes) {

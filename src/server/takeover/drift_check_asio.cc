@@ -10,7 +10,7 @@
 
 #include "api/grpc/schema.h"
 #include "api/json/json_reader.h"
-#include "backup/stored_values.h"
+#include "backup/offline_state.h"
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
@@ -155,7 +155,7 @@ class DriftCheck {
     if (const auto status = open_tls(); !status) return status;
     std::vector<Member> members;
     if (conversion_.committed) {
-      for (const auto& [id, member] : conversion_.committed->members.all()) members.push_back(member);
+      for (const auto& [id, member] : conversion_.committed->state.members.all()) members.push_back(member);
     } else if (auto listed = members_of_running_etcd()) {
       members = std::move(listed).value();
     } else {
@@ -216,13 +216,13 @@ class DriftCheck {
     std::vector<LeaseId> leases = committed.leases;
     std::sort(leases.begin(), leases.end());
     own->sample.applied = {committed.index, committed.index, committed.revision, std::move(leases)};
-    mvcc::Store& store = committed.database.state->store();
+    const mvcc::Store& store = committed.state.store();
     if (!store.check_readable(committed.revision)) return own->note("its log ends with a compaction");
     // Without keys, etcd also hashes the rows that it has not freed yet (etcd: Maintenance).
     if (store.compact_revision() != mvcc::never_compacted &&
         store.count(mvcc::KeyRange::all(), committed.revision) == 0)
       return;
-    const auto hash = backup::hash_stored_keys(store, committed.database.values.get(), committed.revision);
+    const auto hash = committed.state.hash_keys(committed.revision);
     if (!hash) return own->note(hash.error().message());
     own->sample.hashes = {hash.value()};
   }

@@ -10,6 +10,8 @@
 #include <filesystem>
 #include <set>
 
+#include "backup/snapshot_writer.h"
+#include "core/base/memory.h"
 #include "core/base/text.h"
 #include "server/flags/initial_cluster.h"
 #include "storage/posix/files_posix.h"
@@ -31,6 +33,8 @@ using storage::PosixFiles;
 constexpr std::int64_t revisions_of_safety = 1'000'000'000;
 /// A running member vouches for a time within a minute, and needs a moment to write that.
 constexpr Duration mark_patience = Duration::seconds(70);
+/// The large values that a state for another command keeps in memory.
+constexpr std::uint64_t kept_cache_bytes = 4 << 20;
 
 std::string shell_word(const std::string& word) {
   if (word.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-") == std::string::npos)
@@ -90,14 +94,15 @@ class ArchiveReading {
     return status ? (this->*runs.at(static_cast<std::size_t>(command_.kind)))() : status;
   }
 
-  StorageResult<std::unique_ptr<port::File>> export_to_scratch() {
+  StorageResult<backup::OfflineState> read_state() {
     print_how_read("Up to", command_.to);
     if (const StorageStatus status = open(); !status) return status.error();
-    const auto replay = replay_to_point();
-    auto file = replay ? find_scratch() : replay.error();
-    if (const StorageStatus status = file ? replay.value()->write_snapshot(*file.value()) : Done{}; !status)
-      return status.error();
-    return file;
+    // The state stays in memory while a second replay reads the later changes.
+    const auto replay = replay_to_point({*scratch_, &progress_, kept_cache_bytes, scarce_small_value_bytes});
+    if (!replay) return replay.error();
+    backup::OfflineState state = std::move(*replay.value()).take_state();
+    state.file = std::move(scratch_);
+    return state;
   }
 
   StorageResult<std::size_t> visit_revisions(const RevisionVisit& visit) {
@@ -282,14 +287,14 @@ class ArchiveReading {
     return refuse("several histories have that point; choose one with --history\n", histories, spans_text);
   }
 
-  StorageResult<std::unique_ptr<archive::Replay>> replay_to_point() {
+  StorageResult<std::unique_ptr<archive::Replay>> replay_to_point(const archive::Workplace& place) {
     const std::vector<History*> found = candidates();
     if (found.size() > 1) return ambiguity(found);
     if (command_.to.kind == archive::Target::Kind::latest && command_.history == 0 &&
         (catalog_.has_unknown_series || !unread_folders_.empty()))
       return refuse("unreadable files may have later entries; choose a history with --history\n", found, spans_text);
     auto replay =
-        found.empty() ? std::unique_ptr<archive::Replay>() : archive::replay_to(*found[0], command_.to, workplace());
+        found.empty() ? std::unique_ptr<archive::Replay>() : archive::replay_to(*found[0], command_.to, place);
     if (!replay) return replay.error();
     if (replay.value() == nullptr) {
       return refuse("the archive cannot restore that point\n", found.empty() ? chosen_ : found,
@@ -314,10 +319,11 @@ class ArchiveReading {
       return StorageError{"'" + command_.file + "' is not the name of a file"};
     const auto directory = PosixFiles::open_existing(directory_of_file());
     if (!directory) return directory.error();
-    const auto replay = replay_to_point();
+    const auto replay = replay_to_point(workplace());
     if (!replay) return replay.error();
-    const StorageStatus status = storage::write_complete(
-        *directory.value(), name, [&](port::File& file) { return replay.value()->write_snapshot(file); });
+    const StorageStatus status = storage::write_complete(*directory.value(), name, [&](port::File& file) {
+      return backup::write_snapshot(replay.value()->state(), file, &progress_);
+    });
     if (status) print(summary(*replay.value()));
     return status;
   }
@@ -327,7 +333,7 @@ class ArchiveReading {
     for (const History& history : catalog_.histories) {
       for (const archive::Filed& file : history.files()) highest = std::max(highest, file.head.last.revision);
     }
-    const kv::Applier& state = replay.state();
+    const kv::Applier& state = *replay.state().applier;
     const std::int64_t bump = highest.value() - replay.stamp().revision.value() + revisions_of_safety;
     return "Saved " + stamp_text(replay.stamp()) + ": keys " + std::to_string(state.store().live_keys()) + ", leases " +
            std::to_string(state.lessor().size()) + ", users " + std::to_string(state.accounts().users().size()) +
@@ -361,12 +367,12 @@ server::Exit run_archive_command(std::span<const std::string_view> arguments) {
   return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message() + "\n"};
 }
 
-StorageResult<std::unique_ptr<port::File>> export_to_scratch(const ArchiveCommand& command) {
+StorageResult<backup::OfflineState> read_archived_state(const ArchiveCommand& command) {
   std::signal(SIGXFSZ, SIG_IGN);
   ArchiveReading reading(command);
-  auto file = reading.export_to_scratch();
+  auto state = reading.read_state();
   reading.print_damages();
-  return file;
+  return state;
 }
 
 StorageResult<std::size_t> visit_archive(const ArchiveCommand& command, const RevisionVisit& visit) {

@@ -13,10 +13,10 @@ namespace metastore::tools {
 
 /// `arguments` follow the word `archive`.
 server::Exit run_archive_command(std::span<const std::string_view> arguments);
-/// Exports `command.to` as a snapshot into a scratch file, which has no name.
-port::StorageResult<std::unique_ptr<port::File>> export_to_scratch(const ArchiveCommand& command);
+/// The state at the point `command.to`. Its large values are in a scratch file, which has no name.
+port::StorageResult<backup::OfflineState> read_archived_state(const ArchiveCommand& command);
 
-using RevisionVisit = std::function<void(archive::Replay&, const archive::Entry&)>;
+using RevisionVisit = std::function<void(const archive::Replay&, const archive::Entry&)>;
 /// Visits each revision from `command.from` on, in the history that has the point `command.to`. Returns the
 /// value of --history for it, or 0 if there is no other.
 port::StorageResult<std::size_t> visit_archive(const ArchiveCommand& command, const RevisionVisit& visit);

@@ -102,7 +102,7 @@ std::string restored_at(History& history, const Target& target, const ArchivedLo
   if (!replay) return replay.error().message();
   if (replay.value() == nullptr) return "refused";
   const std::uint64_t index = replay.value()->stamp().index.value();
-  CHECK(replay.value()->state().hash() == log.stamps[index].state_hash);
+  CHECK(replay.value()->state().applier->hash() == log.stamps[index].state_hash);
   CHECK(replay.value()->state().store().values().cached_bytes() == 0);
   CHECK(replay.value()->write_snapshot(*files.open("snapshot", port::OpenMode::create).value()));
   return std::to_string(index);

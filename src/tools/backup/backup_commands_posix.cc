@@ -87,7 +87,7 @@ bool is_within(const std::string& path, const std::string& directory) {
 }
 
 std::string summary_of(const backup::Database& database) {
-  const kv::Applier& state = *database.state;
+  const kv::Applier& state = *database.state.applier;
   std::string text = "Revision " + std::to_string(state.store().current_revision().value()) + ", keys " +
                      std::to_string(state.store().live_keys()) + ", leases " +
                      std::to_string(state.lessor().list().size()) + ".\n";
@@ -112,8 +112,7 @@ StorageResult<std::string> write_member(const backup::Database& database, const 
   if (const auto moved = files.value()->keep_log_in(configuration.wal_dir); !moved) return moved.error();
   storage::EnginesLmdb engines(*files.value(), configuration.data_dir,
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
-  const StorageStatus status =
-      backup::restore(*database.state, database.values.get(), restored, *files.value(), engines, &progress);
+  const StorageStatus status = backup::restore(database.state, restored, *files.value(), engines, &progress);
   if (!status) return status.error();
   if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
   return summary_of(database) + "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name +

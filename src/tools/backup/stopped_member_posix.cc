@@ -11,7 +11,6 @@
 #include "backup/conversion.h"
 #include "backup/file_swap.h"
 #include "backup/reversion.h"
-#include "backup/snapshot_file.h"
 #include "backup/snapshot_writer.h"
 #include "core/host/port/remedy.h"
 #include "server/takeover/takeover_checks_posix.h"
@@ -109,13 +108,12 @@ StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& 
   // The cluster may have acknowledged entries before this member learned of their commit.
   if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
   const StorageStatus status = storage::write_complete(target.files, target.name, [&](port::File& file) {
-    const StorageStatus written = backup::write_database(member.image, member.engine.get(), {}, file, &progress);
-    return written ? backup::append_hash(file, &progress) : written;
+    return backup::write_snapshot(member.state, file, &progress);
   });
   if (!status) return status.error();
-  const Image& image = member.image;
-  return "Revision " + std::to_string(image.applier->store().current_revision().value()) + ". The log ends at term " +
-         std::to_string(image.applied.term.value()) + ", index " + std::to_string(image.applied.index.value()) +
+  const backup::OfflineState& state = member.state;
+  return "Revision " + std::to_string(state.store().current_revision().value()) + ". The log ends at term " +
+         std::to_string(state.applied.term.value()) + ", index " + std::to_string(state.applied.index.value()) +
          ". Of several members, take the one with the highest term, then the highest index.\n";
 }
 
@@ -132,35 +130,34 @@ StorageResult<std::string> save_whole(const server::Configuration& configuration
 StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data,
                                         const server::Configuration& configuration, const Target& target,
                                         ProgressLines& progress) {
-  backup::StoppedMember member{.image = Image()};
+  backup::StoppedMember member{.state = {Image()}};
   if (!base.empty()) {
     storage::EnginesLmdb engines(data, configuration.data_dir,
                                  {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
     auto engine = engines.open_to_read(base);
     if (!engine) return engine.error();
-    member.engine = std::move(engine).value();
-    auto image = storage::load_image(*member.engine);
+    auto image = storage::load_image(*engine.value());
     if (!image) return image.error();
-    if (image.value()) member.image = *std::move(image.value());
+    if (image.value()) member.state = {*std::move(image.value()), std::move(engine).value()};
   }
   const bool is_apart = !configuration.wal_dir.empty();
   const auto files = PosixFiles::open_existing(is_apart ? configuration.wal_dir : configuration.data_dir);
   if (!files) return files.error();
-  auto log = storage::salvage_log(*files.value(), is_apart ? "" : storage::wal_directory, member.image.applied);
+  auto log = storage::salvage_log(*files.value(), is_apart ? "" : storage::wal_directory, member.state.applied);
   if (!log) return log.error();
   member.tail = std::move(log.value().entries);
   // A staged snapshot is complete only if the log has its mark (law 3).
-  if ((base == storage::staged_file && !log.value().has_mark) || (member.image.empty() && member.tail.empty()))
+  if ((base == storage::staged_file && !log.value().has_mark) || (member.state.empty() && member.tail.empty()))
     return std::string();
 
   std::string report;
   for (const std::string& sentence : log.value().damage) report += sentence + "\n";
-  report += "Entries from the checkpoint: " + std::to_string(member.image.applied.index.value()) +
+  report += "Entries from the checkpoint: " + std::to_string(member.state.applied.index.value()) +
             ", from the log: " + std::to_string(member.tail.size()) + ".\n";
   const auto saved = save_to(target, member, progress);
   if (!saved) return saved.error();
   report += saved.value();
-  if (const LogIndex end = member.image.applied.index; end < log.value().reached) {
+  if (const LogIndex end = member.state.applied.index; end < log.value().reached) {
     report += "Entries " + std::to_string(end.next().value()) + " to " + std::to_string(log.value().reached.value()) +
               " are lost, because the log has a hole.\n";
   }
@@ -220,7 +217,7 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
   auto member = read_stopped(files, command.member, progress);
   if (!member) return member.error();
   const std::string summary =
-      "Revision " + std::to_string(member.value().image.applier->store().current_revision().value()) +
+      "Revision " + std::to_string(member.value().state.store().current_revision().value()) +
       ", entries that are not known to be committed: " + std::to_string(member.value().tail.size());
   const StorageResult<std::string> suffix =
       backup::revert(files, std::move(member).value(), version.value(), &progress);

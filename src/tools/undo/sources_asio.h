@@ -1,5 +1,5 @@
-// Where an undo finds the keys of one point in time: in the store's history, or in a snapshot file. A source hands them
-// out in pages, so its values need not fit into memory. An archive is exported to a snapshot first.
+// Where an undo finds the keys of one point in time: in the store's history, in a snapshot file or in an archive. A
+// source hands them out in pages, so its values need not fit into memory.
 #ifndef METASTORE_TOOLS_UNDO_SOURCES_ASIO_H_
 #define METASTORE_TOOLS_UNDO_SOURCES_ASIO_H_
 
@@ -18,7 +18,7 @@ struct Source {
   std::string name;  ///< It follows "revision N of".
   Revision revision;
   std::function<Answer<Page>(const KeySpan&, Revision)> read;
-  /// Continues the changes with the history in the file. Only a snapshot has it.
+  /// Continues the changes with the history in the file. Empty for the store's history.
   std::function<Step(const Selection&, Changes&)> read_changes = {};
 };
 
@@ -55,10 +55,13 @@ class Cursor {
 /// `cluster` must outlive the source. With revision 0, each page is read at the current revision.
 Source history_source(Cluster& cluster, Revision revision);
 
-/// Loads the keys of the file, and leaves its large values there. `path` is its name in messages.
+/// Loads the keys of the file, and leaves its large values there.
 /// Without a `revision`, the point is the file's last one.
-Answer<Source> snapshot_source(port::StorageResult<std::unique_ptr<port::File>> file, const std::string& path,
-                               backup::HashCheck check, std::optional<Revision> revision, port::Logger& progress);
+Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
+                               port::Logger& progress);
+
+/// Replays the archive up to the point `command.to`.
+Answer<Source> archive_source(const ArchiveCommand& command);
 
 /// Continues `changes` with the history that has the point `command.to`. Returns the value of --history for it,
 /// or 0 if there is no other.

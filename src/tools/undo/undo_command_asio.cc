@@ -10,7 +10,6 @@
 #include "core/base/text.h"
 #include "storage/posix/files_posix.h"
 #include "storage/progress_meter.h"
-#include "tools/archive/archive_command_posix.h"
 #include "tools/terminal/progress_lines_posix.h"
 #include "tools/terminal/times_posix.h"
 #include "tools/undo/cluster_asio.h"
@@ -103,10 +102,9 @@ class Undo {
       source_.revision = point.value();
       archive_.to = {archive::Target::Kind::revision, point.value().value()};
     }
-    Answer<Source> source =
-        command_.reads_history()
-            ? history_source(cluster_, command_.revision.value_or(source_.revision))
-            : snapshot_source(export_to_scratch(archive_), "the archive", backup::HashCheck::skipped, {}, progress_);
+    Answer<Source> source = command_.reads_history()
+                                ? history_source(cluster_, command_.revision.value_or(source_.revision))
+                                : archive_source(archive_);
     if (!source && !command_.has_point && source_.revision >= archived_)
       return source.error() + "\nThe store's history has that deletion; leave out --from-archive";
     if (!source) return source.error();
@@ -119,7 +117,7 @@ class Undo {
     const std::string& path = command_.snapshot;
     // A running etcd holds a lock on its database.
     if (storage::PosixFiles::is_locked(path)) return path + " is in use; take a snapshot with 'etcdctl snapshot save'";
-    auto source = snapshot_source(storage::PosixFiles::open_to_read(path), path, check, command_.revision, progress_);
+    auto source = snapshot_source(path, check, command_.revision, progress_);
     if (!source) return source.error();
     source_ = std::move(source).value();
     if (command_.has_point || !selection_.is_namespace()) return read_changes(source_.revision);

@@ -19,7 +19,7 @@ RowError refusal(std::string_view table, BytesView key, std::string_view reason,
 }  // namespace
 
 Image::Image(Source source, const mvcc::Residence& residence)
-    : applier(std::make_unique<kv::Applier>(residence)),
+    : StoredState{.applier = std::make_unique<kv::Applier>(residence)},
       source_(source),
       records_(std::make_unique<mvcc::Restoration>(applier->store())) {}
 

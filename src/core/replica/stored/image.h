@@ -15,6 +15,18 @@
 
 namespace metastore {
 
+/// The replicated state after one entry.
+struct StoredState {
+  /// Whether no entry has been applied.
+  bool empty() const { return applied.index == LogIndex(); }
+
+  /// The last entry whose changes the state includes, and the configuration there.
+  raft::Mark applied = {};
+  std::unique_ptr<kv::Applier> applier = {};
+  Members members = {};
+  std::string cluster_version = {};
+};
+
 struct RowError {
   enum class Kind : std::uint8_t {
     invalid,  ///< No version writes such a row.
@@ -25,7 +37,7 @@ struct RowError {
   Kind kind = Kind::invalid;
 };
 
-class Image {
+class Image : public StoredState {
  public:
   enum class Source : std::uint8_t {
     checkpoint,  ///< Rows come by table number, and within a table by key. Records may be outlines.
@@ -35,21 +47,13 @@ class Image {
 
   /// Adds the next row.
   [[nodiscard]] Status<RowError> take(Table table, BytesView key, BytesView value);
-  /// Completes the state after the last row. The other members may be used only after that.
+  /// Completes the state after the last row. The state may be used only after that.
   [[nodiscard]] Status<std::string> finish();
   /// The same in slices of about `keys` keys. Returns true once the state is complete.
   [[nodiscard]] Result<bool, std::string> finish_some(std::uint64_t keys);
 
   /// From the rows so far.
   Revision compacted() const { return compacted_; }
-  /// Whether there was no checkpoint.
-  bool empty() const { return applied.index == LogIndex(); }
-
-  /// The last entry whose changes the state includes, and the configuration there.
-  raft::Mark applied;
-  std::unique_ptr<kv::Applier> applier;
-  Members members;
-  std::string cluster_version;
 
  private:
   [[nodiscard]] Status<RowError> take_state_row(BytesView key, BytesView value);
