@@ -64,9 +64,9 @@ int leave(const Exit& exit) {
 }
 
 /// Ends the process once the member has drained, was removed, or cannot continue. Reports that to the init system.
-class Ending final : public port::Supervisor, public port::Task {
+class ProcessEnd final : public port::Supervisor, public port::Task {
  public:
-  Ending(net::LoopAsio& loop, port::Logger& logger, InitSystem& init_system)
+  ProcessEnd(net::LoopAsio& loop, port::Logger& logger, InitSystem& init_system)
       : loop_(loop), logger_(logger), init_system_(init_system) {}
 
   void run() override {
@@ -114,8 +114,8 @@ std::atomic<const storage::PosixFiles*> locked_files = nullptr;
 std::atomic<int> exit_status = 0;
 
 /// The data directory and its engines.
-struct Directory {
-  Directory(std::unique_ptr<storage::PosixFiles> files_, const Configuration& configuration)
+struct DataDirectory {
+  DataDirectory(std::unique_ptr<storage::PosixFiles> files_, const Configuration& configuration)
       : files(std::move(files_)),
         engines(*files, configuration.data_dir,
                 {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max,
@@ -123,9 +123,9 @@ struct Directory {
     if (!configuration.syncs) files->stop_syncing();
     locked_files = files.get();
   }
-  ~Directory() { locked_files = nullptr; }
-  Directory(const Directory&) = delete;
-  Directory& operator=(const Directory&) = delete;
+  ~DataDirectory() { locked_files = nullptr; }
+  DataDirectory(const DataDirectory&) = delete;
+  DataDirectory& operator=(const DataDirectory&) = delete;
 
   const std::unique_ptr<storage::PosixFiles> files;
   storage::EnginesLmdb engines;
@@ -257,7 +257,7 @@ class Server {
     const auto has_moved = files.value()->keep_log_in(configuration_.wal_dir);
     if (!has_moved) return has_moved.error().message();
     if (!has_moved.value()) logger_.log({{LogLevel::warn, "--wal-dir is ignored: the log is in --data-dir", {}}});
-    directory_ = std::make_unique<Directory>(std::move(files).value(), configuration_);
+    directory_ = std::make_unique<DataDirectory>(std::move(files).value(), configuration_);
     return take_over(configuration_, !has_moved.value(),
                      {loop_, network_, logger_, *directory_->files, directory_->engines});
   }
@@ -353,10 +353,10 @@ class Server {
   net::NetworkAsio network_{loop_, {}, {configuration_.reuses_port, configuration_.member.tuning.local_address}};
   const ProcessPosix process_{};
   InitSystem init_system_;
-  Ending ending_{loop_, logger_, init_system_};
+  ProcessEnd ending_{loop_, logger_, init_system_};
   const login::HashesOpenssl hashes_{configuration_.auth.bcrypt_cost};
   std::unique_ptr<port::TokenSigner> signer_;  ///< Null with simple tokens.
-  std::unique_ptr<Directory> directory_;       ///< Null with --engine=memory.
+  std::unique_ptr<DataDirectory> directory_;   ///< Null with --engine=memory.
   storage::MemoryFiles no_disk_;
   bool has_data_ = false;
   bool has_warned_ = false;

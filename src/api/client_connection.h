@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "api/calls/memory_budget.h"
-#include "api/calls/progress.h"
 #include "api/calls/session_options.h"
+#include "api/calls/stall_timer.h"
 #include "api/http1_exchanges.h"
 #include "api/http2/http2_calls.h"
 #include "api/socket_queues.h"
@@ -190,8 +190,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Instant heard_at_;
   std::optional<Instant> pinged_at_;
   Instant parked_until_;         ///< The last time at which the connection was found parked.
-  Progress taking_;              ///< Of answers.
-  Progress sending_;             ///< Of unfinished requests.
+  StallTimer taking_;            ///< Of answers.
+  StallTimer sending_;           ///< Of unfinished requests.
   bool writes_replies_ = false;  ///< The write under way contains replies.
   bool is_writing_ = false;      ///< Until the socket has taken the write, and its queue is short enough for the next.
   bool is_reading_paused_ = false;

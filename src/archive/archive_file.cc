@@ -99,7 +99,7 @@ std::string FileName::text() const {
          std::string(endings[static_cast<std::size_t>(kind)]);
 }
 
-StorageResult<FileWriter> FileWriter::create(port::Files& files, const std::string& name, const Head& head,
+StorageResult<FileWriter> FileWriter::create(port::Files& files, const std::string& name, const FileHead& head,
                                              bool compresses) {
   if (const StorageStatus status = files.exists(name) ? files.remove(name) : Done{}; !status) return status.error();
   auto file = files.open(name, port::OpenMode::create);
@@ -162,7 +162,7 @@ StorageResult<FileReader> FileReader::open(port::Files& files, const std::string
   const StorageResult<BytesView> block = reader.next();
   if (!block) return block.error();
   Decoder in(block.value());
-  Head& head = reader.head_;
+  FileHead& head = reader.head_;
   const std::uint64_t code = in.u64();
   if (code >= std::size(endings)) in.fail();
   head.kind = static_cast<FileKind>(code_of(static_cast<FileKind>(code % std::size(endings))));

@@ -36,7 +36,7 @@ enum class FileKind : std::uint8_t {
 
 inline bool is_note(FileKind kind) { return kind > FileKind::entries; }
 
-struct Head {
+struct FileHead {
   FileKind kind = FileKind::entries;
   Stamp first;  ///< Before its first entry. In a base, both stamps are that of its state, without hashes.
   Stamp last;
@@ -62,20 +62,20 @@ struct FileName {
 class FileWriter {
  public:
   /// Replaces a file of that name.
-  static port::StorageResult<FileWriter> create(port::Files& files, const std::string& name, const Head& head,
+  static port::StorageResult<FileWriter> create(port::Files& files, const std::string& name, const FileHead& head,
                                                 bool compresses);
   /// An empty block adds nothing.
   port::StorageStatus add(BytesView block) { return block.empty() ? Done{} : write(block); }
   /// Ends and syncs the file.
   port::StorageStatus finish();
-  const Head& head() const { return head_; }
+  const FileHead& head() const { return head_; }
   std::uint64_t bytes() const { return bytes_; }
 
  private:
   port::StorageStatus write(BytesView block);
 
   std::unique_ptr<port::File> file_;
-  Head head_;
+  FileHead head_;
   bool compresses_ = true;
   std::uint64_t bytes_ = 0;
   std::uint32_t checksum_ = 0;
@@ -86,7 +86,7 @@ class FileReader {
  public:
   /// `path` is its name in errors.
   static port::StorageResult<FileReader> open(port::Files& files, const std::string& name, std::string path);
-  const Head& head() const { return head_; }
+  const FileHead& head() const { return head_; }
   /// The next block, valid until the next call. Empty at the end.
   port::StorageResult<BytesView> next();
   std::uint64_t offset() const { return offset_; }
@@ -97,7 +97,7 @@ class FileReader {
 
   std::unique_ptr<port::File> file_;
   std::string path_;
-  Head head_;
+  FileHead head_;
   std::uint64_t bytes_ = 0;
   std::uint64_t offset_ = 0;
   std::uint32_t checksum_ = 0;

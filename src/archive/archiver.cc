@@ -138,7 +138,7 @@ void Archiver::run() {
   if (last_) {
     // A mark also tells a reader that a base precedes it.
     const bool may_mark = !broken_since_ && !figures_.is_failing;
-    for (Head& note : timekeeper_.run(*last_, may_mark)) pieces_.push_back({.head = std::move(note), .began = now});
+    for (FileHead& note : timekeeper_.run(*last_, may_mark)) pieces_.push_back({.head = std::move(note), .began = now});
   }
   write_next();
   read_next();
@@ -203,7 +203,7 @@ void Archiver::on_written() {
   figures_.newest_unix_seconds = stock.newest_unix_seconds;
   figures_.is_name_in_use = stock.is_name_in_use;
   if (writing_.has_piece_written) {
-    const Head head = std::exchange(writing_.piece, std::nullopt)->head;
+    const FileHead head = std::exchange(writing_.piece, std::nullopt)->head;
     const LogIndex found = stock.found;
     if (!stock_ && found != LogIndex() && !stock.base)
       report_gap(found, found < head.first.index ? head.gap : "the files of the last run have a gap, or no base");

@@ -62,7 +62,7 @@ class Archiver final : public port::AppliedSink, private port::Task {
  private:
   /// A file of entries, or a note, that is not written yet.
   struct Piece {
-    Head head;
+    FileHead head;
     std::vector<std::string> blocks = {};
     std::uint64_t bytes = 0;
     std::uint64_t room_until = 0;  ///< The last block is full at this value of `bytes`.

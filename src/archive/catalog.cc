@@ -17,10 +17,10 @@ WallTime start_time(const History& history) { return history.spans().front().fir
 WallTime end_time(const History& history) { return history.spans().back().last.time; }
 auto series_of(const Filed& file) { return std::tie(file.name.member, file.name.series, file.name.data_id); }
 
-port::StorageResult<Head> head_of(const Filed& file) {
+port::StorageResult<FileHead> head_of(const Filed& file) {
   const auto reader = file.open();
   if (!reader) return reader.error();
-  const Head& head = reader.value().head();
+  const FileHead& head = reader.value().head();
   if (head.kind == file.name.kind && head.first.index == file.name.first && head.last.index == file.name.last)
     return head;
   return reader.value().damaged("its name does not match its head");
@@ -143,7 +143,7 @@ std::vector<Span> History::spans() const {
   // The series of which a file after a start or a gap was seen. Such a file expires before the base that follows it.
   decltype(seen) started;
   for (const Filed* file : sound) {
-    const Head& head = file->head;
+    const FileHead& head = file->head;
     if (spans.empty() || head.first.index > spans.back().last.index) spans.push_back({head.first, {}, head.last, {}});
     Span& span = spans.back();
     if (head.last.index > span.last.index) span.last = head.last;
@@ -196,7 +196,7 @@ port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port:
   storage::ProgressMeter progress(sink, "reading the heads of the files", files.size());
   for (Filed& file : files) {
     progress.advance(1);
-    const port::StorageResult<Head> head = head_of(file);
+    const port::StorageResult<FileHead> head = head_of(file);
     // Its member has pruned a file that is gone by now.
     if (!head && !file.source->files->exists(file.name.text())) continue;
     file.is_damaged = !head;

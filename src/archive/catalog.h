@@ -22,7 +22,7 @@ struct Source {
 struct Filed {
   const Source* source = nullptr;
   FileName name;
-  Head head;
+  FileHead head;
   bool is_damaged = false;  ///< If even its head cannot be read, `head` has only the kind and the indexes.
 
   std::string path() const { return source->path + "/" + name.text(); }

@@ -18,7 +18,7 @@ class StampWalk {
  public:
   StampWalk(const History& files, WallTime time) : files_(files), time_(time) {}
 
-  Moment run() {
+  TimeMatch run() {
     for (const Filed& file : files_.files()) {
       if (file.is_damaged || file.head.kind != FileKind::step) continue;
       const auto [low, high] = std::minmax(file.head.first.time, file.head.last.time);
@@ -76,7 +76,7 @@ class StampWalk {
 
   void check_lateness(const Stamp& next) {
     for (const Filed& file : files_.files()) {
-      const Head& head = file.head;
+      const FileHead& head = file.head;
       if (head.kind != FileKind::late || file.is_damaged || head.last.revision <= last_->revision) continue;
       if (next.time < head.first.time || next.time > head.last.time || next.index > head.last.index) continue;
       doubt(name() + " was stopped or cut off then, and has applied the writes of that time later", false);
@@ -106,22 +106,22 @@ class StampWalk {
   const History& files_;
   const WallTime time_;
   std::optional<Stamp> last_;
-  Moment moment_;
+  TimeMatch moment_;
 };
 
 }  // namespace
 
-Moment find_moment(const History& history, WallTime time) {
+TimeMatch find_moment(const History& history, WallTime time) {
   std::map<std::string, std::vector<Filed>> by_member;
   for (const Filed& file : history.files()) {
     if (!file.is_damaged) by_member[file.name.member].push_back(file);
   }
-  Moment doubtful;
+  TimeMatch doubtful;
   std::vector<std::pair<History, Stamp>> certain;
   for (auto& [name, files] : by_member) {
     History member;
     member.add(std::move(files));
-    Moment moment = StampWalk(member, time).run();
+    TimeMatch moment = StampWalk(member, time).run();
     if (moment.is_certain()) {
       certain.emplace_back(std::move(member), moment.choices.front());
     } else if (doubtful.choices.empty() && !moment.doubt.empty()) {

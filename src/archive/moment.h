@@ -10,7 +10,7 @@
 
 namespace metastore::archive {
 
-struct Moment {
+struct TimeMatch {
   std::vector<Stamp> choices;  ///< The states that may be meant. Empty if the time is in a gap, or outside the archive.
   std::string doubt;           ///< Why the first choice is not certain.
 
@@ -18,7 +18,7 @@ struct Moment {
 };
 
 /// Reads only the files of entries that begin before the time and end after it, or in which the clock went back.
-Moment find_moment(const History& history, WallTime time);
+TimeMatch find_moment(const History& history, WallTime time);
 
 }  // namespace metastore::archive
 

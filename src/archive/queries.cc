@@ -79,7 +79,7 @@ std::pair<LogIndex, LogIndex> entries_between(const History& history, const Targ
   // Times need not rise from one file to the next.
   std::pair range(LogIndex(UINT64_MAX), LogIndex(0));
   for (const Filed& file : history.files()) {
-    const Head& head = file.head;
+    const FileHead& head = file.head;
     if (head.kind != FileKind::entries || file.is_damaged) continue;
     const bool went_back = head.last.time < head.first.time;
     if (went_back || !from.lies_after(head.last)) range.first = std::min(range.first, head.first.index);
@@ -91,7 +91,7 @@ std::pair<LogIndex, LogIndex> entries_between(const History& history, const Targ
 StorageResult<std::unique_ptr<Replay>> replay_to(History& history, Target target, const Workplace& workplace) {
   if (target.kind == Target::Kind::latest) target = after(last_index(history.files().back()));
   if (target.kind == Target::Kind::time) {
-    const Moment moment = find_moment(history, {target.value});
+    const TimeMatch moment = find_moment(history, {target.value});
     if (!moment.is_certain()) return std::unique_ptr<Replay>();
     target = after(moment.choices.front().index);
   }

@@ -250,7 +250,7 @@ std::string Shelf::part_name(FileKind kind) const {
 
 StorageStatus Shelf::publish(FileWriter& file) {
   if (const StorageStatus status = file.finish(); !status) return status;
-  const Head& head = file.head();
+  const FileHead& head = file.head();
   const auto seconds = static_cast<std::uint64_t>(head.last.time.unix_nanoseconds / second_nanoseconds);
   FileName name{member_, series_, owner_.data_id, head.first.index, head.last.index, seconds, file.bytes(), head.kind};
   // An attempt that has failed, or a former run, may have written the same file. Of two marks, the later one says more.
@@ -266,7 +266,7 @@ StorageStatus Shelf::publish(FileWriter& file) {
   return Done{};
 }
 
-StorageStatus Shelf::put(const Head& head, std::span<const std::string> blocks) {
+StorageStatus Shelf::put(const FileHead& head, std::span<const std::string> blocks) {
   std::uint64_t bytes = 1;
   for (const std::string& block : blocks) bytes += block.size();
   if (const StorageStatus status = make_room(bytes); !status) return status;
@@ -278,7 +278,7 @@ StorageStatus Shelf::put(const Head& head, std::span<const std::string> blocks) 
   return publish(file.value());
 }
 
-StorageStatus Shelf::begin_base(const Head& head) {
+StorageStatus Shelf::begin_base(const FileHead& head) {
   base_.reset();
   auto file = FileWriter::create(*files_, part_name(FileKind::base), head, options_.compresses);
   if (!file) return file.error();

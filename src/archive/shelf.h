@@ -58,8 +58,8 @@ class Shelf {
   /// directory anew and compares it with the files that should be there.
   port::StorageStatus tidy(WallTime now, bool compares);
   /// Writes entries or a note.
-  port::StorageStatus put(const Head& head, std::span<const std::string> blocks);
-  port::StorageStatus begin_base(const Head& head);
+  port::StorageStatus put(const FileHead& head, std::span<const std::string> blocks);
+  port::StorageStatus begin_base(const FileHead& head);
   port::StorageStatus add_to_base(BytesView rows);
   port::StorageStatus end_base();
   port::StorageStatus drop_base();

@@ -11,7 +11,7 @@ constexpr Duration last_read_timeout = Duration::milliseconds(500);
 /// RangeRequest: key=1 bytes "archive", count_only=9 bool.
 constexpr std::string_view read_message = "\x0a\007archive\x48\x01";
 
-Head note_of(FileKind kind, const AppliedPoint& point, WallTime first, WallTime last) {
+FileHead note_of(FileKind kind, const AppliedPoint& point, WallTime first, WallTime last) {
   return {kind, {point, first}, {point, last}};
 }
 
@@ -25,8 +25,8 @@ WallTime Timekeeper::now() const {
   return {std::max<std::int64_t>(loop_.wall_now().unix_nanoseconds, 0) / 1'000 * 1'000};
 }
 
-std::vector<Head> Timekeeper::run(const Stamp& last, bool may_mark) {
-  std::vector<Head> notes;
+std::vector<FileHead> Timekeeper::run(const Stamp& last, bool may_mark) {
+  std::vector<FileHead> notes;
   const WallTime expected{looked_time_.unix_nanoseconds + (loop_.now() - looked_at_).nanoseconds()};
   looked_at_ = loop_.now();
   looked_time_ = now();
@@ -64,7 +64,7 @@ bool Timekeeper::claim(const Reply& reply) {
   return true;
 }
 
-void Timekeeper::note_lapse(const Stamp& last, std::vector<Head>& notes) {
+void Timekeeper::note_lapse(const Stamp& last, std::vector<FileHead>& notes) {
   const bool has_lapsed = !confirmed_.began || loop_.now() - *confirmed_.began > options_.interval;
   if (!has_lapsed || last.revision <= confirmed_.at.revision) return;
   notes.push_back(note_of(FileKind::late, last, confirmed_.at.time, now()));
@@ -72,7 +72,7 @@ void Timekeeper::note_lapse(const Stamp& last, std::vector<Head>& notes) {
   notes_lapse_at_ = loop_.now() + options_.interval;
 }
 
-void Timekeeper::end_read(const Stamp& last, bool may_mark, std::vector<Head>& notes) {
+void Timekeeper::end_read(const Stamp& last, bool may_mark, std::vector<FileHead>& notes) {
   const Read read = *std::exchange(read_, std::nullopt);
   reads_at_ = std::max(reads_at_, loop_.now() + options_.interval / 5);
   if (*read.has_succeeded) {

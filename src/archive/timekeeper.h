@@ -28,7 +28,7 @@ class Timekeeper {
   /// Call it once, before run(), with the entry at which this run begins to archive.
   void begin(const Stamp& first) { confirmed_ = {first}; }
   /// Returns the notes that are due, and begins the next read in time. `last` is the newest applied entry.
-  std::vector<Head> run(const Stamp& last, bool may_mark);
+  std::vector<FileHead> run(const Stamp& last, bool may_mark);
   /// The member stops: one more read begins now, and a mark follows it.
   void read_last_time(const Stamp& last);
   /// Takes the reply if it answers one of its reads. Call run() after the entries of that turn.
@@ -49,8 +49,8 @@ class Timekeeper {
 
   void begin_read(const Stamp& last, Instant deadline);
   /// Adds a note if the member was stopped or cut off, and has applied writes since.
-  void note_lapse(const Stamp& last, std::vector<Head>& notes);
-  void end_read(const Stamp& last, bool may_mark, std::vector<Head>& notes);
+  void note_lapse(const Stamp& last, std::vector<FileHead>& notes);
+  void end_read(const Stamp& last, bool may_mark, std::vector<FileHead>& notes);
 
   const Options options_;
   port::Loop& loop_;

@@ -93,11 +93,10 @@ StorageStatus check_v2_keys(const EtcdMember& etcd, const ConversionOptions& opt
   conversion.notes.push_back("The " + keys + ", are not converted.");
   if (options.discards_v2_keys) return Done{};
   return StorageError{"it has " + keys + ", and MetaStore serves only v3",
-                      "move their clients to v3 first, then give --discard-v2-keys to "
-                      "accept the loss of these keys"};
+                      "move their clients to v3 first, then give --discard-v2-keys to accept the loss of these keys"};
 }
 
-StorageResult<DatabaseSurvey> check_machine(port::Files& files, const Machine& machine, Conversion& conversion) {
+StorageResult<DatabaseSurvey> check_machine(port::Files& files, const MachineLimits& machine, Conversion& conversion) {
   StorageResult<DatabaseSurvey> survey = survey_database(files, machine);
   if (!survey) return survey;
   for (const auto& need :
@@ -255,28 +254,26 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   if (!opened) return opened.error();
   EtcdMember& etcd = opened.value();
   if (const StorageStatus status = check_v2_keys(etcd, options, conversion); !status) return status.error();
-  Database& database = etcd.database;
+  const Database& database = etcd.database;
+  OfflineState& state = etcd.state();
   const StorageResult<LogIndex> index = checkpoint_index(etcd);
   if (!index) return index.error();
   const StorageResult<std::optional<RevertedMember>> reverted = read_reverted(files, etcd.log.metadata);
   if (!reverted) return reverted.error();
   // etcdutl removes the version. The other members of a restored cluster need the same data.
-  const bool is_restored =
-      database.state.cluster_version.empty() && database.state.store().current_revision() > Revision(1);
+  const bool is_restored = state.cluster_version.empty() && state.store().current_revision() > Revision(1);
 
   if (const StorageStatus status = advance(etcd, index.value(), settings); !status) return status.error();
-  if (const StorageStatus status = check_storable(*database.state.applier); !status) return status.error();
-  set_data_ids(etcd.state().members, reverted.value() ? reverted.value()->members : Members(), is_restored);
-  etcd.state().members.restore_provisional();
-  const Term term =
-      index.value() == database.state.applied.index ? database.state.applied.term : *etcd.log.term_at(index.value());
-  const raft::Mark mark{index.value(), term, conf_state_of(etcd.state().members)};
+  if (const StorageStatus status = check_storable(*state.applier); !status) return status.error();
+  set_data_ids(state.members, reverted.value() ? reverted.value()->members : Members(), is_restored);
+  state.members.restore_provisional();
+  const Term term = index.value() == state.applied.index ? state.applied.term : *etcd.log.term_at(index.value());
+  const raft::Mark mark{index.value(), term, conf_state_of(state.members)};
   if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member", start_etcd_once};
-  const StorageStatus written = !to ? Done{}
-                                    : write_checkpoint(database.state, etcd.state().members,
-                                                       database.state.cluster_version, mark, to->engines, progress);
+  const StorageStatus written =
+      !to ? Done{} : write_checkpoint(state, state.members, state.cluster_version, mark, to->engines, progress);
   if (!written) return written.error();
-  conversion.revision = database.state.store().current_revision();
+  conversion.revision = state.store().current_revision();
 
   CommittedState committed;
   const StorageResult<std::vector<raft::Entry>> tail = translate_tail(etcd, mark.index, settings, committed, progress);
@@ -287,9 +284,9 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
   conversion.metadata = etcd.log.metadata;
   // etcdctl 3.4 keeps the version in a restore. A member publishes its client URLs before it serves.
-  const Member* self = etcd.state().members.find(etcd.log.metadata.member_id);
+  const Member* self = state.members.find(etcd.log.metadata.member_id);
   if (!is_restored && self != nullptr && !self->client_urls.empty()) {
-    committed.state = std::move(database.state);
+    committed.state = std::move(state);
     conversion.committed = std::move(committed);
   }
   if (!to) return conversion;

@@ -24,7 +24,7 @@ bool belongs_to_etcd(port::Files& files);
 
 struct ConversionOptions {
   EtcdSettings settings;
-  Machine machine = {};
+  MachineLimits machine = {};
   bool discards_v2_keys = false;
 };
 

@@ -26,9 +26,9 @@ constexpr std::uint64_t other_memory_bytes = 200;
 constexpr std::uint64_t outline_bytes = 12;
 
 /// The figures of the rows so far. A copy reads the next slice of a bucket, so that a failed slice leaves no trace.
-class Tally final : public port::RowVisitor {
+class SurveyTally final : public port::RowVisitor {
  public:
-  explicit Tally(const Machine& machine)
+  explicit SurveyTally(const MachineLimits& machine)
       : small_value_bytes_(machine.limits.small_value_bytes), file_(machine.page_bytes) {}
 
   void begin_bucket(std::string_view bucket) {
@@ -54,7 +54,7 @@ class Tally final : public port::RowVisitor {
       survey_.kept_bytes += other_memory_bytes;
     }
     if (bucket_ == buckets::meta && key == etcd_keys::finished_compaction) {
-      if (const std::optional<Change> change = decode_change(value)) compacted_ = change->revision.main;
+      if (const std::optional<ChangeKey> change = decode_change(value)) compacted_ = change->revision.main;
     }
     if (bucket_ == buckets::members) survey_.has_peers = !last_key_.empty();
     if (bucket_ == buckets::cluster && key == etcd_keys::cluster_version) survey_.cluster_version = value;
@@ -102,13 +102,13 @@ class Tally final : public port::RowVisitor {
 
 /// etcd reuses pages after a commit. So a slice counts only if there was none meanwhile; otherwise a smaller one is
 /// read.
-StorageStatus add_slice(port::File& file, Tally& tally) {
+StorageStatus add_slice(port::File& file, SurveyTally& tally) {
   constexpr std::uint64_t slice_bytes = 1 << 20;
   constexpr std::uint64_t attempts_max = 1'000;
   const std::string name(storage::etcd_database);
   StorageResult<BoltReader> reader = BoltReader::open(file, name, nullptr);
   for (std::uint64_t attempt = 1; attempt <= attempts_max; ++attempt) {
-    Tally next = tally;
+    SurveyTally next = tally;
     StorageStatus status = reader ? next.read_slice(reader.value(), slice_bytes / attempt / attempt) : reader.error();
     const StorageResult<BoltReader> before = std::exchange(reader, BoltReader::open(file, name, nullptr));
     if (!before || !reader || before.value().transaction() != reader.value().transaction()) continue;
@@ -120,10 +120,10 @@ StorageStatus add_slice(port::File& file, Tally& tally) {
 
 }  // namespace
 
-StorageResult<DatabaseSurvey> survey_database(port::Files& files, const Machine& machine) {
+StorageResult<DatabaseSurvey> survey_database(port::Files& files, const MachineLimits& machine) {
   const auto file = files.open(storage::etcd_database, port::OpenMode::read);
   if (!file) return file.error();
-  Tally tally(machine);
+  SurveyTally tally(machine);
   // The compaction must be known before the keys, and the applied index after them.
   for (const char* bucket : {buckets::meta, buckets::key, buckets::lease, buckets::users, buckets::roles,
                              buckets::members, buckets::cluster, buckets::meta}) {
@@ -139,7 +139,7 @@ std::string mebibytes(std::uint64_t bytes) {
   return std::to_string((bytes >> 20) + (bytes % (1 << 20) > 0 ? 1 : 0)) + " MiB";
 }
 
-StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& survey, const Machine& machine,
+StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& survey, const MachineLimits& machine,
                                       bool is_written) {
   const std::uint64_t log_bytes = machine.limits.wal_segment_bytes;
   const std::uint64_t growth_bytes = log_bytes / 2;
@@ -167,7 +167,7 @@ StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& 
   return figures;
 }
 
-StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const Machine& machine,
+StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const MachineLimits& machine,
                                         std::vector<std::string>& notes) {
   const std::uint64_t needed = memory_needed_for(survey.kept_bytes, survey.deletion_bytes);
   std::string figures = "the member needs about " + mebibytes(needed) + " of memory to take writes, and may use " +

@@ -14,7 +14,7 @@
 namespace metastore::backup {
 
 /// Where the converted member will run.
-struct Machine {
+struct MachineLimits {
   Limits limits = {};
   std::uint64_t memory_bytes = UINT64_MAX;
   std::uint64_t file_bytes_max = UINT64_MAX;  ///< ulimit -f
@@ -33,15 +33,15 @@ struct DatabaseSurvey {
 };
 
 /// Errors: also a name that check_storable() would refuse.
-port::StorageResult<DatabaseSurvey> survey_database(port::Files& files, const Machine& machine);
+port::StorageResult<DatabaseSurvey> survey_database(port::Files& files, const MachineLimits& machine);
 
 /// Rounds up, such as "12 MiB".
 std::string mebibytes(std::uint64_t bytes);
 /// Checks the room for the checkpoint, unless it `is_written`, and for running. Returns a sentence with the figures.
-port::StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& survey, const Machine& machine,
-                                            bool is_written);
+port::StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& survey,
+                                            const MachineLimits& machine, bool is_written);
 /// Returns a sentence with the figures. Memory that is only scarce gets a note.
-port::StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const Machine& machine,
+port::StorageResult<std::string> check_memory(const DatabaseSurvey& survey, const MachineLimits& machine,
                                               std::vector<std::string>& notes);
 
 }  // namespace metastore::backup

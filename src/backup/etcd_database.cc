@@ -40,14 +40,14 @@ class Loader {
     if (key == etcd_keys::applied_term) database_.state.applied.term = Term(decode_number(value).value_or(0));
     if (key == etcd_keys::storage_version) database_.storage_version = value;
     if (key != etcd_keys::scheduled_compaction && key != etcd_keys::finished_compaction) return true;
-    const std::optional<Change> change = decode_change(value);
+    const std::optional<ChangeKey> change = decode_change(value);
     if (change) compacted_ = std::max(compacted_, change->revision.main);
     return change.has_value();
   }
 
   /// Requires: the bucket meta was read.
   bool take_change(BytesView key, BytesView value) {
-    const std::optional<Change> change = decode_change(key);
+    const std::optional<ChangeKey> change = decode_change(key);
     if (!change) return false;
     const mvcc::RevisionPair at = change->revision;
     // The history after the compaction has no gaps.

@@ -53,18 +53,18 @@ inline std::optional<MemberId> decode_member_key(BytesView key) {
   return MemberId(id);
 }
 
-struct Change {
+struct ChangeKey {
   mvcc::RevisionPair revision;
   bool is_tombstone = false;
 };
 
 /// Reads an mvcc::EtcdKey.
-inline std::optional<Change> decode_change(BytesView key) {
+inline std::optional<ChangeKey> decode_change(BytesView key) {
   if (key.size() < 17) return std::nullopt;
   const auto main = static_cast<std::int64_t>(*decode_number(key.substr(0, 8)));
   const auto sub = static_cast<std::int64_t>(*decode_number(key.substr(9, 8)));
   if (main < 0 || main > revision_max || sub < 0 || sub > revision_max) return std::nullopt;
-  const Change change{{Revision(main), sub}, key.size() > 17};
+  const ChangeKey change{{Revision(main), sub}, key.size() > 17};
   if (mvcc::EtcdKey(change.revision, change.is_tombstone).view() != key) return std::nullopt;
   return change;
 }

@@ -90,7 +90,7 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
         status.version = value;
       }
       if (bucket != buckets::key) return Done{};
-      const std::optional<Change> change = decode_change(key);
+      const std::optional<ChangeKey> change = decode_change(key);
       std::string changed;
       if (!change || !kv::read_fields(value, kv::field(1, changed))) {
         return reader.damaged("the change after revision " + std::to_string(status.revision.value()) + " is not valid");

@@ -308,7 +308,7 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
   return Done{};
 }
 
-AnchorLoader::AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction,
+AnchorLoader::AnchorLoader(const TraceHead& head, const Block& anchor, const LogEntries& log, Redaction* redaction,
                            port::RecordSource* disk)
     : head_(head),
       anchor_(anchor),

@@ -42,7 +42,7 @@ class AnchorLoader final : public port::RowVisitor {
  public:
   /// `anchor` and `log` must outlive it. With `disk`, the replica has only the values that the member had in memory.
   /// Without it, or if the trace is redacted, it keeps copies of the others.
-  AnchorLoader(const Head& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr,
+  AnchorLoader(const TraceHead& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr,
                port::RecordSource* disk = nullptr);
   port::StorageStatus row(BytesView key, BytesView value) override;
   bool wants_more() const override { return !has_all_; }
@@ -53,7 +53,7 @@ class AnchorLoader final : public port::RowVisitor {
   Result<std::unique_ptr<Replica>, std::string> load();
 
  private:
-  const Head head_;
+  const TraceHead head_;
   const Block& anchor_;
   const LogEntries& log_;
   Redaction* const redaction_;

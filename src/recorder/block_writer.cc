@@ -120,7 +120,7 @@ Block BlockWriter::anchor(const Replica& replica, BytesForm pages) {
   return {BlockKind::anchor, take(), payloads_.take(raft_)};
 }
 
-Head head_of(const Replica& replica) {
+TraceHead head_of(const Replica& replica) {
   const Config& config = replica.config();
   const mvcc::Store& store = replica.store();
   return {.build = std::string(build_id()),

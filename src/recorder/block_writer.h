@@ -60,7 +60,7 @@ class BlockWriter : public Buffer {
 };
 
 /// What a head says about the replica. The caller adds the times and the place in the run.
-Head head_of(const Replica& replica);
+TraceHead head_of(const Replica& replica);
 /// A digest of all saved fields and the current keys, even within a step. Never 0.
 std::uint32_t state_digest(const Replica& replica);
 

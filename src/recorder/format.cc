@@ -60,7 +60,7 @@ std::string build_text(std::string_view id) {
   return text;
 }
 
-Block head_block(const Head& head) {
+Block head_block(const TraceHead& head) {
   Block block{BlockKind::head};
   Encoder out(block.fields);
   write_value(out, head);
@@ -128,11 +128,11 @@ port::StorageResult<std::optional<Block>> FileReader::next() {
   return std::optional(std::move(block));
 }
 
-port::StorageResult<Head> FileReader::next_head() {
+port::StorageResult<TraceHead> FileReader::next_head() {
   const auto block = next();
   if (!block) return block.error();
   if (!block.value() || block.value()->kind != BlockKind::head) return damage("the head is missing");
-  Head head;
+  TraceHead head;
   Decoder in(block.value()->fields);
   read_value(in, head);
   if (!in.ok()) return damage("the head cannot be read");

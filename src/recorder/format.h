@@ -48,7 +48,7 @@ struct Block {
 };
 
 /// The first block of a file of turns. The anchor follows.
-struct Head {
+struct TraceHead {
   std::string build;
   std::string name;
   MemberId member;
@@ -70,7 +70,7 @@ struct Head {
 /// How a block has a value of type Bytes.
 enum class BytesForm : std::uint8_t { whole, payload, size_only };
 
-Block head_block(const Head& head);
+Block head_block(const TraceHead& head);
 
 class FileWriter {
  public:
@@ -91,7 +91,7 @@ class FileReader {
                                               std::uint64_t size_max = UINT64_MAX);
   /// None at the end of the file. Errors name the file and the offset. A cut block is of the kind `too_early`.
   port::StorageResult<std::optional<Block>> next();
-  port::StorageResult<Head> next_head();
+  port::StorageResult<TraceHead> next_head();
   /// An error about the block that was read last.
   port::StorageError damage(std::string_view what, port::StorageError::Kind kind = {}) const;
   /// Where the block that was read last ends.

@@ -7,7 +7,7 @@
 namespace metastore::recorder {
 namespace {
 
-std::string other_build(const Head& head) {
+std::string other_build(const TraceHead& head) {
   return head.build == build_id() ? "" : "; try " + build_text(head.build) + ", which has recorded it";
 }
 
@@ -125,7 +125,7 @@ void Playback::open_file() {
   }
 }
 
-void Playback::load(const Head& head, const Block& anchor) {
+void Playback::load(const TraceHead& head, const Block& anchor) {
   Result<std::unique_ptr<Replica>, std::string> loaded = std::string();
   // If a running member erases records during the pass, they may not fit together. It then has fewer in the next pass.
   for (std::uint64_t rows = UINT64_MAX; !loaded;) {

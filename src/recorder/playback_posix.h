@@ -37,7 +37,7 @@ class Playback {
   const std::string& text() const { return text_; }
   /// Valid after the first anchor, until next() finds the next one.
   std::unique_ptr<Replica>& replica() { return replica_; }
-  const Head& head() const { return head_; }
+  const TraceHead& head() const { return head_; }
   /// For recall_messages(). Null unless the trace is observed.
   port::RecordSource* disk() { return values_ ? &*values_ : nullptr; }
   const Turn& turn() const { return turn_; }
@@ -58,7 +58,7 @@ class Playback {
   std::string file_name() const { return numbered_name(numbers_[opened_ - 1], turns_suffix); }
   void read_block();
   void open_file();
-  void load(const Head& head, const Block& anchor);
+  void load(const TraceHead& head, const Block& anchor);
   void end_run(Found without_note);
   /// Goes on with the next usable anchor.
   void give_up(Found found, std::string text);
@@ -73,11 +73,11 @@ class Playback {
   std::uint64_t last_file_bytes_ = UINT64_MAX;  ///< Of a running member, when its log was indexed.
   std::size_t opened_ = 0;
   std::optional<FileReader> file_;
-  std::optional<std::pair<Head, Block>> unloaded_;  ///< Waits until the caller knows that the last run has ended.
+  std::optional<std::pair<TraceHead, Block>> unloaded_;  ///< Waits until the caller knows that the last run has ended.
   std::deque<Turn> turns_;
   std::deque<std::pair<Found, std::string>> findings_;  ///< They follow turns_.
   std::unique_ptr<Replica> replica_;
-  Head head_;
+  TraceHead head_;
   Turn turn_;
   std::string text_;
   Instant now_;

@@ -157,7 +157,7 @@ void Recorder::take_anchor(Instant now) {
   ASSERT(replica_.can_be_saved());
   run();
   const Instant began = ports_.loop.now();
-  Head head = head_of(replica_);
+  TraceHead head = head_of(replica_);
   head.turns = turns_;
   head.continues = std::exchange(is_recording_, true);
   head.now = now;
@@ -193,7 +193,7 @@ void Recorder::finish(std::string_view note, bool is_state_readable) {
   }
 }
 
-void Recorder::write(Block block, std::optional<Head> head) {
+void Recorder::write(Block block, std::optional<TraceHead> head) {
   if (!is_recording_) return;
   if (has_worker_ &&
       unwritten_bytes_ > std::min(unwritten_bytes_max, replica_.memory().share(Use::recorder)) + anchor_bytes_)
@@ -203,7 +203,7 @@ void Recorder::write(Block block, std::optional<Head> head) {
   submit(std::move(block), std::move(head));
 }
 
-void Recorder::submit(Block block, std::optional<Head> head) {
+void Recorder::submit(Block block, std::optional<TraceHead> head) {
   unwritten_bytes_ += block.size();
   Write& job = writes_.emplace_back(*this, std::move(block));
   job.head = std::move(head);

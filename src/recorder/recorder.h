@@ -50,7 +50,7 @@ class Recorder final : public port::Recorder, private port::Task {
     void done() override { owner.on_written(); }
     Recorder& owner;
     const Block block;
-    std::optional<Head> head;  ///< The block is the anchor of the file `number`.
+    std::optional<TraceHead> head;  ///< The block is the anchor of the file `number`.
     std::uint64_t number = 0;
     std::uint64_t erases_bytes = 0;
     bool has_run = false;
@@ -87,8 +87,8 @@ class Recorder final : public port::Recorder, private port::Task {
   void stop_if_full();
   bool wants_anchor(Instant now) const;
   void take_anchor(Instant now);
-  void write(Block block, std::optional<Head> head = {});
-  void submit(Block block, std::optional<Head> head);
+  void write(Block block, std::optional<TraceHead> head = {});
+  void submit(Block block, std::optional<TraceHead> head);
   void on_written();
   void resize(std::uint64_t bytes_max);
   void drop(std::string reason, Duration pause);

@@ -30,7 +30,7 @@ port::StorageStatus Ring::open(DataId data_id) {
     const auto number = number_in(name, turns_suffix);
     if (!number) continue;
     auto reader = FileReader::open(files_, name);
-    const port::StorageResult<Head> head = reader ? reader.value().next_head() : reader.error();
+    const port::StorageResult<TraceHead> head = reader ? reader.value().next_head() : reader.error();
     const bool is_useful = bytes_max_ > 0 && head && head.value().data_id == data_id;
     if (is_useful) held_.push_back({*number, head.value().first_entry, head.value().compacted});
     const auto status = is_useful ? measure(files_, name, held_.back().bytes, bytes_) : files_.remove(name);
@@ -53,7 +53,7 @@ port::StorageStatus Ring::find_links() {
   return Done{};
 }
 
-port::StorageStatus Ring::begin_file(std::uint64_t number, const Head& head) {
+port::StorageStatus Ring::begin_file(std::uint64_t number, const TraceHead& head) {
   writer_.reset();
   auto writer = FileWriter::create(files_, numbered_name(number, turns_suffix));
   if (!writer) return writer.error();

@@ -31,7 +31,7 @@ class Ring {
 
   /// Finds the files of earlier runs. Removes those of other data, and all if the size is 0.
   port::StorageStatus open(DataId data_id);
-  port::StorageStatus begin_file(std::uint64_t number, const Head& head);
+  port::StorageStatus begin_file(std::uint64_t number, const TraceHead& head);
   /// After an error, blocks are dropped until the next file begins.
   port::StorageStatus append(const Block& block);
   /// Links new segments if the log may have some, fits the size to the disk, and removes what exceeds it.

@@ -99,9 +99,9 @@ std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out,
   return crc;
 }
 
-Result<Head, std::string_view> read_head(Table table, BytesView key, BytesView item) {
+Result<HeadItem, std::string_view> read_head(Table table, BytesView key, BytesView item) {
   if (item.size() < head_header_bytes) return std::string_view("it is too short");
-  Head head{read_u32(item), read_u32(item.substr(4)) & ~outline_bit, item.substr(head_header_bytes)};
+  HeadItem head{read_u32(item), read_u32(item.substr(4)) & ~outline_bit, item.substr(head_header_bytes)};
   if (head.crc != head_crc(table, key, item.substr(4))) return std::string_view("its checksum does not match");
   if (item.size() != head_size(head.value_size)) return std::string_view("its length does not fit its value");
   if ((read_u32(item.substr(4)) & outline_bit) == 0) return head;

@@ -70,14 +70,14 @@ std::size_t head_size(std::size_t value_size);
 std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out, bool is_outline = false);
 
 /// The contents of a head item. `first` is the beginning of the value, or all of it.
-struct Head {
+struct HeadItem {
   std::uint32_t crc = 0;
   std::size_t value_size = 0;
   BytesView first;
   std::optional<Outline> outline = {};  ///< If `first` is one.
 };
 /// Errors: what is wrong with the item, as part of a sentence.
-Result<Head, std::string_view> read_head(Table table, BytesView key, BytesView item);
+Result<HeadItem, std::string_view> read_head(Table table, BytesView key, BytesView item);
 
 /// The number of parts that a value has besides its head.
 std::size_t part_count(std::size_t value_size);

@@ -68,7 +68,7 @@ class Redactor {
       if (recorder::digest_of(effects) != playback.turn().digest) {
         return StorageError{"the trace does not replay with this build", "use the build " + playback.head().build};
       }
-      outlines_.push_back(server::outline_of(effects, *playback.replica()));
+      outlines_.push_back(outline_of(effects, *playback.replica()));
     }
     if (playback.replica() == nullptr) return Done{};
     if (const auto& own = playback.replica()->compared_hash()) redaction_.learn_own_hash(own->hash);
@@ -79,7 +79,7 @@ class Redactor {
     if (found == Found::turn && !playback.turn().is_finished) writer_.add_unfinished_turn(playback.turn().inputs, 0);
     if (found == Found::turn && playback.turn().is_finished) {
       const Effects effects = playback.step();
-      if (server::outline_of(effects, *playback.replica()) != outlines_.at(turns_++)) {
+      if (outline_of(effects, *playback.replica()) != outlines_.at(turns_++)) {
         return StorageError{"with other values, the trace takes another course at event " +
                             std::to_string(playback.first_event())};
       }
@@ -92,7 +92,7 @@ class Redactor {
     return found == Found::anchor ? begin_file(playback.head(), *playback.replica()) : Done{};
   }
 
-  StorageStatus begin_file(recorder::Head head, const Replica& replica) {
+  StorageStatus begin_file(recorder::TraceHead head, const Replica& replica) {
     auto turns = recorder::FileWriter::create(to_, recorder::numbered_name(++files_, recorder::turns_suffix));
     auto records = recorder::FileWriter::create(to_, recorder::numbered_name(files_, recorder::rows_suffix));
     if (!turns || !records) return turns ? records.error() : turns.error();
@@ -107,7 +107,7 @@ class Redactor {
   }
 
   /// What a turn did, as far as it must not depend on values.
-  static std::uint32_t server::outline_of(const Effects& effects, const Replica& replica) {
+  static std::uint32_t outline_of(const Effects& effects, const Replica& replica) {
     std::string outline;
     Encoder out(outline);
     write_value(out, std::array{effects.log_writes.size(), effects.messages.size(), effects.replies.size(),

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "api/calls/progress.h"
 #include "api/calls/session_options.h"
+#include "api/calls/stall_timer.h"
 #include "api/grpc/grpc.h"
 #include "api/http2/request_head.h"
 #include "api/http2/stream.h"
@@ -27,7 +27,7 @@ struct CallState {
   bool has_begun = false;            ///< The call was reported by an event.
   bool has_ended = false;            ///< finish() was called, or the call was canceled.
   std::uint64_t drained_bytes = 0;   ///< Sent in this write_to, before the call has ended.
-  Progress taking;                   ///< Of the answer, while the stream's window is shut.
+  StallTimer taking;                 ///< Of the answer, while the stream's window is shut.
   bool is_counted = false;           ///< A streaming call, which counts in limits.streams_max.
   bool was_served = false;           ///< Such a call has sent a response.
   std::uint64_t reserved_bytes = 0;  ///< For the request that is arriving.

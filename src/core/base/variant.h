@@ -22,7 +22,7 @@ struct Nothing {
 
 /// Offers T to overload resolution, for values that convert to it without narrowing.
 template <typename T>
-struct Conversion {
+struct ConversionTo {
   template <typename From>
     requires requires(From&& from) { std::type_identity_t<T[]>{static_cast<From&&>(from)}; }
   static T* choose(T, std::type_identity<From>);
@@ -31,8 +31,8 @@ struct Conversion {
 /// Requires: the types differ. By default it holds the first one.
 template <typename... Types>
 class Variant {
-  struct Conversions : Conversion<Types>... {
-    using Conversion<Types>::choose...;
+  struct Conversions : ConversionTo<Types>... {
+    using ConversionTo<Types>::choose...;
   };
   template <typename From>
   using Converted =

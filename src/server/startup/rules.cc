@@ -21,8 +21,8 @@ constexpr Duration listening_time = Duration::milliseconds(1'500);
 /// A process with unusable data exits if the other initial members are silent for this time.
 constexpr Duration silence_time = Duration::seconds(15);
 
-Decision refusal(std::string why) { return {Outcome::refuse, std::move(why)}; }
-Decision wait_for(std::string why) { return {Outcome::wait, std::move(why)}; }
+Decision refusal(std::string why) { return {StartOutcome::refuse, std::move(why)}; }
+Decision wait_for(std::string why) { return {StartOutcome::wait, std::move(why)}; }
 
 std::vector<std::string> urls_of_others(const Configuration& flags) {
   std::vector<std::string> urls;
@@ -86,10 +86,11 @@ Decision run_on_data(const Situation& situation, const std::optional<net::Roster
   const auto& [flags, directory, answers] = situation;
   if (!flags.member.forces_new_cluster) {
     if (directory.kind == DirectoryKind::outdated) return refusal(directory.fault.message());
-    return {.outcome = Outcome::run, .roster = roster};
+    return {.outcome = StartOutcome::run, .roster = roster};
   }
   // A restored directory may take the place of the real members on purpose.
-  if (!roster || !directory.owner.data_id.shows(token_of(flags)) || support_of(situation) >= 0) return {Outcome::run};
+  if (!roster || !directory.owner.data_id.shows(token_of(flags)) || support_of(situation) >= 0)
+    return {StartOutcome::run};
   return refusal("--force-new-cluster would expel member " + hexadecimal(roster->from.member.value()) +
                  ", which runs and does not list this data directory. If the volume or --data-dir is wrong, correct "
                  "that. If this directory has the right data, stop all other members first");
@@ -118,12 +119,12 @@ Decision join_at_once(const Configuration& flags, std::optional<net::Roster> ros
   if (roster->from.member == MemberId()) {
     for (Peer& peer : roster->peers) peer.data_id = {};
   }
-  return {Outcome::join, {}, MemberOptions::NewCluster{self.id, roster->from.cluster, {}}, std::move(roster)};
+  return {StartOutcome::join, {}, MemberOptions::NewCluster{self.id, roster->from.cluster, {}}, std::move(roster)};
 }
 
 Decision bootstrap_at_once(const Configuration& flags, const std::optional<net::Roster>& roster) {
   const MemberOptions::NewCluster cluster = new_cluster_of(flags);
-  Decision begin{Outcome::bootstrap, {}, cluster};
+  Decision begin{StartOutcome::bootstrap, {}, cluster};
   if (!roster) return begin;
   if (roster->from.cluster != cluster.cluster) {
     // Members of a cluster with another token may still run at these URLs, and are replaced one by one.
@@ -203,7 +204,7 @@ Decision join_as(const Situation& situation, const net::Roster& roster, MemberId
     if (noted != roster.peers.end()) member.data_id = noted->data_id;
   }
   if (std::ranges::count(cluster.members, DataId(), &Member::data_id) > 0) cluster.members.clear();
-  return {Outcome::join, {}, std::move(cluster), roster};
+  return {StartOutcome::join, {}, std::move(cluster), roster};
 }
 
 Decision wait_for_member_add(const Situation& situation) {
@@ -247,7 +248,7 @@ std::optional<Decision> seek_place(const Situation& situation) {
       if (peer.data_id.is_known()) data_id = peer.data_id;
     }
     decision = {
-        .outcome = Outcome::ask, .why = awaited_after(answers.verdict, roster, listed.front()), .places = places};
+        .outcome = StartOutcome::ask, .why = awaited_after(answers.verdict, roster, listed.front()), .places = places};
   }
   return decision;
 }
@@ -275,7 +276,7 @@ Decision bootstrap_if_all_are_empty(const Situation& situation) {
   // The first entries have the data ids, and must be equal everywhere. So one member decides, and the others copy it.
   const Member& first = cluster.members.front();
   if (first.id == cluster.self && without_data_id.empty() && answers.listened >= listening_time)
-    return {Outcome::bootstrap, {}, std::move(cluster)};
+    return {StartOutcome::bootstrap, {}, std::move(cluster)};
   return {.why = without_data_id.empty()
                      ? first.name + " to bootstrap the cluster"
                      : "these members to reach all other initial members: " + joined(without_data_id),
@@ -309,11 +310,11 @@ Decision decide_by_listening(const Situation& situation) {
   if (directory.kind == DirectoryKind::sound) {
     const bool is_contradicted = support_of(situation) < 0;
     if (support_of(situation) == 0 && !has_listened) return wait_for("calls of other members");
-    return {.outcome = Outcome::run, .is_contradicted = is_contradicted};
+    return {.outcome = StartOutcome::run, .is_contradicted = is_contradicted};
   }
   // The word of peers holds only while they repeat it.
   if (directory.kind == DirectoryKind::removed && support_of(situation) >= 0)
-    return has_listened ? Decision{Outcome::run} : wait_for("answers of other members");
+    return has_listened ? Decision{StartOutcome::run} : wait_for("answers of other members");
   if (!flags.bootstrap_mistake.empty())
     return refusal(directory.reason() +
                    ", and --auto-rejoin needs the flags of a first start: " + flags.bootstrap_mistake);

@@ -38,7 +38,7 @@ struct Situation {
   const Answers& answers;
 };
 
-enum class Outcome : std::uint8_t {
+enum class StartOutcome : std::uint8_t {
   run,        ///< On the directory's data.
   bootstrap,  ///< As an initial member of a new cluster.
   join,       ///< As a member that the cluster lists. Former files are put aside first.
@@ -48,7 +48,7 @@ enum class Outcome : std::uint8_t {
 };
 
 struct Decision {
-  Outcome outcome = Outcome::wait;
+  StartOutcome outcome = StartOutcome::wait;
   std::string why = {};  ///< The error, or what the process waits for.
   /// To bootstrap or join: the member to create.
   std::optional<MemberOptions::NewCluster> new_cluster = {};

@@ -83,12 +83,12 @@ struct Case {
 struct Row {
   int rule = 0;  ///< In docs/startup.md.
   Case situation;
-  Outcome outcome = Outcome::run;
+  StartOutcome outcome = StartOutcome::run;
   std::string words = {};
 };
 
 std::vector<Row> rows() {
-  using enum Outcome;
+  using enum StartOutcome;
   const MemberId self = Case().initial().self;
   const MemberId next(11);
   const ClusterId other(9);

@@ -41,7 +41,7 @@ void Startup::begin() {
   looks_at_ = began_ = ports_.loop.now();
   logs_at_ = began_ + before_first_line;
   last_outline_ = outline_ = outline_of(ports_.files);
-  if (const Status<std::string> status = listen(); !status) return end(Decision{Outcome::refuse, status.error()});
+  if (const Status<std::string> status = listen(); !status) return end(Decision{StartOutcome::refuse, status.error()});
   if (directory_.kind == DirectoryState::Kind::sound) return;
   ports_.logger.log({{directory_.kind == DirectoryState::Kind::empty ? LogLevel::info : LogLevel::warn,
                       "looking for a place in the cluster",
@@ -73,9 +73,9 @@ void Startup::run() {
   // Files that are being copied in must not pass for damaged ones.
   if (last_outline_ != outline_) return port_->ask_for({});
   Decision decision = decide({flags_, directory_, answers_});
-  if (decision.outcome != Outcome::wait && decision.outcome != Outcome::ask) return end(std::move(decision));
+  if (decision.outcome != StartOutcome::wait && decision.outcome != StartOutcome::ask) return end(std::move(decision));
   if (const Status<std::string> status = prepare(decision); !status)
-    return end(Decision{Outcome::refuse, status.error()});
+    return end(Decision{StartOutcome::refuse, status.error()});
   report(decision);
 }
 
@@ -160,7 +160,7 @@ Status<std::string> Startup::prepare(const Decision& decision) {
   const bool is_spent = answers_.verdict == RejoinVerdict::data_id_was_used ||
                         (answers_.verdict == RejoinVerdict::join && answers_.verdict_for == directory_.owner.member);
   if (decision.offers_data_id && !promise.data_id.is_known()) status = draw_data_id(false, true);
-  if (decision.outcome == Outcome::ask) {
+  if (decision.outcome == StartOutcome::ask) {
     if (!std::exchange(can_boot_, true)) status = check_boot();
     const bool has_data_id = is_noted || (promise.has_asked && promise.data_id.is_known());
     // A copy of a kept data id could start a second time. So it is kept only where no replacement may be possible.
@@ -202,7 +202,7 @@ void Startup::report(const Decision& decision) {
   const Instant now = ports_.loop.now();
   // Members call about once a second, so the lack of a verdict says nothing at first.
   const bool is_new = !logged_.empty() && decision.why != logged_ &&
-                      (decision.outcome == Outcome::wait || answers_.verdict.has_value());
+                      (decision.outcome == StartOutcome::wait || answers_.verdict.has_value());
   if (now < logs_at_ && !is_new) return;
   logged_ = decision.why;
   logs_at_ = now + between_equal_lines;
@@ -231,8 +231,8 @@ Result<std::optional<MemberOptions>, std::string> Startup::finish() {
     ports_.logger.log({{LogLevel::info, "the data directory has changed; reading it again", {}}});
     return std::optional<MemberOptions>();
   }
-  if (decision_->outcome == Outcome::refuse) return decision_->why;
-  if (decision_->outcome == Outcome::run || !listens()) return std::optional(options_of(*decision_));
+  if (decision_->outcome == StartOutcome::refuse) return decision_->why;
+  if (decision_->outcome == StartOutcome::run || !listens()) return std::optional(options_of(*decision_));
   LogLine line{LogLevel::info,
                "found a place in the cluster",
                {{"local-member-id", hexadecimal(decision_->new_cluster->self.value())}}};
@@ -252,10 +252,10 @@ MemberOptions Startup::options_of(const Decision& decision) const {
   options.can_rejoin = flags_.bootstrap_mistake.empty();
   options.is_contradicted = decision.is_contradicted;
   options.new_cluster = decision.new_cluster;
-  if (decision.outcome == Outcome::bootstrap && !options.new_cluster->data_id.is_known())
+  if (decision.outcome == StartOutcome::bootstrap && !options.new_cluster->data_id.is_known())
     options.new_cluster->data_id = DataId::with_token(ports_.loop.entropy()[0], options.token);
   // As in etcd, the flag has no effect at a first start.
-  if (decision.outcome != Outcome::run && std::exchange(options.forces_new_cluster, false)) {
+  if (decision.outcome != StartOutcome::run && std::exchange(options.forces_new_cluster, false)) {
     ports_.logger.log({{LogLevel::warn, "ignored --force-new-cluster, since the data directory is empty", {}}});
   }
   if (decision.roster) {
@@ -267,7 +267,7 @@ MemberOptions Startup::options_of(const Decision& decision) const {
 
 bool Startup::on_boot_failed(const port::StorageError& error) {
   using enum port::StorageError::Kind;
-  if (!rejoins(flags_) || decision_->outcome != Outcome::run || (error.kind != damage && error.kind != foreign))
+  if (!rejoins(flags_) || decision_->outcome != StartOutcome::run || (error.kind != damage && error.kind != foreign))
     return false;
   directory_.kind = error.kind == damage ? DirectoryState::Kind::damaged : DirectoryState::Kind::removed;
   directory_.fault = error.kind == damage ? error : port::StorageError{"this directory has begun a second cluster"};

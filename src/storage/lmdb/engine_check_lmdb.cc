@@ -196,7 +196,7 @@ class Inspector final : private port::RowVisitor {
 
   template <typename Visit>
   StorageStatus walk(MDB_dbi table, BytesView first, BytesView end, Visit visit) const {
-    Cursor cursor;
+    TableCursor cursor;
     MDB_val key = to_value(first);
     MDB_val item{};
     int code = cursor.open(transaction_, table);

@@ -125,7 +125,7 @@ class ReadingAhead final : public port::RowVisitor {
   StorageStatus row(BytesView key, BytesView value) override {
     if (next_key_.empty() ? probe_.has_waited() : key >= next_key_) {
       constexpr std::size_t leaves_at_once = 256;
-      const KeySpan rest{std::string(key), std::string(row_key_bytes_max, '\xff')};
+      const ItemSpan rest{std::string(key), std::string(row_key_bytes_max, '\xff')};
       Leaves leaves = find_leaves(environment_, transaction_, table_name(table_), {&rest, 1}, leaves_at_once);
       read_ahead(environment_, std::move(leaves.pages));
       next_key_ = std::move(leaves.next_key);

@@ -67,7 +67,7 @@ StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string&
 
 int Environment::find_pages(const Transaction& transaction) {
   MDB_dbi names = 0;
-  Cursor cursor;
+  TableCursor cursor;
   MDB_val name{};
   MDB_val item{};
   int code = ::mdb_dbi_open(transaction.get(), nullptr, 0, &names);

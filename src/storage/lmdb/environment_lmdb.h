@@ -88,14 +88,14 @@ class Transaction {
   MDB_txn* transaction_ = nullptr;
 };
 
-class Cursor {
+class TableCursor {
  public:
-  Cursor() = default;
-  ~Cursor() {
+  TableCursor() = default;
+  ~TableCursor() {
     if (cursor_ != nullptr) ::mdb_cursor_close(cursor_);
   }
-  Cursor(const Cursor&) = delete;
-  Cursor& operator=(const Cursor&) = delete;
+  TableCursor(const TableCursor&) = delete;
+  TableCursor& operator=(const TableCursor&) = delete;
 
   int open(const Transaction& transaction, MDB_dbi table) {
     return ::mdb_cursor_open(transaction.get(), table, &cursor_);

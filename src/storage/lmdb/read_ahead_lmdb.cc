@@ -72,7 +72,7 @@ struct LeafSearch {
   }
 
   const Environment& environment;
-  std::span<const KeySpan> spans;
+  std::span<const ItemSpan> spans;
   const std::size_t pages_max;
   Leaves found = {};
 };
@@ -89,7 +89,7 @@ bool FaultProbe::has_waited() {
 }
 
 Leaves find_leaves(const Environment& environment, const Transaction& transaction, std::string_view table,
-                   std::span<const KeySpan> spans, std::size_t pages_max) {
+                   std::span<const ItemSpan> spans, std::size_t pages_max) {
   MDB_val name = to_value(table);
   MDB_val item{};
   if (::mdb_get(transaction.get(), table_of_tables, &name, &item) != 0) return {};

@@ -27,7 +27,7 @@ class FaultProbe {
 };
 
 /// Both keys are included.
-struct KeySpan {
+struct ItemSpan {
   std::string first;
   std::string last;
 };
@@ -39,7 +39,7 @@ struct Leaves {
 
 /// The first `pages_max` leaves of `table` that may have keys of `spans`.   Requires: the spans rise.
 Leaves find_leaves(const Environment& environment, const Transaction& transaction, std::string_view table,
-                   std::span<const KeySpan> spans, std::size_t pages_max);
+                   std::span<const ItemSpan> spans, std::size_t pages_max);
 /// Starts to read the pages, and does not wait for them.
 void read_ahead(const Environment& environment, std::vector<std::uint64_t> pages);
 void read_ahead(int descriptor, std::uint64_t offset, std::uint64_t bytes);

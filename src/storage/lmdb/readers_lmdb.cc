@@ -78,11 +78,11 @@ class PieceReader {
 /// Copies the message if it is in the tree's own pages. Otherwise it tells `pieces` where it is.
 StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead& read, PieceReader& pieces) {
   const NumberKey key(read.record.revision);
-  const StorageResult<std::optional<Head>> found = rows.head(Table::records, key.view());
+  const StorageResult<std::optional<HeadItem>> found = rows.head(Table::records, key.view());
   if (!found) return found.error();
   read.is_found = found.value().has_value();
   if (!read.is_found) return Done{};
-  const Head& head = *found.value();
+  const HeadItem& head = *found.value();
   const std::size_t size = read.record.digest.size;
   if (head.outline ? head.outline->digest.size != size : head.value_size != whole_row_size(size)) {
     return damaged(environment.path(), describe_row(Table::records, key.view()) + " has a wrong size");
@@ -108,8 +108,8 @@ StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead&
 /// Asks for the leaves that find() reads.
 void read_leaves_ahead(const Environment& environment, const Transaction& transaction,
                        std::span<const port::RecordRead> reads) {
-  std::vector<KeySpan> heads;
-  std::vector<KeySpan> pieces;
+  std::vector<ItemSpan> heads;
+  std::vector<ItemSpan> pieces;
   std::size_t items = 0;
   for (const port::RecordRead& read : reads) {
     const std::string key(NumberKey(read.record.revision).view());
@@ -118,9 +118,9 @@ void read_leaves_ahead(const Environment& environment, const Transaction& transa
     pieces.push_back({part_key(Table::records, key, 0), part_key(Table::records, key, count - 1)});
     items += count;
   }
-  const auto leaves_of = [&](std::string_view table, std::vector<KeySpan>& spans) {
+  const auto leaves_of = [&](std::string_view table, std::vector<ItemSpan>& spans) {
     // A job may have the fetches of several readers.
-    std::ranges::sort(spans, {}, &KeySpan::first);
+    std::ranges::sort(spans, {}, &ItemSpan::first);
     return find_leaves(environment, transaction, table, spans, items).pages;
   };
   std::vector<std::uint64_t> pages = leaves_of(table_name(Table::records), heads);

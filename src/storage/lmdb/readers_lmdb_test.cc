@@ -124,13 +124,13 @@ TEST_CASE_FIXTURE(LargeRecords, "the leaves that are read ahead are those in whi
   REQUIRE(find_tables(file) == 0);
   Transaction transaction;
   REQUIRE(transaction.begin(*file.environment, MDB_RDONLY) == 0);
-  const auto leaves = [&](const std::vector<KeySpan>& spans, std::size_t pages_max) {
+  const auto leaves = [&](const std::vector<ItemSpan>& spans, std::size_t pages_max) {
     return find_leaves(*file.environment, transaction, table_name(Table::records), spans, pages_max);
   };
   for (const int step : {1, 50}) {
-    Cursor cursor;
+    TableCursor cursor;
     REQUIRE(cursor.open(transaction, file.handles.of(Table::records)) == 0);
-    std::vector<KeySpan> spans;
+    std::vector<ItemSpan> spans;
     std::vector<std::uint64_t> pages;
     MDB_val key{};
     MDB_val item{};

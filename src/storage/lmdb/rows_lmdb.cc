@@ -22,7 +22,7 @@ StorageResult<Summary> Rows::format() const {
 
 StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor, BytesView end) {
   if (handles_.of(table) == TableHandles::absent) return Done{};
-  Cursor cursor;
+  TableCursor cursor;
   if (const int code = cursor.open(transaction_, handles_.of(table)); code != 0) return failed("read", path_, code);
   MDB_val key = to_value(visitor.first_key());
   MDB_val item{};
@@ -34,7 +34,7 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     const BytesView row = to_view(key);
     if (row <= last) return damaged(path_, describe_row(table, row) + " is in the wrong place");
     last = row;
-    const Result<Head, std::string_view> head = read_head(table, row, to_view(item));
+    const Result<HeadItem, std::string_view> head = read_head(table, row, to_view(item));
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
     if (!end.empty() && row >= end) return Done{};
     found.add(head.value().crc);
@@ -47,18 +47,18 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
   }
 }
 
-StorageResult<std::optional<Head>> Rows::head(Table table, BytesView key) const {
+StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) const {
   MDB_val name = to_value(key);
   MDB_val item{};
   const int code = ::mdb_get(transaction_.get(), handles_.of(table), &name, &item);
-  if (code == MDB_NOTFOUND) return std::optional<Head>();
+  if (code == MDB_NOTFOUND) return std::optional<HeadItem>();
   if (code != 0) return failed("read", path_, code);
-  const Result<Head, std::string_view> head = read_head(table, key, to_view(item));
+  const Result<HeadItem, std::string_view> head = read_head(table, key, to_view(item));
   if (!head) return damaged(path_, describe_row(table, key) + ": " + std::string(head.error()));
   return std::optional(head.value());
 }
 
-StorageResult<BytesView> Rows::value(Table table, BytesView key, const Head& head, Summary& found) {
+StorageResult<BytesView> Rows::value(Table table, BytesView key, const HeadItem& head, Summary& found) {
   if (!head.outline && head.first.size() == head.value_size) return head.first;
   const StorageStatus status =
       head.outline ? add_pieces(key, head.outline->digest) : add_parts(table, key, head, found);
@@ -85,7 +85,7 @@ StorageStatus Rows::add_pieces(BytesView key, const mvcc::Digest& digest) {
   return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");
 }
 
-StorageStatus Rows::add_parts(Table table, BytesView key, const Head& head, Summary& found) {
+StorageStatus Rows::add_parts(Table table, BytesView key, const HeadItem& head, Summary& found) {
   value_ = head.first;
   for (std::size_t number = 0; number < part_count(head.value_size); ++number) {
     MDB_val name{};

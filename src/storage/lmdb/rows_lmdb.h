@@ -27,9 +27,9 @@ class Rows {
                            BytesView end = {});
 
   /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
-  port::StorageResult<BytesView> value(Table table, BytesView key, const Head& head, Summary& found);
+  port::StorageResult<BytesView> value(Table table, BytesView key, const HeadItem& head, Summary& found);
   /// The head of a row. None if there is no such row.
-  port::StorageResult<std::optional<Head>> head(Table table, BytesView key) const;
+  port::StorageResult<std::optional<HeadItem>> head(Table table, BytesView key) const;
   /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order. It
   /// checks only their sizes.
   template <typename Visit>
@@ -49,12 +49,12 @@ class Rows {
   /// Requires: `number` is 0, or the last call has found the part before it.
   port::StorageStatus find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item);
   port::StorageStatus add_pieces(BytesView key, const mvcc::Digest& digest);
-  port::StorageStatus add_parts(Table table, BytesView key, const Head& head, Summary& found);
+  port::StorageStatus add_parts(Table table, BytesView key, const HeadItem& head, Summary& found);
 
   const std::string& path_;
   const Transaction& transaction_;
   const TableHandles& handles_;
-  std::optional<Cursor> parts_;
+  std::optional<TableCursor> parts_;
   std::string value_;  ///< The value of a row that has parts.
 };
 

@@ -27,7 +27,7 @@ Stretches stretches_of(const std::string& path) {
       ::mdb_stat(transaction.get(), handles.parts, &parts) != 0) {
     return {};
   }
-  Cursor cursor;
+  TableCursor cursor;
   MDB_val first{};
   MDB_val last{};
   MDB_val item{};

@@ -40,7 +40,7 @@ int Writer::reserve(MDB_dbi table, Last& last, BytesView key, std::size_t size, 
 
 int Writer::find_last(MDB_dbi table, Last& last) {
   if (last.known) return 0;
-  Cursor cursor;
+  TableCursor cursor;
   if (const int code = cursor.open(transaction_, table); code != 0) return code;
   MDB_val key{};
   MDB_val item{};

@@ -271,7 +271,7 @@ class ArchiveReading {
 
   std::string refusal_text(const History& history) const {
     if (command_.to.kind == archive::Target::Kind::time) {
-      const archive::Moment moment = archive::find_moment(history, {command_.to.value});
+      const archive::TimeMatch moment = archive::find_moment(history, {command_.to.value});
       if (!moment.doubt.empty()) return doubt_text(moment);
     }
     return nearest_text(history, command_.to);

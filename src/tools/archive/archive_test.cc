@@ -6,6 +6,7 @@
 #include "archive/queries.h"
 #include "archive/shelf.h"
 #include "archive/timekeeper.h"
+#include "backup/snapshot_writer.h"
 #include "core/kv/message.h"
 #include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
@@ -104,7 +105,8 @@ std::string restored_at(History& history, const Target& target, const ArchivedLo
   const std::uint64_t index = replay.value()->stamp().index.value();
   CHECK(replay.value()->state().applier->hash() == log.stamps[index].state_hash);
   CHECK(replay.value()->state().store().values().cached_bytes() == 0);
-  CHECK(replay.value()->write_snapshot(*files.open("snapshot", port::OpenMode::create).value()));
+  CHECK(backup::write_snapshot(replay.value()->state(), *files.open("snapshot", port::OpenMode::create).value(),
+                               nullptr));
   return std::to_string(index);
 }
 
@@ -378,7 +380,7 @@ TEST_CASE("archive: the entries that a start applies are noted as late, also wit
   sim::LoopSim loop(world, Prng(1, "loop"));
   Timekeeper timekeeper({}, loop, silent, silent);
   timekeeper.begin(log.stamps[3]);
-  const std::vector<Head> notes = timekeeper.run(log.stamps[6], true);
+  const std::vector<FileHead> notes = timekeeper.run(log.stamps[6], true);
   REQUIRE(notes.size() == 1);
   CHECK(notes[0].kind == FileKind::late);
   CHECK(notes[0].first.time == log.stamps[3].time);

@@ -84,7 +84,7 @@ std::string nearest_text(const archive::History& history, const archive::Target&
   return text;
 }
 
-std::string doubt_text(const archive::Moment& moment) {
+std::string doubt_text(const archive::TimeMatch& moment) {
   std::string text = "  " + to_notation(moment.doubt) + "\n";
   for (const archive::Stamp& choice : moment.choices) text += "  it may mean " + stamp_text(choice) + "\n";
   return text;

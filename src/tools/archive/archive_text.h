@@ -20,7 +20,7 @@ std::string steps_text(const archive::History& history);
 /// Lines that name the nearest points of the history that can be restored, and what lies between them.
 std::string nearest_text(const archive::History& history, const archive::Target& target);
 /// Lines that say why a time names no certain state, and which states it may mean.
-std::string doubt_text(const archive::Moment& moment);
+std::string doubt_text(const archive::TimeMatch& moment);
 /// A line for each change that the entry has made of this key, or of keys with this prefix.
 std::string changes_text(const mvcc::Store& store, const archive::Entry& entry, BytesView key, bool is_prefix);
 

@@ -98,13 +98,14 @@ StorageResult<backup::StoppedMember> read_for_snapshot(const server::Configurati
   return read_stopped(*files, member, progress);
 }
 
-struct Target {
+struct SnapshotTarget {
   port::Files& files;
   std::string name;
 };
 
 /// Returns where the saved state ends, as a line.
-StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& member, ProgressLines& progress) {
+StorageResult<std::string> save_to(const SnapshotTarget& target, backup::StoppedMember& member,
+                                   ProgressLines& progress) {
   // The cluster may have acknowledged entries before this member learned of their commit.
   if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
   const StorageStatus status = storage::write_complete(target.files, target.name, [&](port::File& file) {
@@ -117,7 +118,7 @@ StorageResult<std::string> save_to(const Target& target, backup::StoppedMember& 
          ". Of several members, take the one with the highest term, then the highest index.\n";
 }
 
-StorageResult<std::string> save_whole(const server::Configuration& configuration, const Target& target,
+StorageResult<std::string> save_whole(const server::Configuration& configuration, const SnapshotTarget& target,
                                       ProgressLines& progress) {
   std::unique_ptr<PosixFiles> data;
   auto member = read_for_snapshot(configuration, data, progress);
@@ -128,7 +129,7 @@ StorageResult<std::string> save_whole(const server::Configuration& configuration
 /// Saves the state in the engine's file `base`, or none if that is empty, with the entries that continue it. The
 /// result is empty if there is no such state.
 StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data,
-                                        const server::Configuration& configuration, const Target& target,
+                                        const server::Configuration& configuration, const SnapshotTarget& target,
                                         ProgressLines& progress) {
   backup::StoppedMember member{.state = {Image()}};
   if (!base.empty()) {
@@ -165,7 +166,7 @@ StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data,
 }
 
 /// Tries the newest base first. It takes no lock, because that would write to the directory.
-StorageResult<std::string> salvage(const server::Configuration& configuration, const Target& target,
+StorageResult<std::string> salvage(const server::Configuration& configuration, const SnapshotTarget& target,
                                    ProgressLines& progress) {
   const auto opened = PosixFiles::open_existing(configuration.data_dir);
   if (!opened) return opened.error();
@@ -234,7 +235,7 @@ StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines&
   if (name.empty()) return StorageError{"'" + command.source + "' is not the name of a file"};
   const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
   if (!directory) return directory.error();
-  const Target target{*directory.value(), name};
+  const SnapshotTarget target{*directory.value(), name};
   const auto report =
       command.salvages ? salvage(command.member, target, progress) : save_whole(command.member, target, progress);
   if (!report) return report.error();

@@ -117,13 +117,13 @@ std::vector<Offer> Deletions::marks(const std::string& key) const {
   for (const Event& event : changes_.of(key)) {
     if (event.revision > until_) break;
     const bool deletes = event.kind == Event::Kind::deletion;
-    if (event.mark != Mark::absent && event.kind != Event::Kind::creation) {
+    if (event.mark != DeletionMark::absent && event.kind != Event::Kind::creation) {
       Offer offer = before(key, event, std::nullopt);
-      offer.is_guess = !deletes && event.mark == Mark::unreadable;
+      offer.is_guess = !deletes && event.mark == DeletionMark::unreadable;
       const bool is_likelier = begun ? begun->is_guess && offer.keys >= begun->keys : !offer.is_guess || offer.keys > 0;
       if (is_likelier) begun = std::move(offer);
     }
-    if (begun && (deletes || event.mark == Mark::absent)) {
+    if (begun && (deletes || event.mark == DeletionMark::absent)) {
       begun->until = event.revision;
       offers.push_back(*std::exchange(begun, std::nullopt));
     }

@@ -20,7 +20,7 @@ struct Event {
   enum class Kind : std::uint8_t { creation, update, deletion };
   Revision revision;
   Kind kind = Kind::deletion;
-  Mark mark = Mark::unreadable;
+  DeletionMark mark = DeletionMark::unreadable;
   bool has_lease = false;
   WallTime time = {};  ///< Only an archive has it.
 };

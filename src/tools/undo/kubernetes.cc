@@ -36,14 +36,14 @@ std::optional<kv::WireReader> field_at(BytesView value, std::initializer_list<st
 }
 
 /// Custom resources are stored as JSON.
-Mark mark_of_json(BytesView value) {
-  if (value.find("\"apiVersion\"") == BytesView::npos) return Mark::unreadable;
-  if (value.find("\"deletionTimestamp\"") == BytesView::npos) return Mark::absent;
+DeletionMark mark_of_json(BytesView value) {
+  if (value.find("\"apiVersion\"") == BytesView::npos) return DeletionMark::unreadable;
+  if (value.find("\"deletionTimestamp\"") == BytesView::npos) return DeletionMark::absent;
   const nlohmann::json object = nlohmann::json::parse(value, nullptr, false);
   const auto metadata = object.find("metadata");
-  if (metadata == object.end()) return Mark::unreadable;
+  if (metadata == object.end()) return DeletionMark::unreadable;
   const auto timestamp = metadata->find("deletionTimestamp");
-  return timestamp == metadata->end() || timestamp->is_null() ? Mark::absent : Mark::present;
+  return timestamp == metadata->end() || timestamp->is_null() ? DeletionMark::absent : DeletionMark::present;
 }
 
 }  // namespace
@@ -61,10 +61,11 @@ std::optional<ObjectKey> object_key(BytesView root, BytesView key) {
   return ObjectKey{key.substr(0, slash + 1), has_namespace ? rest.substr(0, rest.find('/')) : BytesView()};
 }
 
-Mark mark_of(BytesView value) {
+DeletionMark mark_of(BytesView value) {
   if (value.starts_with('{')) return mark_of_json(value);
-  if (!field_at(value, {object_tag, metadata_tag})) return Mark::unreadable;
-  return field_at(value, {object_tag, metadata_tag, deletion_timestamp_tag}) ? Mark::present : Mark::absent;
+  if (!field_at(value, {object_tag, metadata_tag})) return DeletionMark::unreadable;
+  return field_at(value, {object_tag, metadata_tag, deletion_timestamp_tag}) ? DeletionMark::present
+                                                                             : DeletionMark::absent;
 }
 
 BytesView encryption_key_of(BytesView value) {

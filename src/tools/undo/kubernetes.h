@@ -21,8 +21,8 @@ struct ObjectKey {
 std::optional<ObjectKey> object_key(BytesView root, BytesView key);
 
 /// Whether an object has a deletionTimestamp. A value is unreadable if it is encrypted, or not an object of Kubernetes.
-enum class Mark : std::uint8_t { absent, present, unreadable };
-Mark mark_of(BytesView value);
+enum class DeletionMark : std::uint8_t { absent, present, unreadable };
+DeletionMark mark_of(BytesView value);
 
 /// The provider and the name of the key, such as "k8s:enc:aescbc:v1:key1". Empty if the value is not encrypted.
 BytesView encryption_key_of(BytesView value);

@@ -27,11 +27,11 @@ std::string excerpt_of_change(BytesView now, BytesView then) {
 
 }  // namespace
 
-std::uint64_t Plan::writes() const {
+std::uint64_t UndoPlan::writes() const {
   return static_cast<std::uint64_t>(std::ranges::count(differences, Verdict::write, &Difference::verdict));
 }
 
-void Plan::skip_deleted(const Changes& changes, Revisions among) {
+void UndoPlan::skip_deleted(const Changes& changes, Revisions among) {
   for (Difference& one : differences) {
     if (one.change == Change::deleted && changes.has_deletion(one.key, among)) one.verdict = Verdict::skip_later;
   }
@@ -50,7 +50,7 @@ void Planner::add(const KeyState* then, const KeyState* now) {
   if (now != nullptr) one.expected = now->modified;
   if (then != nullptr) {
     one.value_bytes = then->value.size();
-    one.is_marked = mark_of(then->value) == Mark::present;
+    one.is_marked = mark_of(then->value) == DeletionMark::present;
     one.encryption_key = encryption_key_of(then->value);
   }
   one.excerpt = one.change == Change::changed ? excerpt_of_change(now->value, then->value) : excerpt_of(oldest.value);
@@ -58,9 +58,10 @@ void Planner::add(const KeyState* then, const KeyState* now) {
   bool is_asked = one.change == Change::deleted ||
                   (one.change == Change::changed ? wishes_.reverts_changed : wishes_.deletes_created);
   if (wishes_.reverts_marks && one.change == Change::changed && !one.is_marked) {
-    const Mark mark = mark_of(now->value);
+    const DeletionMark mark = mark_of(now->value);
     // An unreadable value of a key that was created again is no mark.
-    is_asked |= wishes_.is_mark(mark, now->modified) && (mark == Mark::present || now->created == then->created);
+    is_asked |=
+        wishes_.is_mark(mark, now->modified) && (mark == DeletionMark::present || now->created == then->created);
   }
   if (now != nullptr && now->modified > until_) {
     one.verdict = Verdict::skip_later;
@@ -75,7 +76,7 @@ void Planner::add(const KeyState* then, const KeyState* now) {
   plan_.differences.push_back(std::move(one));
 }
 
-Plan Planner::finish() && {
+UndoPlan Planner::finish() && {
   // Deletions go from the newest key to the oldest, so that no key outlives one that it may refer to.
   sort_stably(plan_.differences, [](const Difference& one) {
     const bool is_deletion = one.change == Change::created;

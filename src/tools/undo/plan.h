@@ -37,8 +37,8 @@ struct Wishes {
   /// Where Kubernetes began to delete the namespace. Each unreadable update from there on counts as a deletion mark.
   std::optional<Revision> marks_from = {};
 
-  bool is_mark(Mark mark, Revision revision) const {
-    return mark == Mark::present || (mark == Mark::unreadable && marks_from && revision >= *marks_from);
+  bool is_mark(DeletionMark mark, Revision revision) const {
+    return mark == DeletionMark::present || (mark == DeletionMark::unreadable && marks_from && revision >= *marks_from);
   }
 };
 
@@ -57,7 +57,7 @@ struct Difference {
   std::string encryption_key = {};  ///< Of the value that comes back.
 };
 
-struct Plan {
+struct UndoPlan {
   /// In the order of the writes: keys that come back or change in the order of their creation, then deletions.
   std::vector<Difference> differences;
   std::uint64_t equal_keys = 0;
@@ -77,13 +77,13 @@ class Planner {
 
   /// Takes one key. `then` or `now` is null if the key is missing there. Keys must come in their order.
   void add(const KeyState* then, const KeyState* now);
-  Plan finish() &&;
+  UndoPlan finish() &&;
 
  private:
   Wishes wishes_;
   Revision until_;
   std::size_t room_bytes_;
-  Plan plan_;
+  UndoPlan plan_;
 };
 
 }  // namespace metastore::tools::undo

@@ -57,7 +57,7 @@ std::string describe(const std::string& title, const std::vector<Offer>& offers,
   return text;
 }
 
-std::vector<Warning> losses(const Plan& plan, const Wishes& wishes, const Changes& changes, Revisions undone) {
+std::vector<Warning> losses(const UndoPlan& plan, const Wishes& wishes, const Changes& changes, Revisions undone) {
   const std::string point = "revision " + number_text(undone.first.previous());
   const auto is_undone = [&](const Event& one) { return one.revision >= undone.first && one.revision <= undone.last; };
   const auto is_missed = [&](const Event& one) {
@@ -101,7 +101,7 @@ std::string describe(const std::vector<Warning>& warnings, std::size_t rows) {
   return text;
 }
 
-std::string describe(const Plan& plan, Revision until, std::size_t rows) {
+std::string describe(const UndoPlan& plan, Revision until, std::size_t rows) {
   const Section sections[] = {
       {Verdict::write, Change::deleted, "To bring back"},
       {Verdict::write, Change::changed, "To set to the earlier value"},

@@ -31,9 +31,9 @@ std::string flags_text(Revision revision, std::optional<Revision> until);
 /// A line for each offer below the title, or nothing. `more_flags` follow those of each offer.
 std::string describe(const std::string& title, const std::vector<Offer>& offers, const std::string& more_flags);
 /// The keys that stay lost or come back stale, because they changed in the revisions that the plan undoes.
-std::vector<Warning> losses(const Plan& plan, const Wishes& wishes, const Changes& changes, Revisions undone);
+std::vector<Warning> losses(const UndoPlan& plan, const Wishes& wishes, const Changes& changes, Revisions undone);
 /// Each list names up to `rows` keys.
-std::string describe(const Plan& plan, Revision until, std::size_t rows);
+std::string describe(const UndoPlan& plan, Revision until, std::size_t rows);
 std::string describe(const std::vector<Warning>& warnings, std::size_t rows);
 std::string describe(const std::vector<Unwritten>& unwritten, std::size_t rows);
 

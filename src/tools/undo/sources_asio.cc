@@ -74,7 +74,7 @@ Answer<Page> read_page(const backup::OfflineState& offline, Revision revision, c
   return page;
 }
 
-Source offline_source(const std::string& name, Revision point, backup::OfflineState state) {
+KeySource offline_source(const std::string& name, Revision point, backup::OfflineState state) {
   const auto kept = std::make_shared<const backup::OfflineState>(std::move(state));
   const auto read = [kept](const KeySpan& span, Revision at) { return read_page(*kept, at, span); };
   const auto read_changes = [kept](const Selection& selection, Changes& changes) {
@@ -85,13 +85,13 @@ Source offline_source(const std::string& name, Revision point, backup::OfflineSt
 
 }  // namespace
 
-Source history_source(Cluster& cluster, Revision revision) {
+KeySource history_source(Cluster& cluster, Revision revision) {
   return {"the store's history", revision,
           [&cluster](const KeySpan& span, Revision at) { return cluster.read(span, at); }};
 }
 
-Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
-                               port::Logger& progress) {
+Answer<KeySource> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
+                                  port::Logger& progress) {
   auto file = storage::PosixFiles::open_to_read(path);
   if (!file) return file.error().message();
   auto loaded = backup::load_snapshot(std::move(file).value(), path, check, 0, &progress);
@@ -105,7 +105,7 @@ Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check,
   return offline_source(path, point, std::move(loaded.value().state));
 }
 
-Answer<Source> archive_source(const ArchiveCommand& command) {
+Answer<KeySource> archive_source(const ArchiveCommand& command) {
   auto state = read_archived_state(command);
   if (!state) return state.error().message();
   const Revision point = state.value().store().current_revision();

@@ -14,7 +14,7 @@
 
 namespace metastore::tools::undo {
 
-struct Source {
+struct KeySource {
   std::string name;  ///< It follows "revision N of".
   Revision revision;
   std::function<Answer<Page>(const KeySpan&, Revision)> read;
@@ -23,9 +23,9 @@ struct Source {
 };
 
 /// Goes through one span of a source, with one page in memory.
-class Cursor {
+class SpanReader {
  public:
-  Cursor(const Source& source, KeySpan span) : source_(source), rest_(std::move(span)) {}
+  SpanReader(const KeySource& source, KeySpan span) : source_(source), rest_(std::move(span)) {}
 
   /// Goes to the first key that is not before `key`.
   Step seek(const std::string& key) {
@@ -46,22 +46,22 @@ class Cursor {
   std::uint64_t count() const { return page_.count; }
 
  private:
-  const Source& source_;
+  const KeySource& source_;
   KeySpan rest_;
   Page page_{.keys = {}, .has_more = true};
   std::size_t at_ = 0;
 };
 
 /// `cluster` must outlive the source. With revision 0, each page is read at the current revision.
-Source history_source(Cluster& cluster, Revision revision);
+KeySource history_source(Cluster& cluster, Revision revision);
 
 /// Loads the keys of the file, and leaves its large values there.
 /// Without a `revision`, the point is the file's last one.
-Answer<Source> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
-                               port::Logger& progress);
+Answer<KeySource> snapshot_source(const std::string& path, backup::HashCheck check, std::optional<Revision> revision,
+                                  port::Logger& progress);
 
 /// Replays the archive up to the point `command.to`.
-Answer<Source> archive_source(const ArchiveCommand& command);
+Answer<KeySource> archive_source(const ArchiveCommand& command);
 
 /// Continues `changes` with the history that has the point `command.to`. Returns the value of --history for it,
 /// or 0 if there is no other.

@@ -27,7 +27,7 @@ server::Exit failure_exit(const std::string& sentence) { return {1, {}, "metasto
 /// One run of the command.
 class Undo {
  public:
-  explicit Undo(const Command& command)
+  explicit Undo(const UndoCommand& command)
       : command_(command),
         selection_(command.selection),
         cluster_(command.client),
@@ -58,7 +58,7 @@ class Undo {
     std::fputs((preview + "Writing. After an interruption, run it again with: " + flags + "\n").c_str(), stdout);
     if (std::fflush(stdout) != 0) return failure_exit("cannot print the preview; nothing was written");
 
-    Writer writer(plan_, command_.txn_ops_max);
+    PlanWriter writer(plan_, command_.txn_ops_max);
     const Step done = write_all(writer);
     server::Exit exit = done ? server::Exit() : failure_exit(done.error() + "; the undo is incomplete");
     exit.to_stdout = "Wrote " + std::to_string(writer.written()) + " of " + keys_text(plan_.writes()) + ".\n" +
@@ -102,9 +102,9 @@ class Undo {
       source_.revision = point.value();
       archive_.to = {archive::Target::Kind::revision, point.value().value()};
     }
-    Answer<Source> source = command_.reads_history()
-                                ? history_source(cluster_, command_.revision.value_or(source_.revision))
-                                : archive_source(archive_);
+    Answer<KeySource> source = command_.reads_history()
+                                   ? history_source(cluster_, command_.revision.value_or(source_.revision))
+                                   : archive_source(archive_);
     if (!source && !command_.has_point && source_.revision >= archived_)
       return source.error() + "\nThe store's history has that deletion; leave out --from-archive";
     if (!source) return source.error();
@@ -142,7 +142,8 @@ class Undo {
     // That deletion was over. A compaction may hide a later one.
     const auto now = cluster_.get(selection_.namespace_key());
     if (!now) return now.error();
-    return now.value() && now.value()->created <= source_.revision && mark_of(now.value()->value) != Mark::present;
+    return now.value() && now.value()->created <= source_.revision &&
+           mark_of(now.value()->value) != DeletionMark::present;
   }
 
   /// Takes them from the archive or the snapshot, and the rest from the store's history.
@@ -219,7 +220,7 @@ class Undo {
     const Answer<Page> page = source_.read(KeySpan::of_key(selection_.namespace_key()), source_.revision);
     if (!page) return page.error();
     const std::vector<KeyState>& keys = page.value().keys;
-    if (!keys.empty() && mark_of(keys.front().value) != Mark::present) return Done{};
+    if (!keys.empty() && mark_of(keys.front().value) != DeletionMark::present) return Done{};
     return to_notation(selection_.namespace_key()) + (keys.empty() ? " does not exist" : " is already terminating") +
            " at revision " + number_text(source_.revision) + " of " + source_.name +
            (command_.has_point ? "; without --revision and --time, undo finds the start of the deletion"
@@ -235,7 +236,8 @@ class Undo {
     if (!now) return now.error();
     if (first != marks.end()) {
       wishes_.marks_from = first->revision.next();
-    } else if (now.value() && now.value()->modified > source_.revision && mark_of(now.value()->value) != Mark::absent) {
+    } else if (now.value() && now.value()->modified > source_.revision &&
+               mark_of(now.value()->value) != DeletionMark::absent) {
       wishes_.marks_from = source_.revision.next();
     }
     return Done{};
@@ -252,12 +254,12 @@ class Undo {
 
   Step compare(const KeySpan& span, Planner& planner) {
     // No compaction takes the present away. The pages need not share a revision, because each write checks its key.
-    const Source live = history_source(cluster_, Revision());
-    Cursor then(source_, span);
-    Cursor now(live, span);
+    const KeySource live = history_source(cluster_, Revision());
+    SpanReader then(source_, span);
+    SpanReader now(live, span);
     std::optional<storage::ProgressMeter> progress;
     for (std::string key = span.from;; key = selection_.next(key)) {
-      for (Cursor* cursor : {&then, &now}) {
+      for (SpanReader* cursor : {&then, &now}) {
         if (Step moved = cursor->seek(key); !moved) return moved;
       }
       if (!progress) progress.emplace(&progress_, "comparing keys", then.count() + now.count());
@@ -293,7 +295,7 @@ class Undo {
     if (one == plan_.differences.end() || one->verdict != Verdict::skip_later) return Done{};
     const auto now = cluster_.get(one->key);
     if (!now) return now.error();
-    if (now.value() && mark_of(now.value()->value) != Mark::present) return Done{};
+    if (now.value() && mark_of(now.value()->value) != DeletionMark::present) return Done{};
     return to_notation(one->key) + " has changed after revision " + number_text(until()) + ", so it would stay " +
            (now.value() ? "terminating" : "deleted") + "; give --revision=" + number_text(source_.revision) +
            " without --until";
@@ -312,7 +314,7 @@ class Undo {
     return warn_of_kubernetes(command_, plan_, cluster_, warnings_);
   }
 
-  Step write_all(Writer& writer) {
+  Step write_all(PlanWriter& writer) {
     storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
     while (!writer.next().empty()) {
       std::vector<Write> writes;
@@ -357,7 +359,7 @@ class Undo {
     return write.difference.change == Change::created ? !now.value() : now.value() && now.value()->value == write.value;
   }
 
-  const Command& command_;
+  const UndoCommand& command_;
   const Selection& selection_;
   Cluster cluster_;
   ProgressLines progress_;
@@ -366,9 +368,9 @@ class Undo {
   std::optional<Revision> until_;  ///< None: `now_`.
   Revision now_;
   Revision archived_;  ///< The changes after it come from the store's history.
-  Source source_;
+  KeySource source_;
   Changes changes_{Revision()};
-  Plan plan_;
+  UndoPlan plan_;
   std::string found_;  ///< When the deletion was, if the undo has searched for it.
   std::string offers_;
   std::vector<Warning> warnings_;
@@ -377,7 +379,7 @@ class Undo {
 }  // namespace
 
 server::Exit run_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
-  Result<Command, server::Exit> command = parse_command(arguments, environment, wall_clock());
+  Result<UndoCommand, server::Exit> command = parse_command(arguments, environment, wall_clock());
   if (!command) return command.error();
   if (const auto asked = ask_for_password(command.value().client); !asked) return failure_exit(asked.error());
   return Undo(command.value()).run();

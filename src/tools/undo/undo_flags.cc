@@ -64,7 +64,7 @@ ArchiveCommand export_of(ClientFlags& flags, std::optional<Revision> revision, W
   return command;
 }
 
-void read_selection(ClientFlags& flags, Command& command) {
+void read_selection(ClientFlags& flags, UndoCommand& command) {
   const std::string notation = R"(text in which a backslash begins \xNN or \\)";
   for (const std::string& text : flags.all("prefix"))
     flags.demand(command.selection.add_prefix(text), "prefix", notation);
@@ -86,12 +86,12 @@ void read_selection(ClientFlags& flags, Command& command) {
 
 }  // namespace
 
-Result<Command, server::Exit> parse_command(std::span<const std::string_view> arguments,
-                                            std::span<const std::string_view> environment, WallTime now) {
+Result<UndoCommand, server::Exit> parse_command(std::span<const std::string_view> arguments,
+                                                std::span<const std::string_view> environment, WallTime now) {
   Result<ClientFlags, server::Exit> given = ClientFlags::parse(syntax, arguments, environment);
   if (!given) return given.error();
   ClientFlags& flags = given.value();
-  Command command;
+  UndoCommand command;
   command.client = flags.settings();
   read_selection(flags, command);
   command.snapshot = flags.text("from-snapshot");

@@ -17,7 +17,7 @@
 
 namespace metastore::tools::undo {
 
-struct Command {
+struct UndoCommand {
   ClientSettings client;
   Selection selection;
   std::string root;        ///< Of the keys of Kubernetes, with a slash at its end.
@@ -38,8 +38,8 @@ struct Command {
 };
 
 /// `arguments` are those behind "undo".
-Result<Command, server::Exit> parse_command(std::span<const std::string_view> arguments,
-                                            std::span<const std::string_view> environment, WallTime now = {});
+Result<UndoCommand, server::Exit> parse_command(std::span<const std::string_view> arguments,
+                                                std::span<const std::string_view> environment, WallTime now = {});
 
 }  // namespace metastore::tools::undo
 

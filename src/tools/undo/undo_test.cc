@@ -29,7 +29,7 @@ KeyState state(std::string key, std::string value, std::int64_t created, std::in
 }
 
 /// One key for each thing that can happen.
-Plan mixed_plan(const Wishes& wishes) {
+UndoPlan mixed_plan(const Wishes& wishes) {
   Planner planner(wishes, until);
   const auto add = [&](const std::optional<KeyState>& then, const std::optional<KeyState>& now) {
     planner.add(then ? &*then : nullptr, now ? &*now : nullptr);
@@ -45,14 +45,14 @@ Plan mixed_plan(const Wishes& wishes) {
   add(state("deleted lock", "v", 7, 7, 7), {});
   add(state("deleted older", "v", 2, 20), {});
   add(state("restored", "v", 8, 8), state("restored", "v", 60, 60));
-  Plan plan = std::move(planner).finish();
+  UndoPlan plan = std::move(planner).finish();
   Changes later(until);
   later.add("deleted late", {Revision(52)});
   plan.skip_deleted(later, {until.next(), Revision(60)});
   return plan;
 }
 
-Texts keys_with(const Plan& plan, Verdict verdict) {
+Texts keys_with(const UndoPlan& plan, Verdict verdict) {
   Texts keys;
   for (const Difference& one : plan.differences) {
     if (one.verdict == verdict) keys.push_back(one.key);
@@ -60,7 +60,7 @@ Texts keys_with(const Plan& plan, Verdict verdict) {
   return keys;
 }
 
-Plan deleted_keys(std::size_t count, std::size_t value_bytes, std::size_t kept_bytes_max = kept_value_bytes_max) {
+UndoPlan deleted_keys(std::size_t count, std::size_t value_bytes, std::size_t kept_bytes_max = kept_value_bytes_max) {
   Planner planner({}, until, kept_bytes_max);
   for (std::size_t i = 0; i < count; ++i) {
     const KeyState then = state(std::to_string(1000 + i), std::string(value_bytes, 'v'), 2, 2);
@@ -69,14 +69,14 @@ Plan deleted_keys(std::size_t count, std::size_t value_bytes, std::size_t kept_b
   return std::move(planner).finish();
 }
 
-Sizes txn_sizes(const Plan& plan) {
+Sizes txn_sizes(const UndoPlan& plan) {
   Sizes sizes;
-  for (Writer writer(plan, 128); !writer.next().empty(); writer.on_written()) sizes.push_back(writer.next().size());
+  for (PlanWriter writer(plan, 128); !writer.next().empty(); writer.on_written()) sizes.push_back(writer.next().size());
   return sizes;
 }
 
-Result<Command, server::Exit> parse(const std::vector<std::string_view>& arguments,
-                                    const std::vector<std::string_view>& environment = {}) {
+Result<UndoCommand, server::Exit> parse(const std::vector<std::string_view>& arguments,
+                                        const std::vector<std::string_view>& environment = {}) {
   return parse_command(arguments, environment);
 }
 
@@ -85,7 +85,7 @@ struct Story {
   Changes changes{Revision(1)};
   std::set<std::string> present;
 
-  void put(const std::string& key, Mark mark = Mark::unreadable) {
+  void put(const std::string& key, DeletionMark mark = DeletionMark::unreadable) {
     add(key, {{}, present.insert(key).second ? Event::Kind::creation : Event::Kind::update, mark});
   }
   void erase(const std::string& key) {
@@ -115,7 +115,7 @@ const std::string unmarked_object = object(field(1, field(1, "name")) + field(9,
 const std::string marked_object = object(field(1, field(1, "name") + field(9, "time")));
 
 TEST_CASE("by default only keys without a lease that were deleted up to `until` come back, the oldest first") {
-  const Plan plan = mixed_plan({});
+  const UndoPlan plan = mixed_plan({});
   CHECK(keys_with(plan, Verdict::write) == Texts{"deleted older", "deleted"});
   CHECK(keys_with(plan, Verdict::skip_leased) == Texts{"deleted lock"});
   CHECK(keys_with(plan, Verdict::skip_later) == Texts{"changed late", "deleted late"});
@@ -126,7 +126,7 @@ TEST_CASE("by default only keys without a lease that were deleted up to `until` 
 TEST_CASE("flags add changed, created and leased keys, but never a change after `until`") {
   CHECK(keys_with(mixed_plan({.reverts_changed = true}), Verdict::skip_leased) ==
         Texts{"changed lock", "deleted lock"});
-  const Plan plan = mixed_plan(everything);
+  const UndoPlan plan = mixed_plan(everything);
   CHECK(keys_with(plan, Verdict::write) ==
         Texts{"deleted older", "changed", "changed lock", "deleted lock", "deleted", "created next", "created"});
   CHECK(keys_with(plan, Verdict::skip_later) == Texts{"changed late", "deleted late"});
@@ -136,7 +136,7 @@ TEST_CASE("flags add changed, created and leased keys, but never a change after 
 }
 
 TEST_CASE("a plan keeps only as many values as it has room for") {
-  const Plan plan = deleted_keys(5, 100, 250);
+  const UndoPlan plan = deleted_keys(5, 100, 250);
   CHECK(std::ranges::count_if(plan.differences, [](const Difference& one) { return one.value.has_value(); }) == 2);
   CHECK(plan.writes() == 5);
 }
@@ -149,9 +149,9 @@ TEST_CASE("a transaction is bounded by its keys and its bytes, and a key with a 
 }
 
 TEST_CASE("a refused key holds up no other, and the order stays") {
-  const Plan plan = deleted_keys(300, 1);
+  const UndoPlan plan = deleted_keys(300, 1);
   const std::set<std::string> refused = {"1000", "1127", "1128", "1299"};
-  Writer writer(plan, 128);
+  PlanWriter writer(plan, 128);
   Texts written;
   for (auto txn = writer.next(); !txn.empty(); txn = writer.next()) {
     if (std::ranges::any_of(txn, [&](const Difference* one) { return refused.contains(one->key); })) {
@@ -235,16 +235,16 @@ TEST_CASE("a run does not begin among keys that come and go") {
 TEST_CASE("the deletion of a namespace begins with its mark, also if it is unreadable or has not ended") {
   for (const bool is_readable : {true, false}) {
     Story story;
-    const auto put = [&](Mark mark, int times) {
-      for (int i = 0; i < times; ++i) story.put("namespace", is_readable ? mark : Mark::unreadable);
+    const auto put = [&](DeletionMark mark, int times) {
+      for (int i = 0; i < times; ++i) story.put("namespace", is_readable ? mark : DeletionMark::unreadable);
     };
-    put(Mark::absent, 40);
+    put(DeletionMark::absent, 40);
     story.put_keys(5);
-    put(Mark::absent, 1);
+    put(DeletionMark::absent, 1);
     const Revision start = story.changes.end();
-    put(Mark::present, is_readable ? 40 : 1);
+    put(DeletionMark::present, is_readable ? 40 : 1);
     story.erase_keys(5);
-    put(Mark::present, 2);
+    put(DeletionMark::present, 2);
     CHECK(story.changes.of("namespace").size() < 40);
     for (const bool has_ended : {false, true}) {
       if (has_ended) story.erase("namespace");
@@ -263,11 +263,11 @@ TEST_CASE("the preview names the keys that stay lost or come back stale, and the
   story.put("stale");
   story.put("lost");
   const Wishes wishes{.marks_from = story.changes.end().next()};
-  story.put("marked", Mark::present);
+  story.put("marked", DeletionMark::present);
   story.put("encrypted");
   for (const char* key : {"stale", "marked", "encrypted", "lost"}) story.erase(key);
   story.changes.skip_to(Revision(20));
-  const Plan plan{{{"stale"}, {"marked"}, {"encrypted"}}};
+  const UndoPlan plan{{{"stale"}, {"marked"}, {"encrypted"}}};
   const std::vector<Warning> warnings = losses(plan, wishes, story.changes, {Revision(5), Revision(15)});
   REQUIRE(warnings.size() == 3);
   CHECK(warnings[0].keys == Texts{"stale"});
@@ -292,13 +292,13 @@ TEST_CASE("a namespace has its own keys only, and no key is passed over") {
 }
 
 TEST_CASE("marks, encryption keys and leases are read from the values of Kubernetes") {
-  CHECK(mark_of(unmarked_object) == Mark::absent);
-  CHECK(mark_of(marked_object) == Mark::present);
-  CHECK(mark_of(R"({"apiVersion":"v","metadata":{},"spec":{"deletionTimestamp":"t"}})") == Mark::absent);
-  CHECK(mark_of(R"({"apiVersion":"v","metadata":{"deletionTimestamp":"t"}})") == Mark::present);
-  CHECK(mark_of(R"({"apiVersion" "deletionTimestamp")") == Mark::unreadable);
+  CHECK(mark_of(unmarked_object) == DeletionMark::absent);
+  CHECK(mark_of(marked_object) == DeletionMark::present);
+  CHECK(mark_of(R"({"apiVersion":"v","metadata":{},"spec":{"deletionTimestamp":"t"}})") == DeletionMark::absent);
+  CHECK(mark_of(R"({"apiVersion":"v","metadata":{"deletionTimestamp":"t"}})") == DeletionMark::present);
+  CHECK(mark_of(R"({"apiVersion" "deletionTimestamp")") == DeletionMark::unreadable);
   for (std::size_t size = 0; size < marked_object.size(); ++size)
-    CHECK(mark_of(marked_object.substr(0, size)) == Mark::unreadable);
+    CHECK(mark_of(marked_object.substr(0, size)) == DeletionMark::unreadable);
   CHECK(encryption_key_of("k8s:enc:aescbc:v1:key1:a:b") == "k8s:enc:aescbc:v1:key1");
   CHECK(encryption_key_of("k8s:enc:aescbc").empty());
   // Renewed at second 100, for 15 seconds.

@@ -16,11 +16,11 @@ constexpr Duration lease_poll_period = Duration::milliseconds(500);
 constexpr int lease_polls = 10;
 
 /// The flag that lets --apply go on, if it is needed.
-std::string needed_flag(const Command& command, bool is_given, const std::string& flag) {
+std::string needed_flag(const UndoCommand& command, bool is_given, const std::string& flag) {
   return command.selection.is_namespace() && !is_given ? flag : "";
 }
 
-Step warn_of_controllers(const Command& command, Cluster& cluster, std::vector<Warning>& warnings) {
+Step warn_of_controllers(const UndoCommand& command, Cluster& cluster, std::vector<Warning>& warnings) {
   const std::string key = command.root + "leases/kube-system/kube-controller-manager";
   const std::string advice =
       "Stop every kube-controller-manager before you write: its garbage collector deletes objects that come back "
@@ -61,8 +61,8 @@ Answer<KeyUse> key_use(Cluster& cluster, const KeySpan& resource, const std::str
   const Answer<bool> may_read = cluster.may_read(resource);
   if (!may_read) return may_read.error();
   if (!may_read.value()) return KeyUse::unreadable;
-  const Source live = history_source(cluster, Revision());
-  Cursor cursor(live, resource);
+  const KeySource live = history_source(cluster, Revision());
+  SpanReader cursor(live, resource);
   for (std::string key = resource.from;; key = cursor.current()->key + '\0') {
     if (const Step moved = cursor.seek(key); !moved) return moved.error();
     if (cursor.current() == nullptr) return key == resource.from ? KeyUse::no_values : KeyUse::retired;
@@ -70,7 +70,8 @@ Answer<KeyUse> key_use(Cluster& cluster, const KeySpan& resource, const std::str
   }
 }
 
-Step warn_of_encryption(const Command& command, const Plan& plan, Cluster& cluster, std::vector<Warning>& warnings) {
+Step warn_of_encryption(const UndoCommand& command, const UndoPlan& plan, Cluster& cluster,
+                        std::vector<Warning>& warnings) {
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> keys_by_use;
   for (const Difference& one : plan.differences) {
     const std::optional<ObjectKey> object = object_key(command.root, one.key);
@@ -96,7 +97,8 @@ Step warn_of_encryption(const Command& command, const Plan& plan, Cluster& clust
 
 }  // namespace
 
-Step warn_of_kubernetes(const Command& command, const Plan& plan, Cluster& cluster, std::vector<Warning>& warnings) {
+Step warn_of_kubernetes(const UndoCommand& command, const UndoPlan& plan, Cluster& cluster,
+                        std::vector<Warning>& warnings) {
   Warning services{"The node ports and cluster IPs of these Services may have been given to others."};
   Warning claims{"The volumes of these claims lie outside the namespace, and may have been released or deleted."};
   Warning marked{"These objects come back with a deletion mark, so Kubernetes will delete them again."};

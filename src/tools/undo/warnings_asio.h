@@ -12,7 +12,8 @@
 namespace metastore::tools::undo {
 
 /// Adds none unless the plan writes an object of Kubernetes.
-Step warn_of_kubernetes(const Command& command, const Plan& plan, Cluster& cluster, std::vector<Warning>& warnings);
+Step warn_of_kubernetes(const UndoCommand& command, const UndoPlan& plan, Cluster& cluster,
+                        std::vector<Warning>& warnings);
 
 }  // namespace metastore::tools::undo
 

@@ -10,16 +10,16 @@ constexpr std::size_t framing_bytes = 64;
 
 }  // namespace
 
-Writer::Writer(const Plan& plan, std::size_t txn_ops_max) : txn_ops_max_(txn_ops_max) {
+PlanWriter::PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max) : txn_ops_max_(txn_ops_max) {
   for (const Difference& one : plan.differences) {
     if (one.verdict == Verdict::write) writes_.push_back(&one);
   }
   advance();
 }
 
-void Writer::on_written() { advance(); }
+void PlanWriter::on_written() { advance(); }
 
-void Writer::on_refused(const std::string& reason) {
+void PlanWriter::on_refused(const std::string& reason) {
   if (size_ > 1) {
     size_ /= 2;
     return;
@@ -28,7 +28,7 @@ void Writer::on_refused(const std::string& reason) {
   advance();
 }
 
-void Writer::advance() {
+void PlanWriter::advance() {
   // The size grows slowly after a refusal, because the next keys are likely to be refused too.
   const std::size_t ops_max = done_ + size_ == 0 ? txn_ops_max_ : std::min(txn_ops_max_, 2 * size_);
   done_ += size_;

@@ -22,10 +22,10 @@ struct Unwritten {
   std::string reason;
 };
 
-class Writer {
+class PlanWriter {
  public:
   /// `plan` must outlive this.
-  Writer(const Plan& plan, std::size_t txn_ops_max);
+  PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max);
 
   /// The writes of the next transaction. Empty at the end.
   std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }

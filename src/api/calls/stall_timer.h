@@ -1,7 +1,7 @@
 // Whether a client does what its connection waits for: taking answers, or sending the rest of its requests. A trickle
 // is no progress, or a few bytes a second could keep megabytes for ever.
-#ifndef METASTORE_API_CALLS_PROGRESS_H_
-#define METASTORE_API_CALLS_PROGRESS_H_
+#ifndef METASTORE_API_CALLS_STALL_TIMER_H_
+#define METASTORE_API_CALLS_STALL_TIMER_H_
 
 #include <cstdint>
 
@@ -9,7 +9,7 @@
 
 namespace metastore::api {
 
-class Progress {
+class StallTimer {
  public:
   void on_moved(std::uint64_t bytes) { moved_bytes_ += bytes; }
   /// `is_awaited`: the connection waits for the client. `held_bytes`: the memory that waits with it.
@@ -31,4 +31,4 @@ class Progress {
 
 }  // namespace metastore::api
 
-#endif  // METASTORE_API_CALLS_PROGRESS_H_
+#endif  // METASTORE_API_CALLS_STALL_TIMER_H_
