@@ -67,8 +67,7 @@ enum class Outcome : std::uint8_t {
   X(not_leader, failed_precondition, "etcdserver: not leader", refused)                                             \
   X(bad_leader_transferee, failed_precondition, "etcdserver: bad leader transferee", refused)                       \
   X(wrong_downgrade_version_format, invalid_argument, "etcdserver: wrong downgrade target version format", refused) \
-  X(invalid_downgrade_target_version, invalid_argument,                                                             \
-    "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)            \
+  X(invalid_downgrade_target_version, invalid_argument, "etcdserver: invalid downgrade target version", refused)    \
   X(cluster_version_unavailable, failed_precondition, "etcdserver: cluster version not found during downgrade",     \
     refused)                                                                                                        \
   X(unknown_method, unknown, "etcdserver: unknown method", refused)                                                 \
@@ -122,7 +121,9 @@ enum class Outcome : std::uint8_t {
   X(election_not_leader, unknown, "election: not leader", refused)                                                  \
   X(election_no_leader, unknown, "election: no leader", refused)                                                    \
   X(leader_key_missing, unknown, "\"leader\" field must be provided", refused)                                      \
-  X(unknown_service, not_found, "unknown service", refused)
+  X(unknown_service, not_found, "unknown service", refused)                                                         \
+  X(downgrade_needs_revert, invalid_argument,                                                                       \
+    "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)
 
 enum class ErrorCode : std::uint8_t {
 #define METASTORE_ERROR_NAME(name, code, text, outcome) name,

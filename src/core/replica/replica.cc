@@ -15,6 +15,7 @@
 #include "core/replica/reply_cost.h"
 #include "core/replica/requests/responses.h"
 #include "core/replica/shared/write_backlog.h"
+#include "core/replica/stored/cluster_version.h"
 
 namespace metastore {
 namespace {
@@ -929,8 +930,12 @@ void Replica::serve(Instant now, const kv::Request& request, const Asker& asker,
     case kv::Method::downgrade:
       if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
       // A downgrade is refused, because no earlier release can read this one's data.
-      if (get_as<kv::DowngradeRequest>(request.body()).action != kv::DowngradeAction::cancel) {
-        return calls_.refuse(id, ErrorCode::invalid_downgrade_target_version, effects);
+      if (const auto& asked = get_as<kv::DowngradeRequest>(request.body());
+          asked.action != kv::DowngradeAction::cancel) {
+        // Clients compare etcd's texts, so only a refusal that etcd would not give has our advice.
+        const bool is_valid = is_downgrade_target(asked.version, state_.cluster_version);
+        return calls_.refuse(
+            id, is_valid ? ErrorCode::downgrade_needs_revert : ErrorCode::invalid_downgrade_target_version, effects);
       }
       return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
     case kv::Method::move_leader:

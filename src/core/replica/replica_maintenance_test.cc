@@ -310,8 +310,11 @@ TEST_CASE("every downgrade is refused, and canceling one succeeds") {
     for (const char* version : {"", "3", "3.", "3.x", ".6", "v3.6", "3.6.", "3.6.0.1", "3.6x"}) {
       CHECK(ask(++id, action, version) == ErrorCode::wrong_downgrade_version_format);
     }
-    for (const char* version : {"3.6", "3.6.0", "3.6.9-rc.1", "3.6.0+build", "9.9"}) {
-      CHECK(ask(++id, action, version) == ErrorCode::invalid_downgrade_target_version);
+    for (const char* version : {"3.6", "3.6.0", "3.6.9-rc.1", "3.6.0+build", "03.06"}) {
+      CHECK(metastore::text(ask(++id, action, version).value()).ends_with("is 'metastore revert'"));
+    }
+    for (const char* version : {"3.5", "3.7", "3.8", "3.60", "2.6", "4.6", "9.9"}) {
+      CHECK(metastore::text(ask(++id, action, version).value()) == "etcdserver: invalid downgrade target version");
     }
   }
   CHECK(ask(++id, 3, "3.6") == ErrorCode::unknown_method);

@@ -39,4 +39,9 @@ bool is_newer(std::string_view version, std::string_view current) {
   return current.empty() || series_of(version) > series_of(current);
 }
 
+bool is_downgrade_target(std::string_view target, std::string_view current) {
+  const std::optional<Series> series = series_of(current);
+  return series && series->second > 0 && series_of(target) == Series(series->first, series->second - 1);
+}
+
 }  // namespace metastore

@@ -19,6 +19,9 @@ std::optional<std::string> version_of_all(const Members& members, MemberId self,
 /// Whether `version` is newer than `current`. An empty `current` means that the cluster has no version yet.
 bool is_newer(std::string_view version, std::string_view current);
 
+/// Whether etcd would downgrade a cluster of the version `current` to `target`: only to the previous minor version.
+bool is_downgrade_target(std::string_view target, std::string_view current);
+
 }  // namespace metastore
 
 #endif  // METASTORE_CORE_REPLICA_STORED_CLUSTER_VERSION_H_
