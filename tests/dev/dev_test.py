@@ -6,6 +6,7 @@ read from their log.
 """
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -218,6 +219,16 @@ class Dev(unittest.TestCase):
                          [f"member --id={n} --cluster={peers} --grpc-addr=127.0.0.1:{9120 + n} "
                           f"--data-dir=build/cluster/m{n} --console --log-level=debug" for n in (1, 2, 3)])
         self.assertIn("ETCDCTL_ENDPOINTS=127.0.0.1:9121,127.0.0.1:9122,127.0.0.1:9123\n", output)
+
+    def test_help_names_the_everyday_commands_and_help_all_names_every_command(self):
+        def named(*words):
+            status, output, calls = self.dev(*words)
+            self.assertEqual((status, calls), (0, []))
+            return set(re.findall(r"^  ([a-z]+)", output, re.MULTILINE))
+
+        self.assertEqual(named("help"), {"run", "cluster", "sim", "verify", "test"})
+        with open(os.path.join(ROOT, "dev"), encoding="utf-8") as file:
+            self.assertLessEqual(set(re.findall(r"^command_(\w+)\(", file.read(), re.MULTILINE)), named("help", "all"))
 
     def test_an_unknown_command_is_refused_with_the_usage(self):
         status, output, _ = self.dev("rnu")
