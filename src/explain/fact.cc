@@ -4,6 +4,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/stable_sort.h"
+#include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/kv/origin.h"
 #include "explain/texts.h"
@@ -22,8 +23,8 @@ JsonFields& JsonFields::json(std::string_view name, std::string_view value) {
 }
 
 JsonFields& JsonFields::text(std::string_view name, BytesView value) {
-  if (is_utf8(value)) return json(name, json_string(value));
-  return json(std::string(name) + "_base64", json_string(encode_base64(value)));
+  if (is_utf8(value)) return json(name, json_string(value, JsonStyle::visible));
+  return json(std::string(name) + "_base64", json_string(encode_base64(value), JsonStyle::plain));
 }
 
 JsonFields& JsonFields::instant(std::string_view name, WallTime value) { return text(name, wall_text(value)); }

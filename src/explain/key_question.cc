@@ -73,7 +73,7 @@ void KeyQuestion::add_older(const Scene& scene, mvcc::Record older) {
     fact.text += "=" + shown(record.value, 64);
     fact.fields.text("value", record.value);
   } else {
-    fact.text += " (" + (messages ? "its value was erased" : visible(messages.error().message)) + ")";
+    fact.text += " (" + (messages ? "its value was erased" : visible(messages.error().message())) + ")";
   }
   fact.text += " of revision " + std::to_string(revision);
 }

@@ -1,26 +1,15 @@
 #include "explain/texts.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include "api/grpc/rpc.h"
 #include "core/base/overloaded.h"
+#include "core/base/text.h"
 #include "core/kv/fields.h"
-#include "server/logging/log_lines.h"
-#include "server/top/character.h"
 
 namespace metastore::explain {
 namespace {
-
-std::string padded(std::uint64_t number, std::size_t width, int base = 10) {
-  char digits[20];
-  const std::string text(digits, std::to_chars(std::begin(digits), std::end(digits), number, base).ptr);
-  return std::string(width - std::min(width, text.size()), '0') + text;
-}
-
-using server::Character;
-using server::first_character;
 
 std::string value_text(const api::FieldType& field, const kv::WireReader& reader, Extent extent) {
   if (field.name == "hashedPassword") return "(hidden)";
@@ -30,7 +19,7 @@ std::string value_text(const api::FieldType& field, const kv::WireReader& reader
     if (value.number == reader.i32()) return std::string(value.name);
   }
   if (field.kind == api::FieldKind::boolean) return reader.boolean() ? "true" : "false";
-  if (field.name == "lease" || field.name.ends_with("ID")) return padded(reader.u64(), 0, 16);
+  if (field.name == "lease" || field.name.ends_with("ID")) return hexadecimal(reader.u64());
   return field.kind == api::FieldKind::uint64 ? std::to_string(reader.u64()) : std::to_string(reader.i64());
 }
 
@@ -74,7 +63,7 @@ std::string visible(BytesView bytes) {
   while (!bytes.empty()) {
     const Character character = first_character(bytes);
     for (const char byte : bytes.substr(0, character.size))
-      text += character.is_visible() ? std::string(1, byte) : "\\x" + padded(static_cast<unsigned char>(byte), 2, 16);
+      text += character.is_visible() ? std::string(1, byte) : backslash_escape(byte);
     bytes.remove_prefix(character.size);
   }
   return text;
@@ -91,27 +80,9 @@ std::string shown(BytesView bytes, std::size_t bytes_max) {
   return text.empty() || text.find_first_of(" \\{}") != std::string::npos ? '"' + text + '"' : text;
 }
 
-std::string json_string(BytesView text) {
-  std::string out = "\"";
-  while (!text.empty()) {
-    const Character character = first_character(text);
-    const std::uint32_t code = character.code;
-    if (code == '"' || code == '\\') out += '\\';
-    if (character.is_visible() && code != '<') {
-      out += text.substr(0, character.size);
-    } else if (code <= 0xffff) {
-      out += "\\u" + padded(code, 4, 16);
-    } else {
-      out += "\\u" + padded(0xd7c0 + (code >> 10), 4, 16) + "\\u" + padded(0xdc00 + (code & 0x3ff), 4, 16);
-    }
-    text.remove_prefix(character.size);
-  }
-  return out + '"';
-}
-
 std::string wall_text(WallTime time) {
   std::string text;
-  server::append_time(text, time);
+  append_time(text, time);
   return text;
 }
 
@@ -119,15 +90,15 @@ std::string span_text(Duration duration) {
   if (duration < Duration()) return "-" + span_text(Duration() - duration);
   const auto us = static_cast<std::uint64_t>(duration.microseconds());
   if (us < 1'000) return std::to_string(us) + "us";
-  if (us < 1'000'000) return std::to_string(us / 1'000) + "." + padded(us / 100 % 10, 1) + "ms";
-  return std::to_string(us / 1'000'000) + "." + padded(us / 10'000 % 100, 2) + "s";
+  if (us < 1'000'000) return std::to_string(us / 1'000) + "." + decimal(us / 100 % 10, 1) + "ms";
+  return std::to_string(us / 1'000'000) + "." + decimal(us / 10'000 % 100, 2) + "s";
 }
 
 std::string count_text(std::uint64_t count, std::string_view noun) {
   return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
 }
 
-std::string lease_text(std::int64_t id) { return padded(static_cast<std::uint64_t>(id), 16, 16); }
+std::string lease_text(std::int64_t id) { return hexadecimal(static_cast<std::uint64_t>(id), 16); }
 
 std::string range_text(BytesView key, BytesView end) {
   const mvcc::KeyRange range{key, end};

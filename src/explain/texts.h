@@ -15,8 +15,6 @@ namespace metastore::explain {
 std::string visible(BytesView bytes);
 /// The same as one word, in quotes if necessary. More than `bytes_max` are cut, and their size follows.
 std::string shown(BytesView bytes, std::size_t bytes_max = 256);
-/// A JSON string that can stand in a script element. A byte that is not UTF-8 becomes the character of its number.
-std::string json_string(BytesView text);
 
 /// As in a member's log: "2026-12-25T10:00:00.500000Z".
 std::string wall_text(WallTime time);

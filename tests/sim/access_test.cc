@@ -105,7 +105,7 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
     oracle.on_effects(1, loop_.now(), effects, member_->replica());
     if (Encoder out(seen); !seen.empty()) write_value(out, effects);
   }
-  void member_failed(const port::StorageError& error) override { FAIL(error.message); }
+  void member_failed(const port::StorageError& error) override { FAIL(error.message()); }
   void member_removed() override { FAIL("removed"); }
   void log(const std::vector<LogLine>&) override {}
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "sim/world/engine_sim.h"
 #include "sim/world/files_sim.h"
 #include "storage/recovery.h"
@@ -55,7 +55,7 @@ class Storage {
     recovery_.reset();
     port::StorageResult<storage::Recovery> recovery = storage::recover(files_, engines_, limits_, new_member_);
     if (!recovery) {
-      if (files_.powered()) FAIL(recovery.error().message);
+      if (files_.powered()) FAIL(recovery.error().message());
       return false;
     }
     const Recovered& found = recovery.value().recovered;
@@ -174,7 +174,7 @@ TEST_CASE("the simulated engine opens again after two failed writes in a row, wh
       sim::EnginesSim engines(files);
       for (const std::uint64_t failing : {std::uint64_t{0}, first, second}) {
         auto engine = engines.open();
-        REQUIRE_MESSAGE(engine, engine.error().message);
+        REQUIRE_MESSAGE(engine, engine.error().message());
         if (failing > 0) files.break_at(files.operations() + failing, sim::DiskFault::write_error);
         RowWriter writer;
         writer.put(Table::state, "row", std::to_string(failing));

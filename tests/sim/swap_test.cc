@@ -15,10 +15,11 @@
 #include "backup/reversion.h"
 #include "backup/snapshot_writer.h"
 #include "core/kv/message.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "sim/world/engine_sim.h"
 #include "sim/world/files_sim.h"
 #include "storage/recovery.h"
+#include "storage/whole_files.h"
 
 namespace metastore::sim::swap_test {
 namespace {
@@ -82,8 +83,8 @@ struct Etcd {
   void add_applied(const Bytes& data) {
     add(data);
     commit();
-    REQUIRE(image.applier->apply(data.view(), {}, Instant()).reply.ok());
-    image.applied = {last, term, {}};
+    REQUIRE(stored.applier->apply(data.view(), {}, Instant()).reply.ok());
+    stored.applied = {last, term, {}};
   }
   void enable_authentication() {
     add_applied(kv::encode_command(proposal, kv::Method::user_add, texts("root").view()));
@@ -93,10 +94,10 @@ struct Etcd {
 
   void write_database(FilesSim& files, const std::string& path) const {
     backup::Buckets more;
-    more[backup::buckets::meta][backup::etcd_keys::applied_term] = NumberKey(image.applied.term.value()).view();
+    more[backup::buckets::meta][backup::etcd_keys::applied_term] = NumberKey(stored.applied.term.value()).view();
     more[backup::buckets::cluster][backup::etcd_keys::cluster_version] = "3.5.0";
     const auto file = files.open(path, port::OpenMode::create);
-    REQUIRE(backup::write_database(image, nullptr, more, *file.value(), nullptr).ok());
+    REQUIRE(backup::write_database(stored, more, *file.value(), nullptr).ok());
     REQUIRE(file.value()->sync().ok());
   }
 
@@ -114,7 +115,7 @@ struct Etcd {
     const auto end_segment = [&](const storage::Segment& segment) {
       std::string bytes;
       for (const BytesView part : frames.parts()) bytes += part;
-      REQUIRE(backup::write_file(files, "member/wal/" + storage::file_name(segment), bytes).ok());
+      REQUIRE(storage::write_file(files, "member/wal/" + storage::file_name(segment), bytes).ok());
     };
     begin_segment();
     frames.add(raft::Mark{});
@@ -132,7 +133,7 @@ struct Etcd {
   Term term{2};
   LogIndex last;
   std::vector<Variant<raft::Entry, raft::HardState, raft::Mark>> records;
-  Image image;
+  backup::OfflineState stored{Image()};
 };
 
 struct Disk {
@@ -194,9 +195,9 @@ struct Kept {
     hard_state = recovery.recovered.log.hard_state;
     backup::StoppedMember member = backup::read_stopped_member(disk.files, disk.engines, nullptr).value();
     REQUIRE(backup::apply_tail(member).ok());
-    end = member.image.applied;
-    state = member.image.applier->hash() + member.image.members.hash();
-    keys = member.image.applier->store().live_keys();
+    end = member.state.applied;
+    state = member.state.applier->hash() + member.state.members.hash();
+    keys = member.state.applier->store().live_keys();
   }
   bool operator==(const Kept&) const = default;
 
@@ -309,12 +310,12 @@ TEST_CASE("a revert gives a lease its whole time") {
   Disk disk(etcd);
   REQUIRE(disk.start().ok());
   REQUIRE(disk.revert().ok());
-  CHECK(disk.start().value().recovered.image->applier->hash() == etcd.image.applier->hash());
+  CHECK(disk.start().value().recovered.image->applier->hash() == etcd.stored.applier->hash());
 }
 
 TEST_CASE("the members are those of etcd's log, without the changes that etcd skips") {
   Etcd etcd;
-  etcd.image.members.restore(member_of(8));
+  etcd.stored.members.restore(member_of(8));
   etcd.change(Kind::remove, 3);
   etcd.change(Kind::add, 3);
   etcd.change(Kind::promote, 1);
@@ -344,9 +345,9 @@ TEST_CASE("a log is converted as etcd would read it") {
     CHECK(kept.hard_state == raft::HardState{Term(3), MemberId(), LogIndex(5)});
   }
   SUBCASE("a database that is ahead of the log replaces it") {
-    etcd.image.members.restore(member_of(1));
+    etcd.stored.members.restore(member_of(1));
     for (const std::uint64_t index : {6, 9}) {
-      etcd.image.applied = {LogIndex(index), Term(3), {}};
+      etcd.stored.applied = {LogIndex(index), Term(3), {}};
       Disk disk(etcd);
       const Kept kept(disk);
       CHECK(kept.keys == 1);
@@ -360,12 +361,12 @@ TEST_CASE("a log is converted as etcd would read it") {
     CHECK(Kept(announced).keys == 3);
     etcd.records.emplace_back(raft::HardState{Term(3), MemberId(), mark.index});
     Disk disk(etcd);
-    CHECK(disk.start().error().message.starts_with("the log lacks entries after 5"));
-    etcd.image.applied = mark;
-    etcd.image.members.restore(member_of(1));
+    CHECK(disk.start().error().message().starts_with("the log lacks entries after 5"));
+    etcd.stored.applied = mark;
+    etcd.stored.members.restore(member_of(1));
     etcd.write_database(disk.files, "member/snap/0000000000000014.snap.db");
-    const Bytes snap = backup::encode_snap_file(mark, etcd.image.members, "3.5.0");
-    REQUIRE(backup::write_file(disk.files, "member/snap/" + backup::snap_file_name(mark), snap.view()).ok());
+    const Bytes snap = backup::encode_snap_file(mark, etcd.stored.members, "3.5.0");
+    REQUIRE(storage::write_file(disk.files, "member/snap/" + backup::snap_file_name(mark), snap.view()).ok());
     CHECK(Kept(disk).end == mark);
   }
 }
@@ -398,7 +399,7 @@ TEST_CASE("an entry whose effect is in doubt is named, and etcd's files stay") {
   }
   Disk disk(etcd);
   const std::vector<std::string> before = disk.files.all_files();
-  const std::string refusal = disk.start().error().message;
+  const std::string refusal = disk.start().error().message();
   CHECK(refusal.starts_with("entry 11 "));
   CHECK(refusal.ends_with("stop it with SIGTERM"));
   CHECK(disk.files.all_files() == before);
@@ -428,7 +429,7 @@ TEST_CASE("an anonymous caller revokes only a lease without keys, as in etcd") {
   Disk disk(etcd);
   REQUIRE(disk.start().ok());
   const auto member = backup::read_stopped_member(disk.files, disk.engines, nullptr);
-  CHECK(member.value().image.applier->lessor().list() == std::vector{LeaseId(6)});
+  CHECK(member.value().state.applier->lessor().list() == std::vector{LeaseId(6)});
 }
 
 TEST_CASE("a revert refuses a tail that etcd would judge differently") {
@@ -440,7 +441,7 @@ TEST_CASE("a revert refuses a tail that etcd would judge differently") {
     disk.append(kv::with_caller(kv::encode_compaction(proposal, Revision(2)).view(), {}));
   }
   const Kept before(disk);
-  CHECK(disk.revert().error().message.starts_with("entry 9 is not applied yet"));
+  CHECK(disk.revert().error().message().starts_with("entry 9 is not applied yet"));
   CHECK(disk.seen_by_etcd().empty());
   CHECK(Kept(disk) == before);
 }

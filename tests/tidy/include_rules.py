@@ -25,7 +25,7 @@ MAY_INCLUDE = {
     "login": ["core", "net"],
     "server": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login"],
     "tools": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
-    "explain": ["core", "recorder", "api", "server"],
+    "explain": ["core", "recorder", "api"],
     "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "tools", "explain"],
 }
 

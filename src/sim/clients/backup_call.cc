@@ -51,14 +51,15 @@ std::string BackupCall::check_file() {
   files.contents.emplace("file", std::exchange(file_, {}));
   const auto file = files.open("file", port::OpenMode::read);
   auto reader = backup::open_snapshot(*file.value(), "the file", backup::HashCheck::required, nullptr);
-  if (!reader) return reader.error().message;
+  if (!reader) return reader.error().message();
   const auto database =
       backup::load_database(std::move(reader).value(), 0, {stage_.plan.limits.small_value_bytes, true});
-  if (!database) return database.error().message;
-  if (database.value().applied < applied_when_asked_) return "the file lacks entries that its member had applied";
-  const mvcc::Store& store = database.value().state->store();
+  if (!database) return database.error().message();
+  if (database.value().state.applied.index < applied_when_asked_)
+    return "the file lacks entries that its member had applied";
+  const mvcc::Store& store = database.value().state.store();
   if (store.freed_bytes() + store.unfreed_bytes() > 0) return "the file has records that a compaction has removed";
-  const auto expected = stage_.oracles.backed_up().find(database.value().applied);
+  const auto expected = stage_.oracles.backed_up().find(database.value().state.applied.index);
   if (expected == stage_.oracles.backed_up().end()) return "no backup began at the file's entry";
   return check_restored_cluster(database.value(), expected->second, stage_.plan.seed + ++restored_);
 }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 #include "sim/transport/client_transport.h"
 #include "sim/transport/wire.h"
 
@@ -16,7 +16,7 @@ void LockCaller::perform(const CallLockService& action) {
   report_ = nullptr;
   ClientTransport& transport = transports_.of(action.member);
   if (action.kind == CallLockService::Kind::cancel || !transport.is_open()) return;
-  own_.key = action.name + "/" + server::hexadecimal(static_cast<std::uint64_t>(action.lease));
+  own_.key = action.name + "/" + hexadecimal(static_cast<std::uint64_t>(action.lease));
   own_.value = "call " + std::to_string(++calls_);
   call_ =
       std::make_unique<ClientCall>(transport, method_of(action.kind), CallTerms{.patience = action.patience}, news_);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/host/port/remedy.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "server/startup/startup.h"
 #include "sim/plan/addresses.h"
 #include "sim/plan/origin.h"

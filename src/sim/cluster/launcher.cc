@@ -121,7 +121,7 @@ Launcher::Booted Launcher::boot_stray(const server::MemberOptions& options) {
 
 void Launcher::on_start_refused(const std::string& why, std::string_view damaged_path) {
   const server::DirectoryState& directory = process_->startup().directory();
-  if (why == directory.fault.message) return machine_.on_boot_refused(directory.fault, damaged_path);
+  if (why == directory.fault.message()) return machine_.on_boot_refused(directory.fault, damaged_path);
   ++refused_bootstraps_;
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "does not start: " + why);
   if (process_->has_disk_failed() || disks_.is_forced()) return;

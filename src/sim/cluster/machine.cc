@@ -114,9 +114,9 @@ void Machine::on_boot_refused(const server::BootError& error, std::string_view d
     is_admitted_ = false;
   } else if (!disks_.is_damaged() || error.kind != port::StorageError::Kind::damage) {
     around_.oracles.take(
-        disk_oracle_.on_refused(around_.world.now(), error.message, damaged_path, disks_.is_working()));
+        disk_oracle_.on_refused(around_.world.now(), error.message(), damaged_path, disks_.is_working()));
   }
-  around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + error.message);
+  around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + error.message());
 }
 
 void Machine::start_recorder(const std::string& boot_name) {
@@ -282,7 +282,7 @@ void Machine::dismiss() {
 void Machine::member_failed(const port::StorageError& error) {
   run_.has_failed = true;
   if (disks_.on_failed(error) || (member_ != nullptr && !replica().has_store())) return;
-  around_.oracles.take(disk_oracle_.on_failure(around_.world.now(), error.message, disks_.is_working()));
+  around_.oracles.take(disk_oracle_.on_failure(around_.world.now(), error.message(), disks_.is_working()));
 }
 
 void Machine::on_input(const Input& input) {

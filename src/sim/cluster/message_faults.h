@@ -12,7 +12,7 @@
 
 #include "core/base/prng.h"
 #include "core/host/port/executors.h"
-#include "core/replica/peer_messages.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "sim/plan/plan.h"
 #include "sim/world/world.h"
 

@@ -62,7 +62,7 @@ bool Interventions::convert(FilesSim& files) {
   const auto fail = [&](const port::StorageError& error) {
     if (error.kind == port::StorageError::Kind::too_early) return false;
     stage_.oracles.fail(
-        {Oracle::boots_or_refuses, stage_.world.now(), "a directory cannot be converted: " + error.message});
+        {Oracle::boots_or_refuses, stage_.world.now(), "a directory cannot be converted: " + error.message()});
     return false;
   };
   EnginesSim engines(files);

@@ -15,8 +15,8 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/host/port/loop.h"
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/replica.h"
 #include "sim/plan/action.h"
 

@@ -4,14 +4,16 @@
 #include <map>
 #include <vector>
 
-#include "explain/texts.h"
+#include "core/base/text.h"
 #include "sim/page/report_script.h"
 
 namespace metastore::sim {
 namespace {
 
+std::string script_string(BytesView bytes) { return json_string(bytes, JsonStyle::visible); }
+
 std::string json_state(const MemberState& state) {
-  return "[" + std::string(state.is_up ? "1" : "0") + "," + explain::json_string(state.role) + "," +
+  return "[" + std::string(state.is_up ? "1" : "0") + "," + script_string(state.role) + "," +
          std::to_string(state.term) + "," + std::to_string(state.leader) + "," + std::to_string(state.commit) + "," +
          std::to_string(state.applied) + "," + std::to_string(state.revision) + "]";
 }
@@ -47,7 +49,7 @@ class Data {
 
   std::string json() const {
     std::string out = "{\"lanes\":[";
-    for (const auto& [lane, number] : lanes_) out += (number > 0 ? "," : "") + explain::json_string(lane);
+    for (const auto& [lane, number] : lanes_) out += (number > 0 ? "," : "") + script_string(lane);
     out += "],\n\"moments\":[";
     for (std::size_t i = 0; i < diagram_.moments().size(); ++i) {
       const Diagram::Moment& moment = diagram_.moments()[i];
@@ -68,7 +70,7 @@ class Data {
     std::size_t number = 0;
     for (const Happening& happening : diagram_.happenings()) {
       all += (all.empty() ? "\n[" : ",\n[") + place(happening.moment) + "," + lane(happening.lane) + "," +
-             std::to_string(static_cast<int>(happening.kind)) + "," + explain::json_string(happening.text);
+             std::to_string(static_cast<int>(happening.kind)) + "," + script_string(happening.text);
       all += happening.state ? "," + json_state(*happening.state) + "]" : "]";
       if (happening.is_landmark) landmarks += (landmarks.empty() ? "" : ",") + std::to_string(number);
       ++number;
@@ -81,7 +83,7 @@ class Data {
     for (const Arrow& arrow : diagram_.arrows()) {
       out += (out.empty() ? "\n[" : ",\n[") + place(arrow.from_moment) + "," +
              (arrow.to_moment ? place(*arrow.to_moment) : "-1") + "," + lane(arrow.from) + "," + lane(arrow.to) + "," +
-             explain::json_string(arrow.text) + "]";
+             script_string(arrow.text) + "]";
     }
     return "\"arrows\":[" + out + "]";
   }
@@ -91,7 +93,7 @@ class Data {
     if (!diagram_.origin()) return "";
     std::string labels;
     for (const auto& [name, label] : diagram_.labels())
-      labels += (labels.empty() ? "\n" : ",\n") + explain::json_string(name) + ":" + explain::json_string(label);
+      labels += (labels.empty() ? "\n" : ",\n") + script_string(name) + ":" + script_string(label);
     std::string bands;
     for (const Band& band : diagram_.bands()) {
       bands += (bands.empty() ? "\n[" : ",\n[") + lane(band.lane) + "," + std::to_string(band.from.nanoseconds()) +
@@ -110,9 +112,8 @@ class Data {
 std::string report_page(Diagram& diagram, std::string_view title, std::string_view verdict, std::string_view plan) {
   diagram.thin_out();
   std::string page(report_head);
-  page += "<script>const run = {\"title\":" + explain::json_string(title) +
-          ",\"verdict\":" + explain::json_string(verdict) + ",\"plan\":" + explain::json_string(plan) +
-          "};\nconst data = " + Data(diagram).json() + ";\n</script>\n";
+  page += "<script>const run = {\"title\":" + script_string(title) + ",\"verdict\":" + script_string(verdict) +
+          ",\"plan\":" + script_string(plan) + "};\nconst data = " + Data(diagram).json() + ";\n</script>\n";
   page += report_model;
   page += report_view;
   return page;

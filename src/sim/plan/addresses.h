@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/replica/members/member_id.h"
+#include "core/replica/stored/member_id.h"
 
 namespace metastore::sim {
 

@@ -1,7 +1,7 @@
 #include "sim/plan/origin.h"
 
 #include "core/raft/quorum.h"
-#include "core/replica/snapshots/state_rows.h"
+#include "core/replica/stored/state_rows.h"
 #include "storage/recovery.h"
 
 namespace metastore::sim {

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/text.h"
+
 namespace metastore::sim {
 namespace {
 
@@ -63,9 +65,7 @@ std::string quoted_word(std::string_view word) {
     } else if (letter == '\0') {
       out += "\\0";
     } else {
-      constexpr std::string_view digits = "0123456789abcdef";
-      const auto byte = static_cast<unsigned char>(letter);
-      out += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
+      out += backslash_escape(letter);
     }
   }
   return out + "\"";

@@ -20,7 +20,7 @@ int merge_traces(const Options& options) {
   Painter painter(diagram, *window);
   std::string title;
   for (const SideBySide::Track& track : traces->tracks()) {
-    const recorder::Head& head = track.replayer->playback().head();
+    const recorder::TraceHead& head = track.replayer->playback().head();
     painter.introduce(track.number, head.member, explain::shown(head.name));
     title += (title.empty() ? "" : ", ") + explain::shown(head.name);
   }

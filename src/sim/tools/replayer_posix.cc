@@ -5,9 +5,9 @@
 #include "explain/texts.h"
 #include "explain/turn_text.h"
 #include "recorder/digest.h"
-#include "server/commands/times_posix.h"
 #include "sim/plan/words.h"
 #include "sim/world/trace_log.h"
+#include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
 namespace {
@@ -20,7 +20,7 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (text.empty() || text == "assert") return StopAt();
   if (const auto event = parse_count(text)) return StopAt{.event = *event};
   if (const auto elapsed = parse_duration(text)) return StopAt{.elapsed = *elapsed};
-  if (const auto time = server::parse_time(text)) return StopAt{.wall_time = *time};
+  if (const auto time = tools::parse_time(text)) return StopAt{.wall_time = *time};
   std::fprintf(stderr, "%s is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'\n", text.c_str());
   return std::nullopt;
 }
@@ -28,7 +28,7 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
 std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out) {
   auto playback = options.observes ? recorder::Playback::observe(path) : recorder::Playback::open(path);
   if (!playback) {
-    std::fprintf(stderr, "%s\n", playback.error().message.c_str());
+    std::fprintf(stderr, "%s\n", playback.error().message().c_str());
     return nullptr;
   }
   auto replayer = std::make_unique<Replayer>();
@@ -89,7 +89,7 @@ void Replayer::say_checked() const {
 }
 
 void Replayer::say_anchor() {
-  const recorder::Head& head = playback_->head();
+  const recorder::TraceHead& head = playback_->head();
   if (!began_) began_ = head.wall_now;
   say("anchor of " + head.name + " (" + raft::describe(head.member) + "), run " +
       std::to_string(head.incarnation.value()) + ", revision " + std::to_string(head.revision.value()) + ", " +

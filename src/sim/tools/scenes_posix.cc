@@ -1,7 +1,7 @@
 #include "sim/tools/scenes_posix.h"
 
 #include "explain/texts.h"
-#include "server/commands/times_posix.h"
+#include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
 namespace {
@@ -11,9 +11,8 @@ constexpr Duration frozen_min = Duration::milliseconds(50);
 
 /// A time of day means the one that is nearest to `near`.
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
-  if (const auto time = server::parse_time(text)) return time;
-  const auto time =
-      server::parse_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
+  if (const auto time = tools::parse_time(text)) return time;
+  const auto time = tools::parse_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
   if (!time) return std::nullopt;
   const Duration day = Duration::seconds(86'400);
   return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);

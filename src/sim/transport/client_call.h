@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/replica/effects.h"
+#include "core/replica/boundary/effects.h"
 #include "sim/transport/exchange.h"
 #include "sim/transport/http1_line.h"
 #include "sim/transport/http2_line.h"

@@ -5,7 +5,7 @@
 
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
-#include "server/logging/log_lines.h"
+#include "core/base/text.h"
 
 namespace metastore::sim {
 namespace {
@@ -53,7 +53,7 @@ void Http1Line::send(Exchange& exchange, BytesView message) {
   if (!form) form = {"POST", json_path(exchange.method), json_of_request(exchange.method, message)};
   if (requests_ % 5 != 0 || form->body.empty())
     return ask(*form, "Content-Length: " + std::to_string(form->body.size()) + "\r\n");
-  form->body = server::hexadecimal(form->body.size()) + "\r\n" + form->body + "\r\n0\r\n\r\n";
+  form->body = hexadecimal(form->body.size()) + "\r\n" + form->body + "\r\n0\r\n\r\n";
   ask(*form, "Transfer-Encoding: chunked\r\n");
 }
 

@@ -90,7 +90,7 @@ class EngineSim final : public port::Engine {
       rows = its_rows;
       good_slot_ = i;
     }
-    if (!newest) return StorageError{path_ + " is damaged", StorageError::Kind::damage};
+    if (!newest) return StorageError{path_ + " is damaged", {}, StorageError::Kind::damage};
     tables_.clear();
     live_bytes_ = 0;
     change(rows);

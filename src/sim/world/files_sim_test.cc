@@ -194,7 +194,7 @@ TEST_CASE("every call fails while the power is off, and through a handle from be
     if (is_back) files.power_on();
     CHECK_FALSE(file->size().ok());
     CHECK_FALSE(file->read_at(0, buffer).ok());
-    CHECK(file->write_at(0, parts).error().message == "write \"log\": the power is off");
+    CHECK(file->write_at(0, parts).error().message() == "write \"log\": the power is off");
     CHECK_FALSE(file->sync().ok());
     CHECK_FALSE(file->truncate(0).ok());
     CHECK(files.exists("log") == is_back);
@@ -306,7 +306,7 @@ TEST_CASE("a failed sync may lose data, even if a second sync succeeds") {
     REQUIRE(file->sync().ok());
     write(*file, 6, "second");
     files.break_at(files.operations() + 1, DiskFault::sync_error);
-    CHECK(file->sync().error().message == "sync \"log\": Input/output error");
+    CHECK(file->sync().error().message() == "sync \"log\": Input/output error");
     CHECK(files.has_broken());
     CHECK_FALSE(files.has_retried());
     CHECK(files.contents("log") == "first second");
@@ -329,7 +329,7 @@ TEST_CASE("a failed write is done in part, the next one succeeds, and synced dat
     auto file = create(files, "log");
     files.break_at(files.operations() + 1, DiskFault::write_error);
     const std::array<BytesView, 1> parts = {"four"};
-    CHECK(file->write_at(0, parts).error().message == "write \"log\": Input/output error");
+    CHECK(file->write_at(0, parts).error().message() == "write \"log\": Input/output error");
     sizes.insert(files.contents("log").size());
     write(*file, 0, "four");
     CHECK(files.contents("log") == "four");
@@ -349,7 +349,7 @@ TEST_CASE("no file grows on a full disk until it is repaired, but existing bytes
   write(*file, 2, "xx");
   CHECK_FALSE(files.has_broken());
   const std::array<BytesView, 1> parts = {"yyyy"};
-  CHECK(file->write_at(8, parts).error().message == "write \"log\": No space left on device");
+  CHECK(file->write_at(8, parts).error().message() == "write \"log\": No space left on device");
   CHECK(files.contents("log") == "01xx4567yy");
   CHECK_FALSE(file->truncate(20).ok());
   CHECK_FALSE(files.open("other", port::OpenMode::create).ok());

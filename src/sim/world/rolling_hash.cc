@@ -2,6 +2,8 @@
 
 #include <xxhash.h>
 
+#include "core/base/text.h"
+
 namespace metastore::sim {
 
 void RollingHash::add(std::uint8_t kind, std::uint64_t member, BytesView bytes) {
@@ -13,13 +15,6 @@ void RollingHash::add(std::uint8_t kind, std::uint64_t member, BytesView bytes) 
   low_ = hash.low64;
 }
 
-std::string RollingHash::text() const {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  for (const std::uint64_t word : {high_, low_}) {
-    for (int shift = 60; shift >= 0; shift -= 4) out += digits[(word >> shift) & 15];
-  }
-  return out;
-}
+std::string RollingHash::text() const { return hexadecimal(high_, 16) + hexadecimal(low_, 16); }
 
 }  // namespace metastore::sim

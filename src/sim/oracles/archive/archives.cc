@@ -6,7 +6,8 @@
 #include "archive/moment.h"
 #include "archive/queries.h"
 #include "backup/etcd_database.h"
-#include "backup/stored_values.h"
+#include "backup/offline_state.h"
+#include "backup/snapshot_writer.h"
 #include "storage/files_memory.h"
 
 namespace metastore::sim {
@@ -27,10 +28,10 @@ Keys model_keys_at(const Model& model, std::int64_t revision) {
 Keys keys_of_snapshot(const backup::Database& database) {
   Keys keys;
   std::string buffer;
-  const mvcc::Store& store = database.state->store();
+  const mvcc::Store& store = database.state.store();
   store.range(mvcc::KeyRange::all(), store.current_revision(), [&](mvcc::Record record) {
     mvcc::RecordFields fields;
-    ASSERT(mvcc::parse(backup::message_of(record, database.values.get(), buffer).value(), fields));
+    ASSERT(mvcc::parse(database.state.message_of(record, buffer).value(), fields));
     const std::string key(record.key());
     keys[key] = {key,
                  std::string(fields.value),
@@ -54,7 +55,7 @@ std::string ArchiveOracle::check(std::span<ArchiveDisk* const> disks, const Mode
     has_lost_files = has_lost_files || disk->vanished_files() > 0;
   }
   auto catalog = archive::read_catalog(sources, nullptr);
-  if (!catalog) return catalog.error().message;
+  if (!catalog) return catalog.error().message();
   if (!catalog.value().damages.empty()) return catalog.value().damages.front();
   for (archive::History& history : catalog.value().histories) {
     const auto is_of_other = [&](const auto& file) { return file.source != history.files().front().source; };
@@ -88,7 +89,7 @@ std::string ArchiveOracle::check_time(archive::History& history) {
   for (int i = 0; i < times_a_history; ++i) {
     const archive::Filed& file = history.files()[prng_.below(history.files().size())];
     if (file.head.kind != archive::FileKind::entries || file.head.first.index == file.head.last.index) continue;
-    const archive::Moment moment = archive::find_moment(history, file.head.last.time);
+    const archive::TimeMatch moment = archive::find_moment(history, file.head.last.time);
     if (!moment.is_certain()) continue;
     ++times_;
     if (moment.choices.front().index < last_index(file))
@@ -108,7 +109,7 @@ std::string ArchiveOracle::check_latest(archive::Catalog& catalog) {
   storage::MemoryFiles files;
   const auto scratch = files.open("scratch", port::OpenMode::create);
   const auto replay = archive::replay_to(*newest, {}, {*scratch.value()});
-  if (!replay) return "the export of latest fails: " + replay.error().message;
+  if (!replay) return "the export of latest fails: " + replay.error().message();
   if (replay.value() == nullptr) return "";
   ++latest_;
   return replay.value()->stamp().revision < highest ? "the export of latest lacks later revisions" : "";
@@ -140,7 +141,7 @@ std::string ArchiveOracle::check_export(archive::History& history, std::int64_t 
   const auto scratch = files.open("scratch", port::OpenMode::create);
   const archive::Workplace workplace{*scratch.value(), nullptr, prng_.below(4'096), plan_.limits.small_value_bytes};
   const auto replay = archive::replay_to(history, {archive::Target::Kind::revision, revision}, workplace);
-  if (!replay) return "fails: " + replay.error().message;
+  if (!replay) return "fails: " + replay.error().message();
   if (replay.value() == nullptr) {
     ++refusals_;
     const auto has_it = [&](const archive::Span& span) {
@@ -150,13 +151,14 @@ std::string ArchiveOracle::check_export(archive::History& history, std::int64_t 
   }
   ++exports_;
   auto file = files.open("snapshot", port::OpenMode::create);
-  if (const auto status = replay.value()->write_snapshot(*file.value()); !status) return status.error().message;
+  if (const auto status = backup::write_snapshot(replay.value()->state(), *file.value(), nullptr); !status)
+    return status.error().message();
   const auto database = backup::load_snapshot(std::move(file).value(), "it", backup::HashCheck::required, 0, nullptr);
-  if (!database) return "cannot be restored: " + database.error().message;
-  const kv::Applier& state = *database.value().state;
+  if (!database) return "cannot be restored: " + database.error().message();
+  const kv::Applier& state = *database.value().state.applier;
   if (state.store().current_revision().value() != revision) return "has another revision";
   if (keys_of_snapshot(database.value()) != model_keys_at(model, revision)) return "differs from the model";
-  const kv::Applier& replayed = replay.value()->state();
+  const kv::Applier& replayed = *replay.value()->state().applier;
   if (state.lessor().list() != replayed.lessor().list() || state.accounts().hash() != replayed.accounts().hash())
     return "has lost leases or users";
   return "";

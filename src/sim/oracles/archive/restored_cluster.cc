@@ -29,9 +29,8 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
 
   /// The power fails afterwards, because a restore must be durable when it returns.
   port::StorageStatus restore(const backup::Database& database, const std::vector<Member>& members) {
-    port::StorageStatus status =
-        backup::restore(*database.state, database.values.get(),
-                        {DataId(number), {member_id(number), ClusterId(1)}, members}, files, engines, nullptr);
+    port::StorageStatus status = backup::restore(
+        database.state, {DataId(number), {member_id(number), ClusterId(1)}, members}, files, engines, nullptr);
     if (files.powered()) files.power_off();
     files.power_on();
     return status;
@@ -56,12 +55,12 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
     if (booted) {
       member = std::move(booted).value();
     } else {
-      failure = booted.error().message;
+      failure = booted.error().message();
     }
   }
 
   void member_ready() override { is_ready = true; }
-  void member_failed(const port::StorageError& error) override { failure = error.message; }
+  void member_failed(const port::StorageError& error) override { failure = error.message(); }
   void member_removed() override { failure = "it was removed"; }
   void log(const std::vector<LogLine>&) override {}
 
@@ -79,7 +78,7 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
 bool is_empty_refused_or_complete(RestoredMachine& machine, const Fingerprint& expected) {
   if (!machine.files.exists("member/db")) return true;
   const auto recovery = storage::recover(machine.files, machine.engines, {}, {});
-  if (!recovery) return recovery.error().message.find("was interrupted") != std::string::npos;
+  if (!recovery) return recovery.error().message().find("was interrupted") != std::string::npos;
   const std::optional<Image>& image = recovery.value().recovered.image;
   return image.has_value() && Fingerprint(image->applier->store(), image->applier->hash()) == expected;
 }
@@ -97,7 +96,7 @@ std::string check_restored_cluster(const backup::Database& database, const Finge
   std::deque<RestoredMachine> machines;
   for (std::uint64_t number = 1; number <= members.size(); ++number) {
     const auto restored = machines.emplace_back(world, network, number, prng.next()).restore(database, members);
-    if (!restored) return "the restore fails: " + restored.error().message;
+    if (!restored) return "the restore fails: " + restored.error().message();
   }
 
   RestoredMachine interrupted(world, network, 1, prng.next());

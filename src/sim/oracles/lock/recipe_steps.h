@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
 #include "sim/history/history.h"
 #include "sim/oracles/kv/durability.h"
 #include "sim/oracles/verdict.h"

@@ -10,8 +10,8 @@
 #include <set>
 #include <vector>
 
-#include "core/replica/effects.h"
-#include "core/replica/input.h"
+#include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/input.h"
 #include "sim/oracles/subject.h"
 
 namespace metastore::sim {

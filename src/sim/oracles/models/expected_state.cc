@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/command.h"
-#include "core/replica/snapshots/image_reader.h"
+#include "core/replica/stored/image_reader.h"
 #include "explain/texts.h"
 #include "sim/transport/wire.h"
 

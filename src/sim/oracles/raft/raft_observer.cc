@@ -5,7 +5,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/kv/request.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 
 namespace metastore::sim {
 namespace {

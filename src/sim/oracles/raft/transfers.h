@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "core/replica/input.h"
+#include "core/replica/boundary/input.h"
 #include "sim/oracles/subject.h"
 
 namespace metastore::sim {

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/kv/message.h"
-#include "core/replica/members/conf_change.h"
+#include "core/replica/stored/conf_change.h"
 #include "recorder/block_writer.h"
 #include "sim/transport/wire.h"
 

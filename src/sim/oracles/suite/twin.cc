@@ -55,7 +55,7 @@ std::string Twin::load(const Replica& original, const explain::Stamp& at) {
   const recorder::Block anchor = recorder::BlockWriter().anchor(original);
   const recorder::LogEntries log;
   recorder::AnchorLoader loader(recorder::head_of(original), anchor, log);
-  if (const auto status = recorder::visit_records(original.store(), loader); !status) return status.error().message;
+  if (const auto status = recorder::visit_records(original.store(), loader); !status) return status.error().message();
   auto loaded = loader.load();
   if (!loaded) return "a saved state cannot be loaded: " + loaded.error();
   replica_ = std::move(loaded).value();
