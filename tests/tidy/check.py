@@ -18,7 +18,8 @@ from source_tree import read_tree
 # name -> function(tree) that yields (path, line, sentence).
 RULES = {rule.__name__: rule for rule in (
     include_rules.include_directions, include_rules.include_layers, include_rules.includes_resolve,
-    include_rules.include_cycles, include_rules.suffix_law, ban_rules.bans, ban_rules.total_orders,
+    include_rules.include_cycles, include_rules.folder_cycles, include_rules.suffix_law,
+    ban_rules.bans, ban_rules.total_orders,
     ban_rules.ordered_draws, ban_rules.unfinished_marks, form_rules.file_size, form_rules.whole_classes,
     form_rules.columns, form_rules.function_size, form_rules.include_guards,
     form_rules.file_comments, form_rules.names, form_rules.registered, docs_rules.titles, docs_rules.links,

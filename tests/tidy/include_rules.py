@@ -1,5 +1,6 @@
 """Who may include whom, no cycles, and the suffix law: only files whose names say so touch the outside world."""
 
+import os
 import re
 
 from source_tree import OUTSIDE_SUFFIXES, includes, is_composition_root, is_pure, is_test, outside_suffix, stem
@@ -131,24 +132,42 @@ def includes_resolve(tree):
                 yield path, number, f'"{name}" is no file below src/; system headers go in angle brackets'
 
 
-def include_cycles(tree):
-    graph = {path: ["src/" + name for _, name, quoted in includes(tree, path) if quoted] for path in tree.cpp()}
+def _cycles(graph):
+    """Yields at least one cycle if there is any, as a list that ends with its first node."""
     done, trail = set(), []
 
-    def visit(path):
-        if path in trail:
-            yield trail[-1], 1, "an include cycle: " + " -> ".join(trail[trail.index(path):] + [path])
+    def visit(node):
+        if node in trail:
+            yield trail[trail.index(node):] + [node]
             return
-        if path in done or path not in graph:
+        if node in done or node not in graph:
             return
-        done.add(path)
-        trail.append(path)
-        for target in graph[path]:
+        done.add(node)
+        trail.append(node)
+        for target in graph[node]:
             yield from visit(target)
         trail.pop()
 
-    for path in graph:
-        yield from visit(path)
+    for node in graph:
+        yield from visit(node)
+
+
+def include_cycles(tree):
+    graph = {path: ["src/" + name for _, name, quoted in includes(tree, path) if quoted] for path in tree.cpp()}
+    for cycle in _cycles(graph):
+        yield cycle[-2], 1, "an include cycle: " + " -> ".join(cycle)
+
+
+def folder_cycles(tree):
+    """No folder includes one that includes it, whatever the tables allow. A parent's own files count as a folder."""
+    graph: dict[str, dict[str, tuple[str, int]]] = {}
+    for path in tree.cpp("src/"):
+        for number, name, quoted in includes(tree, path):
+            source, target = os.path.dirname(path), os.path.dirname("src/" + name)
+            if quoted and source != target and not is_test(path):
+                graph.setdefault(source, {}).setdefault(target, (path, number))
+    for cycle in _cycles(graph):
+        yield *graph[cycle[-2]][cycle[-1]], "a cycle of folders: " + " -> ".join(cycle)
 
 
 def suffix_law(tree):

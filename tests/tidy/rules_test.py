@@ -40,6 +40,11 @@ EXAMPLES = {
           "src/core/raft/b.h": '#include "core/raft/a.h"\n'}, "an include cycle: src/core/raft/a.h -> "),
         {"src/core/raft/a.h": '#include "core/raft/b.h"\n#include "core/raft/c.h"\n',
          "src/core/raft/b.h": '#include "core/raft/c.h"\n', "src/core/raft/c.h": ""}],
+    "folder_cycles": [
+        ({"src/login/a.cc": '#include "login/jwt/b.h"\n', "src/login/jwt/b.cc": '#include "login/keys/c.h"\n',
+          "src/login/keys/c.cc": '#include "login/d.h"\n'}, "src/login/jwt -> src/login/keys -> src/login"),
+        {"src/login/a.cc": '#include "login/a.h"\n#include "login/jwt/b.h"\n',
+         "src/login/jwt/b_test.cc": '#include "login/a.h"\n'}],
     "suffix_law": [
         ({"src/storage/wal.cc": "#include <unistd.h>\n"}, "PURE_HEADERS"),
         ({"src/sim/world/world.cc": "#include <chrono>\n"}, "PURE_HEADERS"),
