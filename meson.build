@@ -7,7 +7,7 @@ project('metastore', 'cpp',
     # g++ does not inline a function that a shared library could replace.
     'b_staticpic=false'])
 
-# Which part of the house a build directory holds (docs/HACKING.md): `product` is the server and the simulator; `all`
+# Which part of the house a build directory holds (CONTRIBUTING.md): `product` is the server and the simulator; `all`
 # adds every test; `checked` is what runs under AddressSanitizer; `pure` is the simulator alone, all of it optimised;
 # `threads` is for ThreadSanitizer.
 part = get_option('part')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Handles incidents of a release of the Helm chart (docs/helm_incidents.md). It needs only kubectl.
+"""Handles incidents of a release of the Helm chart (docs/reference/helm_incidents.md). It needs only kubectl.
 
 Each command runs once, in a Job that has a member's image, user and volumes. Files travel through `kubectl exec`."""
 

@@ -1,5 +1,5 @@
-// One file of an archive: its name, its head, and its checked and compressed blocks. docs/disk_format.md has the
-// format.
+// One file of an archive: its name, its head, and its checked and compressed blocks. docs/internals/disk_format.md has
+// the format.
 #ifndef METASTORE_ARCHIVE_ARCHIVE_FILE_H_
 #define METASTORE_ARCHIVE_ARCHIVE_FILE_H_
 

@@ -1,6 +1,6 @@
-// Replaces the files of one program in a data directory by those of the other (docs/disk_format.md). New files are
-// staged under names that neither program reads. A journal then lists the renames, so that the next start can finish
-// them. Former files are only renamed. At every moment, etcd either opens a whole member or refuses to start.
+// Replaces the files of one program in a data directory by those of the other (docs/internals/disk_format.md). New
+// files are staged under names that neither program reads. A journal then lists the renames, so the next start can
+// finish them. Former files are only renamed. etcd always either opens a whole member or refuses to start.
 #ifndef METASTORE_BACKUP_FILE_SWAP_H_
 #define METASTORE_BACKUP_FILE_SWAP_H_
 

@@ -1,5 +1,5 @@
-// The files of a trace: their names, and the checksummed blocks that they consist of. docs/trace_format.md describes
-// the bytes.
+// The files of a trace: their names, and the checksummed blocks that they consist of. docs/internals/trace_format.md
+// describes the bytes.
 #ifndef METASTORE_RECORDER_FORMAT_H_
 #define METASTORE_RECORDER_FORMAT_H_
 

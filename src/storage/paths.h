@@ -1,4 +1,4 @@
-// Where a member keeps its files, relative to its data directory. docs/disk_format.md describes them.
+// Where a member keeps its files, relative to its data directory. docs/internals/disk_format.md describes them.
 #ifndef METASTORE_STORAGE_PATHS_H_
 #define METASTORE_STORAGE_PATHS_H_
 

@@ -43,7 +43,7 @@ std::string payload_text(const raft::Entry& entry) {
   const BytesView data = entry.data.view();
   std::string text;
   if (data.starts_with('\0')) {
-    text = in_quotes(data);  // Entries that etcd's tools must skip (docs/disk_format.md).
+    text = in_quotes(data);  // Entries that etcd's tools must skip (docs/internals/disk_format.md).
   } else if (entry.type == raft::EntryType::normal) {
     text = message_text<etcdserverpb::InternalRaftRequest>(data);
   } else {

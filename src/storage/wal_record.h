@@ -1,6 +1,6 @@
-// The bytes of the log: frames, records and their bodies, in the format of etcd's WAL (docs/disk_format.md). Encoding
-// collects frames for one write. Decoding accepts exactly what encoding writes, so that it also finds a bit flip
-// outside the checksummed data. Pure: it uses no files.
+// The bytes of the log: frames, records and their bodies, in the format of etcd's WAL (docs/internals/disk_format.md).
+// Encoding collects frames for one write. Decoding accepts exactly what encoding writes, so that it also finds a bit
+// flip outside the checksummed data. Pure: it uses no files.
 #ifndef METASTORE_STORAGE_WAL_RECORD_H_
 #define METASTORE_STORAGE_WAL_RECORD_H_
 

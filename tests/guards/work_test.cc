@@ -229,7 +229,7 @@ TEST_CASE("growth: waiters for many locks") {
   check_locks(50, [](int number) { return named(number / 2); }, 15);
 }
 
-// This grows faster than all others: each waiter reads the keys of all contenders (docs/limitations.md).
+// This grows faster than all others: each waiter reads the keys of all contenders (docs/reference/limitations.md).
 TEST_CASE("growth: waiters for one lock") {
   check_locks(20, [](int) { return named(0); }, 30);
 }

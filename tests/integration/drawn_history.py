@@ -1,5 +1,5 @@
 """One random history on MetaStore and on etcd, compared field by field. Nothing depends on time: the history waits for
-everything that it compares. Each difference that it allows quotes docs/etcd_compatibility.md."""
+everything that it compares. Each difference that it allows quotes docs/reference/etcd_compatibility.md."""
 
 import base64
 import collections
@@ -8,7 +8,7 @@ import pathlib
 from drawn_requests import ALL, KEYS, Draws, text
 from transports import Json
 
-PAGE = " ".join((pathlib.Path(__file__).parents[2] / "docs/etcd_compatibility.md").read_text().split())
+PAGE = " ".join((pathlib.Path(__file__).parents[2] / "docs/reference/etcd_compatibility.md").read_text().split())
 IDS = ("cluster_id", "member_id", "raft_term")
 COMPACTED = "etcdserver: mvcc: required revision has been compacted"
 ALARM_REFUSALS = ("etcdserver: corrupt cluster", "etcdserver: mvcc: database space exceeded")

@@ -12,7 +12,7 @@ from servers import HOST, Server
 
 METASTORE = os.path.abspath(sys.argv[1])
 GO = ["go", "-C", pathlib.Path(__file__).with_name("h2spec")]
-# docs/decisions.md has the reasons: a wrong preface, closed streams, priorities, malformed headers.
+# docs/internals/decisions.md has the reasons: a wrong preface, closed streams, priorities, malformed headers.
 DEVIATIONS = ("3.5 Sends invalid", "5.1 closed:", "5.1.1 Sends stream identifier that is numerically smaller", "5.3.1",
               "8.1.2")
 # These send a frame behind a complete request. If the answer has ended by then, the stream is closed and the frame is

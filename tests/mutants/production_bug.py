@@ -1,5 +1,5 @@
 """A wrong variant dies in a real member, and its trace replays on a simulator from another compiler.
-It runs the commands of docs/simulator.md. Requires: build/gcc and build/asan."""
+It runs the commands of docs/internals/simulator.md. Requires: build/gcc and build/asan."""
 
 import os
 import re
@@ -19,8 +19,8 @@ class ProductionBug(unittest.TestCase):
         folder = ROOT / "build/mutants/production_bug"
         for build, program in PROGRAMS.items():
             relink_with(build, [program], [VARIANT], folder)
-        done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/simulator.md"], text=True,
-                              env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
+        done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/internals/simulator.md"],
+                              text=True, env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout)
         self.assertEqual(done.returncode, 0)

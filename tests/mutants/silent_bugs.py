@@ -1,5 +1,5 @@
 """Three wrong variants that trip no assertion are built into a real member, and etcdctl meets them. The member's trace
-must name each. It also runs the commands of docs/recorder.md. Requires: build/gcc."""
+must name each. It also runs the commands of docs/reference/recorder.md. Requires: build/gcc."""
 
 import contextlib
 import os
@@ -118,7 +118,7 @@ class SilentBugs(unittest.TestCase):
 
     def test_from_the_complaint_to_the_fix(self) -> None:
         output = run("env", f"PATH={self.folder}:{os.environ['PATH']}", sys.executable, ROOT / "tests/docs/blocks.py",
-                     ROOT, "docs/recorder.md", status=0)
+                     ROOT, "docs/reference/recorder.md", status=0)
         for words in (r"misses the delete of key services/a at revision 4", r"received signal SIGTRAP",
                       r"#\d+ .*Hub::on_applied", r"(?m)^DIFFERS", r"(?m)^PASS"):
             self.assertRegex(output, words)

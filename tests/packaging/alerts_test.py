@@ -68,11 +68,12 @@ class Rules(unittest.TestCase):
         subprocess.run([program("promtool"), "test", "rules", file], check=True)
 
     def test_each_alert_is_documented_and_links_to_a_section_of_the_runbook(self):
-        headings = re.findall(r"^## (.*)", Path(ROOT, "docs/incidents.md").read_text(), re.MULTILINE)
-        links = re.findall(r"runbook_url: docs/incidents.md#(.*)", RULES.read_text())
+        headings = re.findall(r"^## (.*)", Path(ROOT, "docs/operating/incidents.md").read_text(), re.MULTILINE)
+        links = re.findall(r"runbook_url: docs/operating/incidents.md#(.*)", RULES.read_text())
         for alert, link in zip(ALERTS, links, strict=True):
             self.assertIn(link, [heading.lower().replace(" ", "-") for heading in headings])
-            self.assertIn(f"[MetaStore{alert}](incidents.md#{link})", Path(ROOT, "docs/monitoring.md").read_text())
+            self.assertIn(f"[MetaStore{alert}](incidents.md#{link})",
+                          Path(ROOT, "docs/operating/monitoring.md").read_text())
 
     def test_a_member_has_every_metric_that_the_rules_read(self):
         with Server(METASTORE, ["--archive-dir=archive"]) as member:

@@ -39,7 +39,7 @@ INSIDE = "METASTORE_TEST_NETWORK"
 # These addresses are for documentation (RFC 5737). They exist only in the test's network.
 NODE = "192.0.2.1"
 ADDRESSES = (f"192.0.2.{number}" for number in itertools.count(2))
-# As in docs/helm.md.
+# As in docs/reference/helm.md.
 RELEASE = "metastore"
 ENTRYPOINT = "/usr/bin/metastore"
 TOKEN = "test"
@@ -736,7 +736,7 @@ class Chart(unittest.TestCase):
         for alert in rule["spec"]["groups"][0]["rules"]:
             self.assertEqual({f'{{namespace="{self.namespace}",pod=~"shop-etcd-[0-9]+"}}'},
                              set(re.findall(r"\w+_\w+\b(?!\()(\{.*?\})?", alert["expr"])))
-            self.assertRegex(alert["annotations"]["runbook_url"], "^https://manual.test/docs/incidents.md#")
+            self.assertRegex(alert["annotations"]["runbook_url"], "^https://manual.test/docs/operating/incidents.md#")
 
     def test_three_members_grow_to_five_and_shrink_again(self):
         self.begin()

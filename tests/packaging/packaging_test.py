@@ -79,7 +79,7 @@ class Packaging(unittest.TestCase):
     def test_the_documented_archive_is_writable_and_the_unit_waits_for_its_disk(self):
         self.install()
         unit = self.read("usr/lib/systemd/system/metastore.service")
-        page = Path(ROOT, "docs/service.md").read_text(encoding="utf-8")
+        page = Path(ROOT, "docs/reference/service.md").read_text(encoding="utf-8")
         mount, enable, status = (re.sub(r"(?<=[ =>])/(?=etc/|var/)", f"{self.place}/", block)
                                  for block in re.findall(r"```bash\n(.*?)```", page, re.DOTALL))
         shell = {"env": {"PATH": f"{self.place}/usr/bin:{os.environ['PATH']}", "uuid": "1234-ABCD"}}

@@ -31,8 +31,8 @@ void check_page(const std::string& file, const std::string& source, const std::s
 TEST_CASE("the reference lists each oracle, and no two share a name or a code") {
   std::string page = R"(# Oracles
 
-An oracle checks one guarantee in a [simulated run](../simulator.md). A FAIL line has its code after `oracle=`, and its
-name after `name=`.
+An oracle checks one guarantee in a [simulated run](../internals/simulator.md). A FAIL line has its code after
+`oracle=`, and its name after `name=`.
 
 | name | code | guarantee |
 |---|---|---|

@@ -7,7 +7,7 @@ _FENCE = re.compile(r"^```.*?^```", re.DOTALL | re.MULTILINE)
 _LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 _PATH = re.compile(r"`([\w.\-]+(?:/[\w.\-]+)*(?:/|\.(?:cc|h|py|md|txt|proto|build)))`")
 _CITATION = re.compile(r"\((?:[^()]*; )?(etcd|decisions|laws?)(?::|(?= \d)) ([^()]+)\)")
-_CITED = {"etcd": "docs/etcd_compatibility.md", "decisions": "docs/decisions.md"}
+_CITED = {"etcd": "docs/reference/etcd_compatibility.md", "decisions": "docs/internals/decisions.md"}
 _TEST_LINE = re.compile(r"^\s*(?://+|#)\s*Test:\s+([\w./]+\.\w+)")
 
 
@@ -57,7 +57,7 @@ def citations(tree):
     """`(etcd: Watch)`, `(decisions: Own log)` and `(law 5)` in code name a section, or a law, that exists."""
     headings = {name: re.findall(r"^## (.+)$", tree.text(path), re.MULTILINE) if path in tree else []
                 for name, path in _CITED.items()}
-    architecture = "docs/ARCHITECTURE.md"
+    architecture = "docs/internals/architecture.md"
     laws = re.findall(r"^(\d+)\. \*\*", tree.text(architecture), re.MULTILINE) if architecture in tree else []
     for path in tree:
         if not path.endswith((".cc", ".h", ".py")) or path.startswith("tests/tidy/"):

@@ -150,8 +150,8 @@ EXAMPLES = {
         ({"README.md": "# One\n# Two\n"}, "2 titles"),
         {"README.md": "# One\n\n```sh\n# a comment\n```\n"}],
     "links": [
-        ({"docs/HACKING.md": "[the design](ARCHITECTURE.md)\n"}, "leads nowhere"),
-        {"docs/HACKING.md": "[up](../README.md#use), [web](https://etcd.io), [here](#top)\n", "README.md": ""}],
+        ({"docs/guide.md": "[the design](ARCHITECTURE.md)\n"}, "leads nowhere"),
+        {"docs/guide.md": "[up](../README.md#use), [web](https://etcd.io), [here](#top)\n", "README.md": ""}],
     "code_paths": [
         ({"README.md": "see `src/core/raft/raft.h`\n"}, "does not exist"),
         ({"README.md": "see `core/mvcc/`\n"}, "does not exist"),
@@ -161,11 +161,11 @@ EXAMPLES = {
         {"src/core/kv/txn.h": "/// Test: testdata/nested.txt\n", "src/core/kv/testdata/nested.txt": ""}],
     "citations": [
         ({"src/core/kv/txn.h": "// As etcd does (etcd: Locks).\n",
-          "docs/etcd_compatibility.md": "# Compatibility\n\n## Watch\n"}, "etcd: Locks is no section"),
+          "docs/reference/etcd_compatibility.md": "# Compatibility\n\n## Watch\n"}, "etcd: Locks is no section"),
         ({"src/core/kv/txn.h": "// Nothing waits (law 12).\n"}, "is no section"),
         {"src/core/kv/txn.h": "// As etcd does (thesis 4.1; etcd: Watch, Leases); it is one reply (laws 5 and 6).\n",
-         "docs/etcd_compatibility.md": "# Compatibility\n\n## Watch\n\n## Leases\n",
-         "docs/ARCHITECTURE.md": "# Architecture\n\n5. **One reply.**\n6. **An id.**\n"}],
+         "docs/reference/etcd_compatibility.md": "# Compatibility\n\n## Watch\n\n## Leases\n",
+         "docs/internals/architecture.md": "# Architecture\n\n5. **One reply.**\n6. **An id.**\n"}],
 }
 
 

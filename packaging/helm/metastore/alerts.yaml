@@ -1,4 +1,4 @@
-# Prometheus alert rules for what etcd's rules cannot see. docs/monitoring.md explains them.
+# Prometheus alert rules for what etcd's rules cannot see. docs/operating/monitoring.md explains them.
 # The chart narrows each selector to its release, and puts its runbookUrl in place of the folder of the documents.
 groups:
   - name: metastore
@@ -9,27 +9,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The store of {{ $labels.instance }} takes more than 80% of the memory that it may take."
-          runbook_url: docs/incidents.md#memory-is-nearly-full
+          runbook_url: docs/operating/incidents.md#memory-is-nearly-full
       - alert: MetaStoreMemoryFull
         expr: metastore_memory_full{job!=""} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes for lack of memory."
-          runbook_url: docs/incidents.md#the-store-is-full
+          runbook_url: docs/operating/incidents.md#the-store-is-full
       - alert: MetaStoreArchiveLagging
         expr: metastore_archive_lag_seconds{job!=""} > 60
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The archive of {{ $labels.instance }} is more than a minute behind."
-          runbook_url: docs/incidents.md#the-archive-lags-or-fails
+          runbook_url: docs/operating/incidents.md#the-archive-lags-or-fails
       - alert: MetaStoreArchiveFailing
         expr: metastore_archive_failing{job!=""} == 1 or metastore_archive_name_in_use{job!=""} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write its archive, or another process writes under its name."
-          runbook_url: docs/incidents.md#the-archive-lags-or-fails
+          runbook_url: docs/operating/incidents.md#the-archive-lags-or-fails
       - alert: MetaStoreArchiveGap
         # A start counts the gap of a crash before the first scrape, so increase() alone may not see it.
         expr: >-
@@ -38,7 +38,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archive of {{ $labels.instance }} has a new gap."
-          runbook_url: docs/incidents.md#the-archive-has-a-gap
+          runbook_url: docs/operating/incidents.md#the-archive-has-a-gap
       - alert: MetaStoreReplacementStuck
         # The range bridges a restart of the waiting process.
         expr: max without (stage) (max_over_time(metastore_replacement{job!=""}[2m])) == 1
@@ -46,17 +46,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has waited 15 minutes for the replacement of a member."
-          runbook_url: docs/incidents.md#a-replacement-is-stuck
+          runbook_url: docs/operating/incidents.md#a-replacement-is-stuck
       - alert: MetaStoreScrubFailed
         expr: metastore_scrub_failed{job!=""} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has a damaged or unreadable file, and may not start again."
-          runbook_url: docs/incidents.md#the-scrub-has-failed
+          runbook_url: docs/operating/incidents.md#the-scrub-has-failed
       - alert: MetaStoreLoopNearCeiling
         expr: rate(metastore_loop_busy_seconds_total{job!=""}[5m]) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The event loop of {{ $labels.instance }} is busy more than 80% of the time."
-          runbook_url: docs/incidents.md#the-loop-is-near-its-ceiling
+          runbook_url: docs/operating/incidents.md#the-loop-is-near-its-ceiling

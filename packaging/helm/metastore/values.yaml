@@ -1,4 +1,4 @@
-# docs/helm.md explains how to install, upgrade and resize the cluster.
+# docs/reference/helm.md explains how to install, upgrade and resize the cluster.
 
 image:
   # Both are required. Build the image with packaging/Containerfile.
@@ -32,7 +32,7 @@ storage:
   # Empty means the default class.
   className: ""
 
-# Point-in-time recovery, on a second volume for each member. Turning it on later takes the steps in docs/helm.md.
+# Point-in-time recovery, on a second volume for each member. To turn it on later, see docs/reference/helm.md.
 archive:
   enabled: false
   # The archive takes at most half of it.
@@ -41,7 +41,7 @@ archive:
   # In h, m or s.
   retention: 24h
 
-# Objects for the Prometheus Operator. See docs/monitoring.md.
+# Objects for the Prometheus Operator. See docs/operating/monitoring.md.
 monitoring:
   serviceMonitor: false
   prometheusRule: false

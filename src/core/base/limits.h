@@ -1,6 +1,6 @@
 // The one table of limits (law 9). Each limit has a unit and a reason; `metastore --help-limits` prints the table. The
 // values are data, so that the simulator can draw tiny ones for each seed. Under a small memory limit some defaults are
-// lower (memory.h). docs/limitations.md compares them with the largest real use.
+// lower (memory.h). docs/reference/limitations.md compares them with the largest real use.
 #ifndef METASTORE_CORE_BASE_LIMITS_H_
 #define METASTORE_CORE_BASE_LIMITS_H_
 

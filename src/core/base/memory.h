@@ -1,4 +1,4 @@
-// What a member's memory is used for, and how much each use may take (docs/ARCHITECTURE.md, "Memory and fairness").
+// What a member's memory is used for, and how much each use may take (docs/internals/architecture.md).
 // What the host measures arrives as an input, so a replay makes the same decisions.
 #ifndef METASTORE_CORE_BASE_MEMORY_H_
 #define METASTORE_CORE_BASE_MEMORY_H_

@@ -1,6 +1,6 @@
 // The state machine of one member: it turns inputs into effects. The replica joins Raft, the applied state and the open
 // client calls. Each of its parts has one task. It must never use a clock, a disk, a socket, entropy or a thread
-// (docs/ARCHITECTURE.md has the laws).
+// (docs/internals/architecture.md has the laws).
 #ifndef METASTORE_CORE_REPLICA_REPLICA_H_
 #define METASTORE_CORE_REPLICA_REPLICA_H_
 

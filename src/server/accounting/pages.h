@@ -1,5 +1,5 @@
-// The pages under /accounting/ (docs/accounting.md), and the part of /metrics that names the heaviest clients and
-// prefixes. They only read the replica, between two of its turns.
+// The pages under /accounting/ (docs/reference/accounting.md), and the part of /metrics that names the heaviest clients
+// and prefixes. They only read the replica, between two of its turns.
 #ifndef METASTORE_SERVER_ACCOUNTING_PAGES_H_
 #define METASTORE_SERVER_ACCOUNTING_PAGES_H_
 

@@ -1,5 +1,5 @@
 // Stands between a running member and its supervisor. It stops a member that must not go on, and marks the data
-// directory for the next start (docs/startup.md). With --auto-rejoin, a member in which the scrub has found damage asks
+// directory for the next start (docs/reference/startup.md). With --auto-rejoin, a member whose scrub found damage asks
 // the leader for its replacement. It must never leave for that before the cluster has committed its removal.
 #ifndef METASTORE_SERVER_STARTUP_RETIREMENT_H_
 #define METASTORE_SERVER_STARTUP_RETIREMENT_H_

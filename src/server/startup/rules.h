@@ -1,6 +1,6 @@
 // The rules of a start: who a process is, and whether it may serve. They are one function of the flags, the state of
-// the data directory and the answers of other members. docs/startup.md has them as a table, and rules_test.cc checks
-// each row. They must never give a process an id under which another directory may have voted.
+// the data directory and the answers of other members. docs/reference/startup.md has them as a table, and rules_test.cc
+// checks each row. They must never give a process an id under which another directory may have voted.
 #ifndef METASTORE_SERVER_STARTUP_RULES_H_
 #define METASTORE_SERVER_STARTUP_RULES_H_
 

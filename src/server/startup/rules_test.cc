@@ -81,7 +81,7 @@ struct Case {
 };
 
 struct Row {
-  int rule = 0;  ///< In docs/startup.md.
+  int rule = 0;  ///< In docs/reference/startup.md.
   Case situation;
   StartOutcome outcome = StartOutcome::run;
   std::string words = {};
@@ -175,7 +175,7 @@ TEST_CASE("each rule of a start has its outcome") {
 TEST_CASE("the table of the manual has the same rules and outcomes") {
   constexpr const char* outcomes[] = {"run", "bootstrap", "join", "wait", "ask", "refuse"};
   std::map<int, std::string> documented;
-  std::ifstream page(METASTORE_ROOT "/docs/startup.md");
+  std::ifstream page(METASTORE_ROOT "/docs/reference/startup.md");
   for (std::string line; std::getline(page, line);) {
     if (line.size() > 2 && line[0] == '|' && line[2] >= '1' && line[2] <= '9')
       documented[std::stoi(line.substr(2))] = line.substr(line.rfind(" | "));

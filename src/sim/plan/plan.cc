@@ -297,7 +297,7 @@ void draw_short_log(Plan& plan) {
   if (plan.machines() == 1) return;
   plan.writes_on = prng.chance(1, 2);
   plan.limits.log_entries_kept = draw_scaled(prng, 1, plan.writes_on ? 8 : 64);
-  // A member can catch up only if the leader may keep the entries that follow its snapshot (docs/limitations.md).
+  // A member catches up only if the leader may keep the entries after its snapshot (docs/reference/limitations.md).
   if (plan.writes_on) plan.limits.pinned_bytes_max = std::max<std::uint64_t>(plan.limits.pinned_bytes_max, 65'536);
   const Duration longest = Duration::milliseconds(plan.writes_on ? 20 : 500);
   plan.checkpoint_interval = std::min(plan.checkpoint_interval, draw_scaled(prng, Duration::milliseconds(1), longest));

@@ -1,5 +1,5 @@
-// Calls as clients of the JSON gateway and of /keys/ write and read them (docs/http.md). Protobuf's own library
-// converts the JSON, so that the member's converter is checked by another one.
+// Calls as clients of the JSON gateway and of /keys/ write and read them (docs/reference/http.md). Protobuf's own
+// library converts the JSON, so that the member's converter is checked by another one.
 #ifndef METASTORE_SIM_TRANSPORT_HTTP_FORMS_H_
 #define METASTORE_SIM_TRANSPORT_HTTP_FORMS_H_
 

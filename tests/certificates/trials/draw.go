@@ -24,7 +24,7 @@ type trial struct {
 	allowedHost string
 	server      string   // The host that the judge connects to. Empty: the judge accepts.
 	traits      []string // What was drawn.
-	isStricter  bool     // docs/etcd_compatibility.md lists a trait of it as one that only MetaStore refuses.
+	isStricter  bool     // docs/reference/etcd_compatibility.md lists a trait of it as one that only MetaStore refuses.
 }
 
 type drawing struct {

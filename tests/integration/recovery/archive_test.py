@@ -1,4 +1,4 @@
-"""Members with --archive-dir, and `metastore archive` (docs/archive.md).
+"""Members with --archive-dir, and `metastore archive` (docs/reference/archive.md).
 
 Usage: archive_test.py METASTORE"""
 

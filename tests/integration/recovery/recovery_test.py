@@ -1,4 +1,4 @@
-"""Data directories that went back in time, were copied, or are damaged (docs/recovery.md).
+"""Data directories that went back in time, were copied, or are damaged (docs/reference/recovery.md).
 
 Usage: recovery_test.py METASTORE"""
 

@@ -1,5 +1,5 @@
-"""Members with --auto-rejoin replace themselves (docs/rejoin.md). The test plays the supervisor: it only starts a
-process again.
+"""Members with --auto-rejoin replace themselves (docs/reference/rejoin.md). The test plays the supervisor: it only
+starts a process again.
 
 Usage: rejoin_test.py METASTORE [TEST...]"""
 

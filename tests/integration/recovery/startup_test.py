@@ -1,4 +1,4 @@
-"""What a start does after an operator's mistake (docs/startup.md). The test plays the supervisor.
+"""What a start does after an operator's mistake (docs/reference/startup.md). The test plays the supervisor.
 
 Usage: startup_test.py METASTORE [TEST...]"""
 

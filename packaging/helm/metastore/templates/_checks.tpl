@@ -57,7 +57,7 @@
 {{- end -}}
 
 {{- if and $set (ne (len $set.spec.volumeClaimTemplates) (include "metastore.claims" . | splitList "," | len)) -}}
-  {{- fail "Kubernetes cannot change the volumes of a StatefulSet; to change archive.enabled, see \"Add the archive to a release\" in docs/helm.md" -}}
+  {{- fail "Kubernetes cannot change the volumes of a StatefulSet; to change archive.enabled, see \"Add the archive to a release\" in docs/reference/helm.md" -}}
 {{- end -}}
 
 {{- /* Chart 0.1.0 left rollingUpdate to Kubernetes. A server-side apply cannot remove it, and OnDelete forbids it. */ -}}
@@ -68,7 +68,7 @@
 
 {{- /* With Parallel, a rolling update deletes the highest pod even while a lower one is down. */ -}}
 {{- if ne (toString .Values.updateStrategy) "OnDelete" -}}
-  {{- $remedy := "set updateStrategy=OnDelete and delete the pods yourself; see \"Upgrade\" in docs/helm.md" -}}
+  {{- $remedy := "set updateStrategy=OnDelete and delete the pods yourself; see \"Upgrade\" in docs/reference/helm.md" -}}
   {{- if and $members (not $set) -}}
     {{- fail (printf "the StatefulSet is gone, so the chart cannot tell whether a rolling update is safe; %s" $remedy) -}}
   {{- end -}}

@@ -1,5 +1,5 @@
 // Leases with their keys, and locks with their holders and waiters. A lock is nothing but keys of the form
-// NAME/LEASE, so the leases lead to the locks (docs/locks.md).
+// NAME/LEASE, so the leases lead to the locks (docs/reference/locks.md).
 
 import {fromBase64, fromPercent} from './bytes.js';
 import {accounting, callLeader, keysBelow, range} from './client.js';

@@ -1,6 +1,6 @@
 // What a replica asks the host to do, as data: log writes, messages, replies and so on. An effect has no precondition,
 // so effects may be executed in any order that the comments of struct Effects allow. Effects are plain values: they
-// hold no pointers into the replica, callbacks or handles. docs/ARCHITECTURE.md has all laws of this boundary.
+// hold no pointers into the replica, callbacks or handles. docs/internals/architecture.md has the laws.
 #ifndef METASTORE_CORE_REPLICA_BOUNDARY_EFFECTS_H_
 #define METASTORE_CORE_REPLICA_BOUNDARY_EFFECTS_H_
 

@@ -1,5 +1,5 @@
 // Everything that can happen to a replica, as data. The host decodes bytes before they become an input. Inputs have one
-// canonical encoding, which the rolling hash and recordings use. docs/ARCHITECTURE.md has the laws of this boundary.
+// canonical encoding, which the rolling hash and recordings use. docs/internals/architecture.md has the laws.
 #ifndef METASTORE_CORE_REPLICA_BOUNDARY_INPUT_H_
 #define METASTORE_CORE_REPLICA_BOUNDARY_INPUT_H_
 

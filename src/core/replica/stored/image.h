@@ -1,6 +1,6 @@
 // Rebuilds the replicated state from rows. At boot they come from the engine's checkpoint, later from a leader's
 // snapshot. A row that no member could have written is refused with a sentence that names it; nothing is guessed.
-// docs/disk_format.md describes the rows, and state_rows.h writes them.
+// docs/internals/disk_format.md describes the rows, and state_rows.h writes them.
 #ifndef METASTORE_CORE_REPLICA_STORED_IMAGE_H_
 #define METASTORE_CORE_REPLICA_STORED_IMAGE_H_
 

@@ -1,6 +1,6 @@
 // The keys and values of the rows that hold a replica's state. Checkpoints, snapshots and restores write them.
 // Code outside this folder reads them only through Image and the functions here.
-// docs/disk_format.md describes the format.
+// docs/internals/disk_format.md describes the format.
 #ifndef METASTORE_CORE_REPLICA_STORED_STATE_ROWS_H_
 #define METASTORE_CORE_REPLICA_STORED_STATE_ROWS_H_
 
