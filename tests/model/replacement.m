@@ -31,7 +31,7 @@ type
   Url: scalarset(URLS);
   MemberId: 0..1 + SUCCESSORS;  -- 0 is none. Each URL counts its own member ids and data ids.
   DataId: 0..2 + FAULTS;
-  Role: enum { NOBODY, NAMED_SUCCESSOR, LEARNER, VOTER };
+  Role: enum { VACANT, NAMED_SUCCESSOR, LEARNER, VOTER };
   Row: record role: Role; id: MemberId; data_id: DataId; end;
   Admission: record id: MemberId; data_id: DataId; end;
 
@@ -175,14 +175,14 @@ ruleset u: Url do alias m: machine[u] do
 
   -- No client's change comes between a removal and the addition of the successor.
   rule "member remove"
-    faults < FAULTS & table[u].role != NOBODY & can_propose() &
+    faults < FAULTS & table[u].role != VACANT & can_propose() &
     exists other: Url do other != u & is_voter(other) end &
     forall other: Url do table[other].role != NAMED_SUCCESSOR end
   ==>
-  begin faults := faults + 1; has_failed_since := true; propose(u, NOBODY, 0); end;
+  begin faults := faults + 1; has_failed_since := true; propose(u, VACANT, 0); end;
 
   rule "member add"
-    table[u].role = NOBODY & table[u].id <= SUCCESSORS & can_propose() &
+    table[u].role = VACANT & table[u].id <= SUCCESSORS & can_propose() &
     forall other: Url do table[other].role != NAMED_SUCCESSOR end
   ==>
   begin propose(u, LEARNER, 0); proposal.row.id := table[u].id + 1; end;
@@ -272,7 +272,7 @@ ruleset u: Url do alias m: machine[u] do
   begin
     table[u] := proposal.row;
     if proposal.is_removal then clear is_replacing; is_replacing[u] := true; end;
-    if table[u].role = VOTER | table[u].role = NOBODY then is_replacing[u] := false; end;
+    if table[u].role = VOTER | table[u].role = VACANT then is_replacing[u] := false; end;
     undefine proposal;
     assert forall other: Url do table[other].role = NAMED_SUCCESSOR -> is_replacing[other] end
       "no successor is forgotten";
