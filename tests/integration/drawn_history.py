@@ -141,10 +141,10 @@ class History:
         return theirs
 
     def allow_differences(self, method, request, ours, theirs):
-        if self.is_json and "code" in ours and listed("`error` beside `code` and `message`"):
+        if self.is_json and "code" in ours and listed("`error` in addition to `code` and `message`"):
             assert ours.pop("error") == ours["message"]
         if method == "LeaseGrant" and int(request["TTL"]) > 9_000_000_000 and theirs["message"] in ALARM_REFUSALS:
-            listed("A time to live that is too large is refused on arrival")
+            listed("A TTL that is too large is refused on arrival")
             assert ours["message"] == "etcdserver: too large lease TTL", ours
             theirs.update(ours)
         for side, response in zip(self.sides, (ours, theirs), strict=True):
@@ -166,10 +166,10 @@ class History:
             theirs.update(ours)
         for asked, answered in [(request, theirs)] if method == "Range" else ranges_in(request, theirs):
             if "keys_only" in asked and asked.get("sort_target") not in ("VALUE", 4):
-                listed("`keys_only` answers carry the lease")
+                listed("`keys_only` responses include the lease")
                 for kv in answered.get("kvs", []):
                     kv.pop("lease", None)
-        if method == "Alarm" and "header" not in theirs and listed("Alarm answers have no header"):
+        if method == "Alarm" and "header" not in theirs and listed("Alarm responses have no header"):
             ours.pop("header", None)
         if method == "HashKV" and listed("HashKV has no `hash_revision`"):
             ours.pop("hash_revision", None)
@@ -286,7 +286,7 @@ class History:
                 continue
             one.stream.send({"cancel_request": {"watch_id": watcher.id}})
             one.wait(watcher.id)
-        if watcher.is_compacted and not self.is_json and listed("a cancel of it is not answered"):
+        if watcher.is_compacted and not self.is_json and listed("a cancel request for it gets no response"):
             theirs = watcher.streams[1]
             theirs.received[theirs.read_until(lambda response: "canceled" in response)].pop()
 
