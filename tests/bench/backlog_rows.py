@@ -37,11 +37,7 @@ class BacklogRows:
 
     def add(self, name: str, servers: dict[str, Server], measure: Callable[[Server], dict[str, float]]) -> None:
         """`measure` returns seconds, by the endings of the rows' names."""
-        found: dict[str, list[dict[str, float]]] = {side: [] for side in servers}
-        for number in range(self.bench.settings.rounds):
-            for side in sorted(servers, reverse=number % 2 == 1):
-                self.bench.await_quiet()
-                found[side].append(measure(servers[side]))
+        found = self.bench.in_turns(servers, lambda side: measure(servers[side]))
         for ending in found[self.bench.sides[0]][0]:
             medians = {side: Median(1e3 * one[ending] for one in found[side]) for side in found}
             self.bench.add(name + ending, medians, "ms", 1, smaller_is_better=True)
@@ -93,6 +89,8 @@ class BacklogRows:
             return {"": seconds}
         with memory_cap(256 << 20) as cap, self.bench.servers() as servers:
             for server in servers.values():
+                # etcd loads its log from the last snapshot on. The whole log would not fit into the cap.
+                server.arguments.append("--snapshot-count=10")
                 self.bench.client(server.start(), "fill", keys=megabytes * 10**6 // value_bytes, value=value_bytes,
                                   in_flight=2)
                 server.terminate(seconds=60)

@@ -26,7 +26,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -295,10 +295,18 @@ class Bench:
     def wanted(self, name):
         return self.settings.only in name
 
+    def in_turns(self, sides: Iterable[str], measure: Callable[[str], Any], rounds: int = 0) -> dict[str, list[Any]]:
+        """The results of each side's rounds. The order alternates, so that a drift of the machine favours no side."""
+        found: dict[str, list[Any]] = {side: [] for side in sides}
+        for number in range(rounds or self.settings.rounds):
+            self.await_quiet()
+            for side in sorted(found, reverse=number % 2 == 1):
+                found[side].append(measure(side))
+        return found
+
     def rounds(self, name, servers, load, figures):
         """Runs interleaved rounds. `load(server, requests)` runs one. Returns the medians of `figures`, by figure and
         server."""
-        results = {side: [] for side in servers}
         reasons = {}
         requests = {}
         for side, server in servers.items():
@@ -306,14 +314,16 @@ class Bench:
                 requests[side] = requests_for(self.settings.seconds, functools.partial(load, server))
             except (Invalid, OSError, subprocess.SubprocessError) as reason:
                 reasons[side] = str(reason)
-        for number in range(self.settings.rounds):
-            self.await_quiet()
-            for side in sorted(requests, reverse=number % 2 == 1):
-                try:
-                    results[side].append(load(servers[side], requests[side]))
-                except (Invalid, OSError, subprocess.SubprocessError) as reason:
-                    reasons[side] = str(reason)
-                    self.rejected.append(f"{name}, round {number + 1}, {side}: {reason}")
+
+        def measure(side: str) -> dict[str, float] | None:
+            try:
+                return load(servers[side], requests[side])
+            except (Invalid, OSError, subprocess.SubprocessError) as reason:
+                reasons[side] = str(reason)
+                self.rejected.append(f"{name}, {side}: {reason}")
+                return None
+        found = self.in_turns(requests, measure)
+        results = {side: [one for one in found.get(side, []) if one] for side in servers}
         enough = (self.settings.rounds + 1) // 2
         return {figure: {side: Median(one[figure] for one in results[side])
                          if len(results[side]) >= enough else reasons.get(side, "no round counted")

@@ -43,10 +43,7 @@ class ClusterRows:
 
     def pause_row(self, clusters):
         """The longest time without a successful answer from a follower, while its leader is killed."""
-        pauses = {side: [] for side in clusters}
-        for number in range(self.settings.rounds):
-            for side in sorted(clusters, reverse=number % 2 == 1):
-                pauses[side].append(self.pause_seconds(clusters[side]))
+        pauses = self.bench.in_turns(clusters, lambda side: self.pause_seconds(clusters[side]))
         self.bench.add("three members: without service when the leader is killed",
                        {side: Median(found) for side, found in pauses.items()}, "s", 0.1,
                        smaller_is_better=True)

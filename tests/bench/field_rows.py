@@ -76,10 +76,7 @@ class FieldRows:
         for name, unit, count, measure in rows:
             if not self.bench.wanted(name):
                 continue
-            found: dict[str, list[float]] = {side: [] for side in self.bench.sides}
-            for number in range(count):
-                for side in sorted(found, reverse=number % 2 == 1):
-                    found[side].append(measure(side))
+            found = self.bench.in_turns(self.bench.sides, measure, count)
             self.bench.add(name, {side: Median(found[side]) for side in found}, unit, 1,
                            smaller_is_better=unit != "%")
         pods = self.pods if self.smoke else 10**9 // POD_BYTES

@@ -50,10 +50,7 @@ class QuietRows:
                                {side: self.system_calls(side, leaders[side]) for side in leaders}, "")
 
     def add_rows(self, place: str, targets: dict[str, Server]) -> None:
-        found: dict[str, list[dict[str, float]]] = {side: [] for side in targets}
-        for number in range(self.bench.settings.rounds):
-            for side in sorted(found, reverse=number % 2 == 1):
-                found[side].append(self.costs(side, targets[side]))
+        found = self.bench.in_turns(targets, lambda side: self.costs(side, targets[side]))
         for figure, unit in ROWS:
             self.bench.add(f"quiet cluster: put {place}: {figure}",
                            {side: Median(one[figure] for one in found[side]) for side in found}, unit)
