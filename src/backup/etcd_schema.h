@@ -1,4 +1,4 @@
-// The names of the buckets and rows in etcd's database. docs/operating/backup.md lists what each holds.
+// The names of the buckets and rows in etcd's database. docs/reference/snapshots.md lists what each holds.
 // Source: etcd's server/storage/schema/bucket.go and server/storage/mvcc/revision.go.
 #ifndef METASTORE_BACKUP_ETCD_SCHEMA_H_
 #define METASTORE_BACKUP_ETCD_SCHEMA_H_

@@ -49,8 +49,8 @@ class Blocks(unittest.TestCase):
 
     def test_no_block_that_an_operator_copies_causes_an_incident(self):
         docs = HERE.parent.parent / "docs"
-        # That page shows developers how a bug is provoked.
-        for page in set(docs.rglob("*.md")) - {docs / "internals/simulator.md"}:
+        # These pages provoke a bug or a mistake on purpose, on a member that the reader starts for that.
+        for page in set(docs.rglob("*.md")) - {docs / "internals/simulator.md", docs / "operating/tutorial.md"}:
             for number, source in blocks(page.read_text(encoding="utf-8"), VISIBLE):
                 self.assertNotRegex(source, SABOTAGE, f"{page.name}:{number}: move it to a hidden block")
 

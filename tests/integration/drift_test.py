@@ -1,4 +1,4 @@
-"""A migration does not begin while the members of etcd hold different data (docs/operating/migration.md).
+"""A migration does not begin while the members of etcd hold different data (docs/reference/conversion.md).
 
 Usage: drift_test.py METASTORE ETCD [TEST...]
 

@@ -229,7 +229,7 @@ class Round:
         self.compact()
 
     def recover(self):
-        """As docs/reference/configuration.md says."""
+        """As docs/reference/memory.md says."""
         self.compact()
         self.delete_all(0, self.keys + 1000)
         if not self.attempt("kv/put", key=b64("last")):
