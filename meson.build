@@ -86,6 +86,7 @@ script_dep = declare_dependency(include_directories: include_directories('.'))
 python_test = find_program('tests/run_unittest.py')
 
 subdir('src/core')
+subdir('src/cli')
 subdir('src/sim/world')
 subdir('src/storage')
 subdir('src/backup')
@@ -104,6 +105,8 @@ subdir('src/sim')
 if part in ['all', 'product']
   subdir('src')
   subdir('packaging')
+  # Both programs, with their manual pages and completion scripts.
+  alias_target('shipped', shell_help)
 endif
 if part == 'checked'
   subdir('tests/fuzz')

@@ -1,5 +1,5 @@
 # What `meson install` adds to the two programs: the systemd unit, its settings, a unit that can replace etcd's, the
-# alert rules, the manual page and the completion of flags in bash.
+# alert rules, the manual pages and the completion scripts.
 prefix = get_option('prefix')
 settings = prefix / get_option('sysconfdir') / 'default/metastore'
 configure_file(input: 'metastore.service.in', output: 'metastore.service', install: true,
@@ -10,8 +10,17 @@ configure_file(input: 'etcd.service.in', output: 'etcd.service', install: true,
   configuration: {'PROGRAM': prefix / get_option('bindir') / 'metastore'})
 install_data('helm/metastore/alerts.yaml', install_dir: get_option('datadir') / 'metastore')
 meson.add_install_script('install_settings', files('settings'), settings)
-custom_target('manual_page', output: 'metastore.1', capture: true, install: true,
-  command: [python, files('manual_page.py'), metastore, settings],
-  install_dir: get_option('mandir') / 'man1')
-install_data('completion.bash', rename: 'metastore',
-  install_dir: get_option('datadir') / 'bash-completion/completions')
+
+# The programs print these files. In a cross build, Meson runs them with the cross file's exe_wrapper.
+zsh_functions = prefix == '/usr' ? 'zsh/vendor-completions' : 'zsh/site-functions'
+shell_help = []
+foreach name, program : {'metastore': metastore, 'metastore-sim': metastore_sim}
+  foreach file : [
+    [name + '.1', ['help', '-w', 'man'], get_option('mandir') / 'man1'],
+    [name, ['completion', 'bash'], get_option('datadir') / 'bash-completion/completions'],
+    ['_' + name, ['completion', 'zsh'], get_option('datadir') / zsh_functions],
+  ]
+    shell_help += custom_target('shell_help_' + file[0], output: file[0], command: [program, file[1]], capture: true,
+      install: true, install_dir: file[2])
+  endforeach
+endforeach

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Makes a release of what is compiled in BUILD: `release.py BUILD OUT [LIBRARIES]`.
+"""Makes a release of the compiled target `shipped` in BUILD: `release.py BUILD OUT [LIBRARIES]`.
 
-OUT gets a folder with the static programs and their notices, its archive, and SHA256SUMS. The folder's path is printed.
-LIBRARIES is the root of the libraries of a cross build."""
+OUT gets a folder with the static programs, their notices, manual pages and completion scripts, its archive, and
+SHA256SUMS. The folder's path is printed. LIBRARIES is the root of the libraries of a cross build."""
 
 import hashlib
 import json
@@ -16,6 +16,8 @@ from pathlib import Path
 from notices import notices
 
 PROGRAMS = ("src/metastore", "src/sim/metastore-sim")
+# What packaging/meson.build generates for each program, at the places that are searched below /usr/local.
+SHELL_HELP = ("share/man/man1/{}.1", "share/bash-completion/completions/{}", "share/zsh/site-functions/_{}")
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # glibc warns about each function that could load a plugin.
 # src/server/process/static_linking_openssl.cc prevents such loads.
@@ -60,6 +62,10 @@ def release(build: Path, out: Path, libraries_root: Path = Path("/")) -> Path:
     for target in PROGRAMS:
         print(f"release: linking {folder.name}/{Path(target).name}", file=sys.stderr)
         libraries |= link_statically(build, target, folder / Path(target).name)
+        for pattern in SHELL_HELP:
+            place = folder / pattern.format(Path(target).name)
+            place.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(build / "packaging" / place.name, place)
     (folder / "NOTICES").write_text(notices(libraries, libraries_root), encoding="utf-8")
     output_of("tar", "czf", f"{folder}.tar.gz", "--owner=0", "--group=0", "--mode=a+rX", "-C", out, folder.name)
     sums = [f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in sorted(out.glob("*.tar.gz"))]

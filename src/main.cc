@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "backup/file_swap.h"
+#include "cli/command_line.h"
 #include "login/hashes_openssl.h"
 #include "login/jwt_openssl.h"
 #include "net/descriptors_posix.h"
@@ -29,6 +30,7 @@
 #include "server/flight_recorder_asio.h"
 #include "server/logging/log_posix.h"
 #include "server/member.h"
+#include "server/process/build_version.h"
 #include "server/process/init_system_posix.h"
 #include "server/process/process_posix.h"
 #include "server/startup/bootstrap.h"
@@ -42,9 +44,9 @@
 #include "storage/recovery.h"
 #include "tools/archive/archive_command_posix.h"
 #include "tools/backup/backup_commands_posix.h"
-#include "tools/backup/backup_flags.h"
 #include "tools/pod_command_posix.h"
 #include "tools/preflight_asio.h"
+#include "tools/simulator_posix.h"
 #include "tools/top/top_command_asio.h"
 #include "tools/trace_commands_posix.h"
 #include "tools/undo/undo_command_asio.h"
@@ -380,34 +382,36 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   return server.run();
 }
 
-}  // namespace
-}  // namespace metastore::server
+/// The commands of cli/table.cc that need only their arguments, by their first word.
+constexpr std::pair<std::string_view, Exit (*)(cli::Arguments&)> tool_commands[] = {
+    {"archive", tools::run_archive_command}, {"migrate", tools::run_backup_command},  {"pod", tools::run_pod_command},
+    {"revert", tools::run_backup_command},   {"snapshot", tools::run_backup_command}, {"top", tools::run_top_command},
+    {"trace", tools::run_trace_command},     {"undo", tools::undo::run_command},      {"wal", tools::run_wal_command}};
 
-int main(int argc, char** argv) {
-  using namespace metastore::server;
-  using namespace metastore::tools;
+int run_program(int argc, char** argv) {
   open_standard_descriptors();
-  const std::vector<std::string_view> arguments(argv + 1, argv + argc);
-  if (is_backup_command(arguments)) return leave(run_backup_command(arguments));
-  if (!arguments.empty() && arguments[0] == "trace") return leave(run_trace_command(std::span(arguments).subspan(1)));
-  if (!arguments.empty() && arguments[0] == "archive")
-    return leave(run_archive_command(std::span(arguments).subspan(1)));
-  if (!arguments.empty() && arguments[0] == "wal") return leave(run_wal_command(std::span(arguments).subspan(1)));
-  if (!arguments.empty() && arguments[0] == "pod") return leave(run_pod_command(std::span(arguments).subspan(1)));
+  const std::vector<std::string_view> words(argv + 1, argv + argc);
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
-  if (!arguments.empty() && arguments[0] == "top") {
-    return leave(run_top_command(std::span(arguments).subspan(1), environment));
+  auto arguments = cli::read_command_line({cli::Home::server, version_fields()}, words, environment);
+  if (!arguments) return leave(arguments.error());
+  const cli::CommandRow& command = *arguments.value().command;
+  if (command.home == cli::Home::both) return leave(tools::run_simulator(argv));
+  for (const auto& [word, run] : tool_commands) {
+    if (command.name == word || command.group() == word) return leave(run(arguments.value()));
   }
-  if (!arguments.empty() && arguments[0] == "undo") {
-    return leave(undo::run_command(std::span(arguments).subspan(1), environment));
-  }
-  const bool is_preflight = !arguments.empty() && arguments[0] == "preflight";
-  auto flags = parse_flags(std::span(arguments).subspan(is_preflight ? 1 : 0), environment);
+  ASSERT(command.has_go_syntax);
+  auto flags = read_flags(arguments.value(), environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   follow_etcd_directory(flags.value());
   const auto configuration = configure(flags.value(), usable_memory_bytes());
   if (!configuration) return leave(configuration.error());
-  return is_preflight ? leave(run_preflight(configuration.value())) : serve(configuration.value(), environment);
+  if (command.name.empty()) return serve(configuration.value(), environment);
+  return leave(tools::run_preflight(configuration.value(), arguments.value().writes_json()));
 }
+
+}  // namespace
+}  // namespace metastore::server
+
+int main(int argc, char** argv) { return metastore::server::run_program(argc, argv); }

@@ -111,7 +111,7 @@ stage_lint_shell() {
   has shellcheck || { report_missing_linter shellcheck; return; }
   shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh} \
     tests/systems/{image,in_debian_13,newest_toolchain} tests/packaging/kubectl \
-    packaging/{arm64_libraries,completion.bash,debian_package,dependencies.sh,install_settings,root_filesystem}
+    packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,root_filesystem}
 }
 
 install_python_linters() {
@@ -286,8 +286,8 @@ stage_unit_arm64() { tests_in arm64 unit; }
 stage_beside_amd64() {
   local amd64 arm64
   configure_product
-  compile gcc src/metastore src/sim/metastore-sim
-  compile arm64 src/metastore src/sim/metastore-sim
+  compile gcc shipped
+  compile arm64 shipped
   amd64=$(packaging/release.py build/gcc build/systems)
   arm64=$(packaging/release.py build/arm64 build/systems build/arm64-libraries)
   check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64" \

@@ -17,7 +17,7 @@ if part != 'pure'
     include_directories: root_inc)
   yaml_dep = dependency('yaml-0.1').as_system()
   server_lib = static_library('server',
-    'archive_directory_posix.cc', 'flags/absent_flags.cc', 'flags/auth_flags.cc', 'flags/config_file.cc',
+    'archive_directory_posix.cc', 'flags/auth_flags.cc', 'flags/config_file.cc',
     'flags/config_file_posix.cc', 'flags/configuration.cc', 'flags/discovery_flags.cc', 'flags/environment.cc',
     'flags/feature_gates.cc', 'flags/flags.cc', 'flags/former_flags.cc', 'flags/initial_cluster.cc',
     'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
@@ -25,7 +25,7 @@ if part != 'pure'
     'takeover/drift.cc',
     link_with: build_version_lib,
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
-  server_dep = declare_dependency(link_with: server_lib, dependencies: [member_dep, storage_posix_dep])
+  server_dep = declare_dependency(link_with: server_lib, dependencies: [cli_dep, member_dep, storage_posix_dep])
 endif
 # What only the server's program has.
 program_sources = files(

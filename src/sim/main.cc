@@ -1,90 +1,50 @@
-// metastore-sim: the command line of the simulator. One table lists each command's name, help and function. Each
-// command has a file of its own.
-#include <algorithm>
+// metastore-sim: runs the simulator's commands of cli/table.cc. Each command has a file of its own.
 #include <cstdio>
 #include <string_view>
 #include <vector>
 
+#include "cli/command_line.h"
+#include "core/base/version.h"
+#include "recorder/format.h"
+#include "sim/plan/profiles.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/options.h"
+#include "sim/tools/results_posix.h"
 
+namespace metastore::sim {
 namespace {
 
-using metastore::sim::Options;
+constexpr std::pair<std::string_view, int (*)(const Options&)> simulator_commands[] = {
+    {"run", run_command},    {"swarm", run_swarm},        {"shrink", shrink_run},
+    {"report", report_run},  {"compare", compare_runs},   {"replay", replay_trace},
+    {"merge", merge_traces}, {"explain", explain_traces}, {"fork", fork_trace}};
 
-// Each file holds one raw string. ./dev prints it without its first and last line.
-constexpr std::string_view general_help =
-#include "sim/tools/help/sim.txt"
-    ;
-constexpr std::string_view run_help =
-#include "sim/tools/help/run.txt"
-    ;
-constexpr std::string_view swarm_help =
-#include "sim/tools/help/swarm.txt"
-    ;
-constexpr std::string_view shrink_help =
-#include "sim/tools/help/shrink.txt"
-    ;
-constexpr std::string_view report_help =
-#include "sim/tools/help/report.txt"
-    ;
-constexpr std::string_view compare_help =
-#include "sim/tools/help/compare.txt"
-    ;
-constexpr std::string_view replay_help =
-#include "sim/tools/help/replay.txt"
-    ;
-constexpr std::string_view merge_help =
-#include "sim/tools/help/merge.txt"
-    ;
-constexpr std::string_view explain_help =
-#include "sim/tools/help/explain.txt"
-    ;
-constexpr std::string_view fork_help =
-#include "sim/tools/help/fork.txt"
-    ;
+int leave(const cli::Exit& exit) {
+  std::fputs(exit.to_stdout.c_str(), stdout);
+  std::fputs(exit.to_stderr.c_str(), stderr);
+  return exit.status;
+}
 
-struct Command {
-  std::string_view name;
-  std::string_view help;
-  bool is_of_one_run;
-  int (*run)(const Options&);
-};
-
-constexpr Command commands[] = {
-    {"run", run_help, true, metastore::sim::run_command},
-    {"swarm", swarm_help, false, metastore::sim::run_swarm},
-    {"shrink", shrink_help, true, metastore::sim::shrink_run},
-    {"report", report_help, true, metastore::sim::report_run},
-    {"compare", compare_help, true, metastore::sim::compare_runs},
-    {"replay", replay_help, true, metastore::sim::replay_trace},
-    {"merge", merge_help, true, metastore::sim::merge_traces},
-    {"explain", explain_help, true, metastore::sim::explain_traces},
-    {"fork", fork_help, true, metastore::sim::fork_trace},
-};
-
-/// Prints the text without its first line break. Returns the exit status.
-int print(std::string_view help, std::FILE* out) {
-  std::fputs(help.data() + 1, out);
-  return out == stdout ? 0 : 2;
+int run_program(const std::vector<std::string_view>& words) {
+  // Failed seeds must be reported at once, even if stdout is a pipe or a file.
+  std::setvbuf(stdout, nullptr, _IOLBF, 0);
+  cli::Program program{cli::Home::simulator};
+  program.version = {{"metastore Version", std::string(metastore_version)},
+                     {"Build", std::string(recorder::build_id())}};
+  for (const Profile& profile : list_profiles()) program.profiles.push_back(profile.name);
+  auto arguments = cli::read_command_line(program, words);
+  if (!arguments) return leave(arguments.error());
+  const Options options = options_of(arguments.value());
+  if (arguments.value().mistake) return leave(*arguments.value().mistake);
+  if (options.writes_json && !separate_results())
+    return leave({2, {}, "metastore-sim: cannot write to standard output\n"});
+  for (const auto& [name, run] : simulator_commands) {
+    if (name == arguments.value().command->name) return run(options);
+  }
+  UNREACHABLE();
 }
 
 }  // namespace
+}  // namespace metastore::sim
 
-int main(int argc, char** argv) {
-  // Failed seeds must be reported at once, even if stdout is a pipe or a file.
-  std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  std::vector<std::string_view> words(argv + 1, argv + argc);
-  const auto command = std::find_if(std::begin(commands), std::end(commands), [&words](const Command& one) {
-    return !words.empty() && words.front() == one.name;
-  });
-  const bool is_known = command != std::end(commands);
-  const std::string_view help = is_known ? command->help : general_help;
-  const auto is_help = [](std::string_view word) { return word == "--help" || word == "-h"; };
-  if (std::any_of(words.begin(), words.end(), is_help)) return print(help, stdout);
-  if (!is_known) return print(help, stderr);
-  words.erase(words.begin());
-  const auto options = metastore::sim::parse_options(words, help);
-  if (!options || command->is_of_one_run != metastore::sim::has_one_run(*options)) return print(help, stderr);
-  return command->run(*options);
-}
+int main(int argc, char** argv) { return metastore::sim::run_program({argv + 1, argv + argc}); }

@@ -54,8 +54,7 @@ if part != 'threads'
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'run/final_phase.cc', 'run/scenario.cc', 'run/simulation.cc',
-    'tools/options.cc', 'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
-    'tools/verdict_text.cc',
+    'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
     override_options: 'unity_size=42')
   # The oracles of recordings.
@@ -71,9 +70,9 @@ if part != 'threads'
     'tools/merge_posix.cc', 'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc',
     'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
     'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
-    'tools/swarm_posix.cc',
+    'tools/swarm_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
     'main.cc',
-    link_with: times_lib, dependencies: [sim_dep, playback_dep, cold_dep])
+    link_with: times_lib, dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
     dependencies: [sim_dep, playback_dep], install: true)
 endif

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/json_text.h"
 #include "core/base/text.h"
 #include "core/proto/raft.pb.h"
 #include "core/proto/raft_internal.pb.h"
@@ -79,6 +80,28 @@ struct Line {
   }
 };
 
+struct RecordJson {
+  JsonText& json;
+
+  void operator()(const ChainValue& chain) const { json.string("type", "crc").number("crc", chain.crc); }
+  void operator()(const Metadata& metadata) const {
+    json.string("type", "metadata").string("member", hexadecimal(metadata.member_id.value()));
+    json.string("cluster", hexadecimal(metadata.cluster_id.value()));
+  }
+  void operator()(const raft::Entry& entry) const {
+    json.string("type", "entry").number("term", entry.term.value()).number("index", entry.index.value());
+    json.flag("conf_change", entry.type != raft::EntryType::normal).string("payload", payload_text(entry));
+  }
+  void operator()(const raft::HardState& state) const {
+    json.string("type", "hard_state").number("term", state.term.value());
+    json.string("vote", hexadecimal(state.vote.value())).number("commit", state.commit.value());
+  }
+  void operator()(const raft::Mark& mark) const {
+    json.string("type", "snapshot").number("term", mark.term.value()).number("index", mark.index.value());
+    json.string("members", raft::describe(mark.conf_state));
+  }
+};
+
 }  // namespace
 
 StorageResult<WalDump> WalDump::open(port::Files& files) {
@@ -92,7 +115,7 @@ StorageResult<WalDump> WalDump::open(port::Files& files) {
   return WalDump(WalReader(files, directory, std::move(segments).value()));
 }
 
-StorageResult<bool> WalDump::next(std::string& out) {
+StorageResult<bool> WalDump::next(std::string& out, bool as_json) {
   if (ended_) return false;
   const StorageResult<std::optional<Record>> record = reader_.next();
   if (!record) return record.error();
@@ -101,7 +124,15 @@ StorageResult<bool> WalDump::next(std::string& out) {
     const WalTail tail = reader_.tail();
     if (tail.torn.empty()) return false;
     // Not "torn": a healthy log of etcd may end in entries without a hard state.
-    out += "incomplete at the end: " + tail.torn + "\n";
+    out += as_json ? JsonText().string("type", "incomplete").string("reason", tail.torn).line()
+                   : "incomplete at the end: " + tail.torn + "\n";
+    return true;
+  }
+  if (as_json) {
+    JsonText json;
+    visit(RecordJson{json.string("file", file_name(reader_.segment())).number("offset", reader_.offset())},
+          *record.value());
+    out += json.line();
     return true;
   }
   if (holds_alternative<ChainValue>(*record.value())) out += file_name(reader_.segment()) + "\n";

@@ -17,7 +17,7 @@ class WalDump {
   static port::StorageResult<WalDump> open(port::Files& files);
 
   /// Appends the next record's line to `out`. Returns false after the last record. Errors: the log is damaged.
-  port::StorageResult<bool> next(std::string& out);
+  port::StorageResult<bool> next(std::string& out, bool as_json = false);
 
  private:
   explicit WalDump(WalReader reader) : reader_(std::move(reader)) {}

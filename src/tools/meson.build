@@ -5,7 +5,7 @@ times_lib = static_library('times', 'terminal/times_posix.cc',
 if part != 'pure'
   # The parts that unit tests cover.
   tools_lib = static_library('tools',
-    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'backup/backup_flags.cc', 'client/client_flags.cc',
+    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'client/client_flags.cc',
     'undo/changes.cc', 'undo/kubernetes.cc', 'undo/plan.cc', 'undo/report.cc', 'undo/selection.cc',
     'undo/undo_flags.cc', 'undo/writer.cc',
     link_with: times_lib, include_directories: root_inc, dependencies: [server_dep, cold_dep])
@@ -13,9 +13,9 @@ if part != 'pure'
 endif
 # The rest is compiled with main.cc, because it reads the same headers.
 program_sources += files(
-  'pod_command_posix.cc', 'preflight_asio.cc', 'trace_commands_posix.cc', 'wal_command_posix.cc',
+  'pod_command_posix.cc', 'preflight_asio.cc', 'simulator_posix.cc', 'trace_commands_posix.cc', 'wal_command_posix.cc',
   'archive/archive_command_posix.cc', 'backup/backup_commands_posix.cc', 'backup/stopped_member_posix.cc',
-  'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc', 'top/top_flags.cc',
+  'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc',
   'top/top_screen.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
   'undo/warnings_asio.cc',
 )

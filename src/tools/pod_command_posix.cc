@@ -15,6 +15,7 @@
 #include "storage/identity.h"
 #include "storage/posix/file_posix.h"
 #include "storage/posix/files_posix.h"
+#include "tools/terminal/printout.h"
 
 namespace metastore::tools {
 namespace pod {
@@ -25,6 +26,8 @@ using Operands = std::vector<std::string>;
 using port::StorageError;
 using port::StorageStatus;
 using storage::PosixFiles;
+
+void print(bool as_json, const Printout& printout) { std::fputs(printout.render(as_json).c_str(), stdout); }
 
 StorageStatus copy_stream(std::FILE* from, std::FILE* to, const std::string& path) {
   std::vector<char> buffer(1 << 16);
@@ -44,19 +47,20 @@ StorageStatus transfer(const std::string& path, bool is_upload) {
   return status;
 }
 
-StorageStatus list_files(const Operands& operands) {
+StorageStatus list_files(const Operands& operands, bool as_json) {
   const auto files = PosixFiles::open_existing(operands[0]);
   const auto names = files ? files.value()->list("") : files.error();
   if (!names) return names.error();
   for (const std::string& name : names.value()) {
     std::error_code error;
     const std::uintmax_t size = fs::file_size(files.value()->full_path(name), error);
-    std::printf("%s\t%s\n", error ? "-" : std::to_string(size).c_str(), name.c_str());
+    print(as_json, {(error ? "-" : std::to_string(size)) + "\t" + name + "\n",
+                    JsonText().string("name", name).raw("bytes", error ? "null" : std::to_string(size))});
   }
   return Done{};
 }
 
-StorageStatus remove_leftover(const Operands& operands) {
+StorageStatus remove_leftover(const Operands& operands, bool as_json) {
   constexpr std::array marks = {".former-", ".restoring", ".damaged-", ".outdated-", ".removed-", "kept-"};
   const std::string name = fs::path(operands[0]).filename();
   if (std::ranges::none_of(marks, [&](const char* mark) { return name.find(mark) != std::string::npos; }))
@@ -64,11 +68,12 @@ StorageStatus remove_leftover(const Operands& operands) {
   std::error_code error;
   const std::uintmax_t count = fs::remove_all(operands[0], error);
   if (error) return StorageError{"cannot remove " + operands[0] + ": " + error.message()};
-  std::printf("Files and directories removed: %ju\n", count);
+  print(as_json,
+        {"Files and directories removed: " + std::to_string(count) + "\n", JsonText().number("removed", count)});
   return Done{};
 }
 
-StorageStatus replace_data(const Operands& operands) {
+StorageStatus replace_data(const Operands& operands, bool as_json) {
   const fs::path path(operands[0]);
   const std::string name = path.filename();
   const std::string restored = name + ".restoring";
@@ -84,24 +89,24 @@ StorageStatus replace_data(const Operands& operands) {
     former = name + ".former-" + std::to_string(number);
   StorageStatus status = parent.rename(name, former);
   if (!status) return status;
-  std::printf("The former data is kept in %s\n", parent.full_path(former).c_str());
+  const std::string kept = parent.full_path(former);
+  print(as_json, {"The former data is kept in " + kept + "\n", JsonText().string("kept", kept)});
   status = parent.rename(restored, name);
   return status ? parent.sync_directory("") : status;
 }
 
 StorageStatus keep_trace(const Operands& operands) {
   std::error_code error;
-  server::FlagNumber process = 0;
+  const auto process = cli::parse_value(cli::ValueKind::number, operands[0]);
   // The signal would end most other programs.
-  if (!server::parse_value(operands[0], process) ||
-      !fs::equivalent("/proc/" + std::to_string(process) + "/exe", "/proc/self/exe", error))
+  if (!process || !fs::equivalent("/proc/" + std::to_string(process.value()) + "/exe", "/proc/self/exe", error))
     return StorageError{"process " + operands[0] + " does not run this program"};
   const auto ring = PosixFiles::open_existing(operands[1]);
   if (!ring || !PosixFiles::is_locked(operands[1] + "/lock"))
     return StorageError{"no member is recording in " + operands[1]};
   fs::remove_all(operands[1] + "/kept-signal", error);
   if (error) return StorageError{"cannot remove the former copy in " + operands[1] + ": " + error.message()};
-  if (::kill(static_cast<pid_t>(process), SIGUSR1) != 0) return storage::failed("signal process", operands[0]);
+  if (::kill(static_cast<pid_t>(process.value()), SIGUSR1) != 0) return storage::failed("signal process", operands[0]);
   constexpr int idle_rounds_max = 200;
   const auto is_partial = [](const std::string& name) { return name.find(".partial-") != std::string::npos; };
   for (int idle_rounds = 0; idle_rounds < idle_rounds_max; ::usleep(100'000)) {
@@ -115,47 +120,31 @@ StorageStatus keep_trace(const Operands& operands) {
   return StorageError{"the member has not kept its trace", "see its log"};
 }
 
-[[noreturn]] StorageStatus wait_for_signal(const Operands&) {
+[[noreturn]] void wait_for_signal() {
   // Without a handler, the first process of a container ignores these signals.
   for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { ::_exit(0); });
   for (;;) ::pause();
 }
 
-struct Verb {
-  std::string_view form;  ///< The name, then one word for each operand.
-  std::string_view help;
-  StorageStatus (*run)(const Operands&);
-};
-
-constexpr Verb verbs[] = {
-    {"list DIR", "Print the size and the name of each file.", list_files},
-    {"read FILE", "Copy the file to standard output.", [](const Operands& given) { return transfer(given[0], false); }},
-    {"write FILE", "Copy standard input to a new file.",
-     [](const Operands& given) { return transfer(given[0], true); }},
-    {"remove PATH", "Delete a kept trace, or files that a restore or a replacement has put aside.", remove_leftover},
-    {"replace DIR", "Rename a stopped member's DIR to DIR.former-N, and DIR.restoring to DIR.", replace_data},
-    {"keep-trace PID DIR", "Have that member copy its trace DIR to DIR/kept-signal, and wait for the copy.",
-     keep_trace},
-    {"wait", "Do nothing until SIGTERM, so that other commands can run in this container.", wait_for_signal},
-};
+StorageStatus run_verb(const cli::Arguments& arguments) {
+  const std::string_view verb = arguments.command->last_word();
+  const Operands& operands = arguments.operands;
+  if (verb == "list") return list_files(operands, arguments.writes_json());
+  if (verb == "read" || verb == "write") return transfer(operands[0], verb == "write");
+  if (verb == "remove") return remove_leftover(operands, arguments.writes_json());
+  if (verb == "replace") return replace_data(operands, arguments.writes_json());
+  if (verb == "keep-trace") return keep_trace(operands);
+  ASSERT(verb == "wait");
+  wait_for_signal();
+}
 
 }  // namespace
 }  // namespace pod
 
-server::Exit run_pod_command(std::span<const std::string_view> arguments) {
-  const bool wants_help =
-      std::ranges::any_of(arguments, [](std::string_view word) { return word == "--help" || word == "-h"; });
-  std::string text = "Commands for a container without a shell:\n";
-  for (const pod::Verb& verb : pod::verbs) {
-    text.append("\nmetastore pod ").append(verb.form).append("\n  ").append(verb.help).append("\n");
-    if (wants_help || std::ssize(arguments) != std::ranges::count(verb.form, ' ') + 1 ||
-        arguments[0] != verb.form.substr(0, verb.form.find(' ')))
-      continue;
-    const port::StorageStatus status = verb.run(pod::Operands(arguments.begin() + 1, arguments.end()));
-    if (std::fflush(stdout) != 0) return {1, {}, "metastore: cannot write to standard output\n"};
-    return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message() + "\n"};
-  }
-  return wants_help ? server::Exit{0, text, {}} : server::Exit{2, {}, text};
+cli::Exit run_pod_command(cli::Arguments& arguments) {
+  const port::StorageStatus status = pod::run_verb(arguments);
+  if (std::fflush(stdout) != 0) return cli::failed("cannot write to standard output");
+  return status ? cli::Exit() : cli::failed(status.error().message());
 }
 
 }  // namespace metastore::tools

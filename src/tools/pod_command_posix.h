@@ -4,15 +4,11 @@
 #ifndef METASTORE_TOOLS_POD_COMMAND_POSIX_H_
 #define METASTORE_TOOLS_POD_COMMAND_POSIX_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
-/// `arguments` follow the word `pod`.
-server::Exit run_pod_command(std::span<const std::string_view> arguments);
+cli::Exit run_pod_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/file_swap.h"
+#include "core/base/json_text.h"
 #include "login/jwt_openssl.h"
 #include "net/network_asio.h"
 #include "server/logging/log_posix.h"
@@ -22,7 +23,7 @@ class Preflight {
   explicit Preflight(const server::Configuration& configuration)
       : configuration_(configuration), notes_(configuration.warnings) {}
 
-  server::Exit run() && {
+  cli::Exit run(bool writes_json) && {
     report("flags", check_flags());
     report("certificates", check_keys());
     const Status<std::string> opened = open_directory();
@@ -31,12 +32,26 @@ class Preflight {
     for (const std::string& need : needs_) exit_.to_stdout += "  " + need + "\n";
     if (tried_) report_drift(server::check_drift(configuration_, *tried_));
     if (exit_.status == 0) exit_.to_stdout += "MetaStore can take this member's place. Nothing was changed.\n";
+    JsonText json;
+    json.flag("ok", exit_.status == 0).table("checks", checks_, [&](const Check& check) {
+      json.string("subject", check.subject).string("result", check.result).string("reason", check.reason);
+    });
+    json.strings("needs", needs_);
+    json.strings("warnings", notes_);
+    if (writes_json) exit_.to_stdout = json.line();
     return server::after_warnings(notes_, std::move(exit_));
   }
 
  private:
+  struct Check {
+    std::string subject;
+    std::string result;
+    std::string reason;
+  };
+
   void report(const std::string& subject, const Status<std::string>& status) {
     exit_.to_stdout += subject + (status ? ": ok\n" : ": failed\n");
+    checks_.push_back({subject, status ? "ok" : "failed", status ? "" : status.error()});
     if (status) return;
     exit_.status = 1;
     exit_.to_stderr += "metastore: " + subject + ": " + status.error() + "\n";
@@ -47,6 +62,7 @@ class Preflight {
     const std::string subject = "comparison of the members";
     if (drift.refusal) return report(subject, *drift.refusal);
     const std::string result = drift.warnings.empty() ? "ok" : "incomplete";
+    checks_.push_back({subject, drift.skipped ? "skipped" : result, drift.skipped.value_or("")});
     exit_.to_stdout += subject + ": " + (drift.skipped ? "skipped, because " + *drift.skipped : result) + "\n";
   }
 
@@ -107,11 +123,14 @@ class Preflight {
   std::vector<std::string> notes_;
   std::vector<std::string> needs_;
   std::optional<backup::Conversion> tried_;
-  server::Exit exit_;
+  std::vector<Check> checks_;
+  cli::Exit exit_;
 };
 
 }  // namespace
 
-server::Exit run_preflight(const server::Configuration& configuration) { return Preflight(configuration).run(); }
+cli::Exit run_preflight(const server::Configuration& configuration, bool writes_json) {
+  return Preflight(configuration).run(writes_json);
+}
 
 }  // namespace metastore::tools

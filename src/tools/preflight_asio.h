@@ -8,7 +8,7 @@
 namespace metastore::tools {
 
 /// Prints a line for each check. The status is 0 if all have passed.
-server::Exit run_preflight(const server::Configuration& configuration);
+cli::Exit run_preflight(const server::Configuration& configuration, bool writes_json);
 
 }  // namespace metastore::tools
 

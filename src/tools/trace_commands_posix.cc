@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -12,36 +13,32 @@
 #include "recorder/digest.h"
 #include "recorder/playback_posix.h"
 #include "recorder/redaction.h"
+#include "tools/terminal/printout.h"
 
 namespace metastore::tools {
 namespace {
 
 using port::StorageError;
-using port::StorageResult;
 using port::StorageStatus;
 using Found = recorder::Playback::Found;
-
-constexpr std::string_view trace_usage =
-    "usage: metastore trace save DIR [--data-dir FROM | --trace-dir FROM]\n"
-    "         Copy the trace of a stopped member into the new directory DIR. FROM is default.metastore by default.\n"
-    "       metastore trace redact FROM DIR\n"
-    "         Copy the trace in FROM, with other values of the same length and other client addresses. Keys stay.\n";
 
 /// Replays a trace twice: to collect its values, and to write it with their replacements.
 class Redactor {
  public:
   explicit Redactor(port::Files& to) : to_(to) {}
 
-  StorageResult<std::string> run(const std::string& from) {
+  Printed run(const std::string& from) {
     if (const auto status = pass(from); !status) return status.error();
     redaction_.decide();
     if (const auto status = pass(from); !status) return status.error();
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
-    return "Replaced " + std::to_string(redaction_.values()) +
-           " different values; their lengths and their order stay.\nReplaced the addresses of " +
-           std::to_string(redaction_.hosts()) +
-           " hosts of clients; their ports stay.\n"
-           "Keys are not replaced. Neither are names, URLs, permissions and the hashes of passwords.\n";
+    return Printout{
+        "Replaced " + std::to_string(redaction_.values()) +
+            " different values; their lengths and their order stay.\nReplaced the addresses of " +
+            std::to_string(redaction_.hosts()) +
+            " hosts of clients; their ports stay.\n"
+            "Keys are not replaced. Neither are names, URLs, permissions and the hashes of passwords.\n",
+        JsonText().number("replaced_values", redaction_.values()).number("replaced_hosts", redaction_.hosts())};
   }
 
  private:
@@ -126,50 +123,40 @@ class Redactor {
   std::uint64_t files_ = 0;
 };
 
-StorageResult<std::string> save_trace(const std::string& from, storage::PosixFiles& to) {
+Printed save_trace(const std::string& from, storage::PosixFiles& to) {
   const auto trace = recorder::TraceDirectory::open(from);
   if (!trace) return trace.error();
   if (const auto status = trace.value().copy_turns(to); !status) return status.error();
   if (const auto status = trace.value().copy_records(to); !status) return status.error();
-  return std::string(
-      "The copy has all keys, values and client addresses. 'metastore trace redact' replaces the last two.\n");
+  return Printout{
+      "The copy has all keys, values and client addresses. 'metastore trace redact' replaces the last two.\n"};
 }
 
-StorageResult<std::string> copy_trace(const std::string& from, const std::string& to, bool redacts) {
+Printed copy_trace(const std::string& from, const std::string& to, bool redacts) {
   std::error_code error;
   if (std::filesystem::exists(to, error) && !std::filesystem::is_empty(to, error)) {
     return StorageError{to + " is not empty", "name a new directory for the copy (see 'metastore trace --help')"};
   }
   const auto copy = recorder::NewDirectory::create(to);
   if (!copy) return copy.error();
-  auto text = redacts ? Redactor(copy.value()->files()).run(from) : save_trace(from, copy.value()->files());
-  if (!text) return text;
+  Printed printed = redacts ? Redactor(copy.value()->files()).run(from) : save_trace(from, copy.value()->files());
+  if (!printed) return printed;
   if (const auto status = copy.value()->complete(); !status) return status.error();
-  return text.value() + "Replay it with: metastore-sim replay " + to + "\n";
+  printed.value().text += "Replay it with: metastore-sim replay " + to + "\n";
+  printed.value().json.string("directory", to).flag("redacted", redacts);
+  return printed;
 }
 
 }  // namespace
 
-server::Exit run_trace_command(std::span<const std::string_view> arguments) {
-  std::vector<std::string> words;
-  std::string from = "default.metastore";
-  server::Exit wrong{2, {}, std::string(trace_usage)};
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string_view name = arguments[i].substr(0, arguments[i].find('='));
-    if (name == "--help" || name == "-h") return {0, std::string(trace_usage), {}};
-    if (name == "--data-dir" || name == "--trace-dir") {
-      if (name == arguments[i] && i + 1 == arguments.size()) return wrong;
-      from = name == arguments[i] ? arguments[++i] : arguments[i].substr(name.size() + 1);
-    } else if (name.empty() || name.starts_with('-')) {
-      return wrong;
-    } else {
-      words.emplace_back(arguments[i]);
-    }
+cli::Exit run_trace_command(cli::Arguments& arguments) {
+  if (std::ranges::count(arguments.operands, "") > 0) return arguments.refuse("the name of a directory is empty");
+  const bool redacts = arguments.command->last_word() == "redact";
+  std::string from = redacts ? arguments.operands[0] : arguments.text("data-dir");
+  for (const auto& [flag, value] : arguments.given) {
+    if (flag == "data-dir" || flag == "trace-dir") from = value;
   }
-  const bool redacts = words.size() == 3 && words[0] == "redact";
-  if (!redacts && (words.size() != 2 || words[0] != "save")) return wrong;
-  const auto text = copy_trace(redacts ? words[1] : from, words.back(), redacts);
-  return text ? server::Exit{0, text.value(), {}} : server::Exit{1, {}, "metastore: " + text.error().message() + "\n"};
+  return exit_of(arguments, copy_trace(from, arguments.operands.back(), redacts));
 }
 
 }  // namespace metastore::tools

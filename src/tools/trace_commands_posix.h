@@ -2,15 +2,11 @@
 #ifndef METASTORE_TOOLS_TRACE_COMMANDS_POSIX_H_
 #define METASTORE_TOOLS_TRACE_COMMANDS_POSIX_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
-/// `arguments` follow the word "trace".
-server::Exit run_trace_command(std::span<const std::string_view> arguments);
+cli::Exit run_trace_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools
 

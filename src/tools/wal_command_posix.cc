@@ -8,20 +8,16 @@
 
 namespace metastore::tools {
 
-server::Exit run_wal_command(std::span<const std::string_view> arguments) {
-  if (arguments.size() != 2 || arguments[0] != "dump") return {2, {}, "usage: metastore wal dump DIR\n"};
-  const auto failure = [](const port::StorageError& error) {
-    return server::Exit{1, {}, "metastore: " + error.message() + "\n"};
-  };
-  const auto files = storage::PosixFiles::open_existing(std::string(arguments[1]));
-  if (!files) return failure(files.error());
+cli::Exit run_wal_command(cli::Arguments& arguments) {
+  const auto files = storage::PosixFiles::open_existing(arguments.operands[0]);
+  if (!files) return cli::failed(files.error().message());
   auto dump = storage::WalDump::open(*files.value());
-  if (!dump) return failure(dump.error());
+  if (!dump) return cli::failed(dump.error().message());
   for (;;) {
     std::string text;
-    const auto more = dump.value().next(text);
+    const auto more = dump.value().next(text, arguments.writes_json());
     std::fputs(text.c_str(), stdout);
-    if (!more) return failure(more.error());
+    if (!more) return cli::failed(more.error().message());
     if (!more.value()) return {};
   }
 }

@@ -2,15 +2,11 @@
 #ifndef METASTORE_TOOLS_WAL_COMMAND_POSIX_H_
 #define METASTORE_TOOLS_WAL_COMMAND_POSIX_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
-/// `arguments` follow the word "wal".
-server::Exit run_wal_command(std::span<const std::string_view> arguments);
+cli::Exit run_wal_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools
 

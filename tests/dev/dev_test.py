@@ -169,19 +169,19 @@ class Dev(unittest.TestCase):
         _, _, calls = self.dev("run")
         self.assertFalse([call for call in calls if call.startswith("meson")])
 
-    def test_flags_for_the_simulator_mean_a_run(self):
+    def test_the_simulator_gets_all_words(self):
         self.stand_in("build/gcc/src/sim/metastore-sim", '#!/usr/bin/env bash\necho "sim $*"\n')
-        self.assertIn("sim run --seed 1\n", self.dev("sim", "--seed", "1")[1])
+        self.assertIn("sim --seed 1\n", self.dev("sim", "--seed", "1")[1])
         self.assertIn("sim swarm --seeds 1..2\n", self.dev("sim", "swarm", "--seeds", "1..2")[1])
 
     def test_help_of_the_simulator_needs_no_build(self):
-        texts = "src/sim/tools/help"
-        shutil.copytree(os.path.join(ROOT, texts), os.path.join(self.folder, texts))
-        for words in (["--help"], ["run", "--help"], ["swarm", "--seeds", "1..2", "-h"]):
+        shutil.copytree(os.path.join(ROOT, "docs/reference"), os.path.join(self.folder, "docs/reference"))
+        for words, usage in ((["--help"], "[flags]"), (["--seed", "1", "--help"], "run"),
+                             (["swarm", "--seeds", "1..2", "-h"], "swarm"), (["explain", "-h"], "explain")):
             status, output, calls = self.dev("sim", *words)
-            self.assertEqual((status, calls), (0, []))
-            self.assertTrue(output.startswith("usage: ./dev sim "), output)
-            self.assertNotIn('"', output.splitlines()[-1])
+            self.assertEqual((status, calls, output.count("Usage:")), (0, [], 1))
+            self.assertIn(f"Usage:\n  ./dev sim {usage}", output)
+        self.assertEqual(1, self.dev("sim", "walk", "--help")[0])
 
     def test_help_of_a_command_needs_no_package_and_no_build(self):
         for command in ("run", "cluster", "build", "verify", "test", "hunt", "fuzz", "mutants", "crash", "kills",

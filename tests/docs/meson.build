@@ -9,3 +9,6 @@ test('documents', python_test, suite: 'docs', timeout: 600, is_parallel: false,
 # That page builds everything, and runs other tests.
 test('commands for developers', python_test, suite: 'slow', timeout: 600, is_parallel: false,
   args: [files('blocks.py'), meson.project_source_root(), 'CONTRIBUTING.md'])
+# `./dev bless` finds this test by the folder among its arguments.
+test('reference', python_test, args: [files('reference_test.py'), metastore, metastore_sim, 'docs/reference/'],
+  suite: 'integration', timeout: 120)

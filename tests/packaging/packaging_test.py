@@ -140,13 +140,14 @@ class Packaging(unittest.TestCase):
     def test_the_manual_has_every_flag_and_bash_completes_them(self):
         self.install()
         program = os.path.join(self.place, "usr/bin/metastore")
-        flags = re.findall(r"^  (--\S+)", run(program, "--help"), re.MULTILINE)
+        flags = re.findall(r"^  (--\S+)", run(program, "--help").partition("\nMember:")[2], re.MULTILINE)
         self.assertGreater(len(flags), 40)
         page = self.read("usr/share/man/man1/metastore.1").replace(r"\-", "-")
-        self.assertEqual(flags, re.findall(r"^\.TP\n\.B (\S+)$", page, re.MULTILINE))
-        complete = 'source "$1"; COMP_WORDS=("$2" --) COMP_CWORD=1; _metastore "$2"; printf "%s\\n" "${COMPREPLY[@]}"'
+        self.assertEqual(flags, re.findall(r"^\.TP\n\.B \\&(--\S+)", page, re.MULTILINE)[:len(flags)])
+        self.assertIn("#compdef metastore-sim\n", self.read("usr/share/zsh/vendor-completions/_metastore-sim"))
+        complete = 'source "$1"; COMP_LINE="metastore --" COMP_POINT=12; _metastore "$2"; echo "${COMPREPLY[@]}"'
         completion = os.path.join(self.place, "usr/share/bash-completion/completions/metastore")
-        self.assertEqual(flags, run("bash", "-c", complete, "-", completion, program).split())
+        self.assertEqual([*flags, "--help"], run("bash", "-c", complete, "-", completion, program).split())
 
     @needs_root
     def test_a_package_is_upgraded_and_removed_without_loss(self):

@@ -45,7 +45,12 @@ class Release(unittest.TestCase):
 
     def test_the_archive_has_a_checksum_the_version_of_its_server_and_notices(self):
         self.assertEqual(f"{self.archive.name}: OK\n", run("sha256sum", "--check", "SHA256SUMS", cwd=self.out))
-        self.assertEqual(["NOTICES", "metastore", "metastore-sim"], sorted(os.listdir(self.root)))
+        self.assertEqual(["NOTICES", "metastore", "metastore-sim", "share"], sorted(os.listdir(self.root)))
+        for name in "metastore", "metastore-sim":
+            for path, words in ((f"man/man1/{name}.1", "help -w man"),
+                                (f"zsh/site-functions/_{name}", "completion zsh"),
+                                (f"bash-completion/completions/{name}", "completion bash")):
+                self.assertEqual(run(self.root / name, *words.split()), (self.root / "share" / path).read_text())
         said = re.search(r"linux/(\w+)\nmetastore Version: (.*)", run(self.root / "metastore", "--version"))
         self.assertEqual(f"metastore-{said[2]}-linux-{said[1]}.tar.gz", self.archive.name)
         notices = (self.root / "NOTICES").read_text(encoding="utf-8")

@@ -99,15 +99,15 @@ class Runs(unittest.TestCase):
         for words in ([], ["run"], ["swarm"], ["shrink"], ["report"], ["compare"], ["swarm", "--seeds", "1..2"]):
             result = run(*words, "--help")
             self.assertEqual((result.returncode, result.stderr), (0, ""))
-            self.assertRegex(result.stdout, "^usage: ./dev sim .*" + "".join(words[:1]))
+            self.assertIn("Usage:\n  metastore-sim " + "".join(words[:1]), result.stdout)
 
-    def test_bad_words_are_refused_with_the_usage(self):
+    def test_bad_words_are_refused_with_a_reason(self):
         for words in ([], ["walk"], ["run"], ["run", "--seed", "x"], ["swarm", "--seeds", "9..1"],
                       ["run", "--jobs", "2"], ["run", "--seed", "5", "--set", "members=9"],
                       ["swarm", "--seed", "5"], ["shrink", "--seed", "5", "--plan", "x"]):
             result = run(*words)
             self.assertEqual(result.returncode, 2, words)
-            self.assertIn("usage:", result.stderr)
+            self.assertRegex(result.stderr, r"^metastore-sim: .+; see 'metastore-sim (\w+ )?--help'\n$")
 
 
 class ManySeeds(unittest.TestCase):

@@ -17,6 +17,7 @@ MAY_INCLUDE = {
     "core/kv": ["core/base", "core/mvcc", "core/lease", "core/auth"],
     "core/replica": ["core/base", "core/raft", "core/mvcc", "core/lease", "core/watch", "core/auth", "core/kv"],
     "core/host": ["core"],
+    "cli": ["core/base"],
     "net": ["core"],
     "storage": ["core"],
     "backup": ["core", "storage"],
@@ -24,10 +25,11 @@ MAY_INCLUDE = {
     "recorder": ["core", "storage"],
     "api": ["core"],
     "login": ["core", "net"],
-    "server": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login"],
-    "tools": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
+    "server": ["core", "cli", "net", "storage", "backup", "archive", "recorder", "api", "login"],
+    "tools": ["core", "cli", "net", "storage", "backup", "archive", "recorder", "api", "login", "server"],
     "explain": ["core", "recorder", "api"],
-    "sim": ["core", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "tools", "explain"],
+    "sim": ["core", "cli", "net", "storage", "backup", "archive", "recorder", "api", "login", "server", "tools",
+            "explain"],
 }
 
 # The system headers of pure code. Another one is welcome if it cannot reach a clock, a file, a socket, a thread or

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/json_text.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/kv/authorization.h"
 #include "core/mvcc/prefixes.h"
-#include "server/accounting/json_text.h"
 #include "server/metrics/metrics.h"
 #include "server/metrics/metrics_page.h"
 
@@ -117,7 +117,10 @@ class AccountingWriter {
     const std::vector<raft::PeerStatus> peers = replica_.peers();
     const auto peer = std::ranges::find(peers, member.id, &raft::PeerStatus::id);
     json_.flag("receives_snapshot", peer != peers.end() && peer->is_snapshotted);
-    if (!is_self && peer == peers.end()) return json_.null("lag_entries");
+    if (!is_self && peer == peers.end()) {
+      json_.null("lag_entries");
+      return;
+    }
     const LogIndex reached = is_self ? status.applied_index : peer->match_index;
     json_.number("lag_entries", status.commit_index.value() - std::min(reached, status.commit_index).value());
   }
@@ -317,8 +320,10 @@ std::string heaviest_metrics(const AccountingSources& sources, std::size_t limit
     for (const mvcc::TreeNode& row : largest) page.sample(row.sums.*figure, {{"prefix", url_encoded(row.name)}});
   };
   write_sums("metastore_prefix_keys", "Keys of the largest prefixes.", &mvcc::Sums::keys);
-  write_sums("metastore_prefix_live_bytes", "Bytes of their newest records.", &mvcc::Sums::live_bytes);
-  write_sums("metastore_prefix_history_bytes", "Bytes of their other records.", &mvcc::Sums::history_bytes);
+  write_sums("metastore_prefix_live_bytes", "Bytes of the current keys and values in the largest prefixes.",
+             &mvcc::Sums::live_bytes);
+  write_sums("metastore_prefix_history_bytes", "Bytes of older revisions in the largest prefixes.",
+             &mvcc::Sums::history_bytes);
 
   const api::LoadReport report = sources.calls.ledger().report(sources.now, Duration::seconds(60), limit);
   const auto milliseconds = static_cast<std::uint64_t>(std::max<std::int64_t>(report.window.milliseconds(), 60'000));
@@ -336,9 +341,10 @@ std::string heaviest_metrics(const AccountingSources& sources, std::size_t limit
     }
   };
   write_load("metastore_prefix_requests_per_minute", "metastore_client_requests_per_minute",
-             "Requests of the heaviest in the last minute.", [](const api::Load& load) { return load.requests; });
+             "Requests in the last minute, for the heaviest prefixes or clients.",
+             [](const api::Load& load) { return load.requests; });
   write_load("metastore_prefix_bytes_per_minute", "metastore_client_bytes_per_minute",
-             "Bytes received and sent for the heaviest in the last minute.",
+             "Bytes received and sent in the last minute, for the heaviest prefixes or clients.",
              [](const api::Load& load) { return load.received_bytes + load.sent_bytes; });
   return page.take();
 }

@@ -38,7 +38,7 @@ Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::strin
   if (kind == "jwt") {
     plan.jwt = {take_option("sign-method"), take_option("pub-key"), take_option("priv-key")};
     const std::string ttl = take_option("ttl");
-    if (!ttl.empty()) plan.token_ttl = parse_duration(ttl).value_or(Duration());
+    if (!ttl.empty()) plan.token_ttl = cli::parse_duration(ttl).value_or(Duration());
     if (plan.token_ttl <= Duration()) return invalid + "ttl is a duration such as 5m";
   } else if (kind != "simple" && !kind.empty()) {
     return invalid + "tokens are 'simple' or 'jwt'";

@@ -67,17 +67,17 @@ std::string boolean_text(const std::string& value) {
 }
 
 /// The value as the command line has it. In a file, a duration without a unit is in nanoseconds.
-std::string flag_text(const FlagRow& row, const std::string& value) {
-  if (row.is_boolean) return boolean_text(value);
-  if (row.is_text) return value;
+std::string flag_text(const cli::FlagRow& row, const std::string& value) {
+  if (row.is_boolean()) return boolean_text(value);
+  if (row.kind == cli::ValueKind::text) return value;
   const std::string number = whole_number_text(value);
-  return row.is_duration && number.find_first_not_of("-0123456789") == std::string::npos ? number + "ns" : number;
+  return row.is_duration() && number.find_first_not_of("-0123456789") == std::string::npos ? number + "ns" : number;
 }
 
-std::string flag_text(const AbsentFlag& flag, const std::string& value) {
+std::string flag_text(const cli::AbsentFlag& flag, const std::string& value) {
   if (flag.is_boolean) return boolean_text(value);
-  const auto successor = std::ranges::find(flag_rows(), flag.successor, &FlagRow::flag);
-  return successor == flag_rows().end() ? value : flag_text(*successor, value);
+  const auto successor = std::ranges::find(cli::member_flags(), flag.successor, &cli::FlagRow::name);
+  return successor == cli::member_flags().end() ? value : flag_text(*successor, value);
 }
 
 Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
@@ -88,24 +88,25 @@ Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
   if (std::ranges::any_of(sections, [&](const auto& section) { return section.first == setting.key + "."; })) {
     return setting.about(setting.key + " takes indented settings of the form 'name: value'");
   }
-  if (const auto absent = std::ranges::find(absent_flags(), flag, &AbsentFlag::flag); absent != absent_flags().end()) {
+  if (const auto absent = std::ranges::find(cli::absent_flags(), flag, &cli::AbsentFlag::flag);
+      absent != cli::absent_flags().end()) {
     flags.absent.push_back(
         {&*absent, flags.config_file + ", " + setting.about(setting.key), flag_text(*absent, setting.value)});
     return Done{};
   }
-  const auto row = std::ranges::find(flag_rows(), flag.substr(0, flag.find('.')), &FlagRow::flag);
-  if (row == flag_rows().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
+  const auto row = std::ranges::find(cli::member_flags(), flag.substr(0, flag.find('.')), &cli::FlagRow::name);
+  if (row == cli::member_flags().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
     warn(" is unknown and ignored");
     return Done{};
   }
-  if (row->flag != flag)
-    return setting.about(std::string(row->flag) +
+  if (row->name != flag)
+    return setting.about(std::string(row->name) +
                          " takes a value, not settings; check the indentation, or quote the value");
-  if (const Complaint complaint = row->set(flags, flag_text(*row, setting.value)); !complaint.empty()) {
+  if (const Complaint complaint = flags.set(*row, flag_text(*row, setting.value)); !complaint.empty()) {
     return setting.about("invalid value \"" + setting.value + "\" for " + setting.key + ": " + std::string(complaint));
   }
-  if (!flags.given.insert(row->flag).second) warn(" overrides line " + std::to_string(flags.lines[row->flag]));
-  flags.lines[row->flag] = setting.line;
+  if (!flags.given.insert(row->name).second) warn(" overrides line " + std::to_string(flags.lines[row->name]));
+  flags.lines[row->name] = setting.line;
   return Done{};
 }
 

@@ -97,8 +97,8 @@ Verdict check_choices(const Flags& flags) {
 /// Settings that are ignored while the member serves.
 std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
   std::vector<std::string> warnings = flags.warnings;
-  for (const AbsentSetting& setting : flags.absent) {
-    if (setting.flag->absence != Absence::ignored || setting.asks_for_nothing()) continue;
+  for (const cli::AbsentSetting& setting : flags.absent) {
+    if (setting.flag->absence != cli::Absence::ignored || setting.asks_for_nothing()) continue;
     warnings.push_back(setting.spelled + " is ignored: this build has nothing like it");
   }
   const Flags defaults;
@@ -123,8 +123,8 @@ std::vector<std::string> warnings_of(const Flags& flags, const LogPlan& log) {
 }
 
 /// Refuses absent flags that must not be ignored.
-Verdict check_absent(const Flags& flags, Absence absence) {
-  for (const AbsentSetting& setting : flags.absent) {
+Verdict check_absent(const Flags& flags, cli::Absence absence) {
+  for (const cli::AbsentSetting& setting : flags.absent) {
     if (setting.flag->absence == absence && !setting.asks_for_nothing()) return setting.refusal();
   }
   return Done{};
@@ -213,7 +213,7 @@ Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std:
   const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0;
   if (is_number && by_revisions) return Retention{.revisions = static_cast<std::uint64_t>(number)};
   if (is_number && number <= number_max) return Retention{.period = Duration::seconds(number * hour)};
-  const std::optional<Duration> period = parse_duration(text);
+  const std::optional<Duration> period = cli::parse_duration(text);
   if (!period.has_value() || *period < Duration()) {
     return "--auto-compaction-retention must be a number of " +
            std::string(by_revisions ? "revisions" : "hours, or a duration") + " (set to '" + text + "')";
@@ -225,7 +225,17 @@ Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std:
   return Retention{.revisions = revisions};
 }
 
-/// `list`: name=value,... in decimal. It overrides limits that other flags set.
+/// A decimal number. A limit of bytes or of time also takes a unit.
+std::optional<std::uint64_t> limit_value(std::string_view name, std::string_view text) {
+  if (const auto number = cli::parse_value(cli::ValueKind::decimal, text)) return number.value();
+  if (name.find("_bytes") != std::string_view::npos) return cli::parse_size(text);
+  const std::int64_t unit = name.ends_with("_ms") ? 1'000'000 : name.ends_with("_us") ? 1'000 : 0;
+  const std::optional<Duration> period = cli::parse_period(text);
+  if (unit == 0 || !period || period->nanoseconds() % unit != 0) return std::nullopt;
+  return period->nanoseconds() / unit;
+}
+
+/// `list`: name=value,... It overrides limits that other flags set.
 Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::string>& warnings) {
   while (!list.empty()) {
     const std::string_view setting = list.substr(0, list.find(','));
@@ -236,16 +246,13 @@ Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::strin
     if (equals == std::string_view::npos || (limit == nullptr && !is_retired_limit(name))) {
       return "--limits: '" + std::string(setting) + "' is not name=value with a name of --help-limits";
     }
-    const std::string_view digits = setting.substr(equals + 1);
-    std::uint64_t value = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-    if (error != std::errc() || end != digits.data() + digits.size()) {
-      return "--limits: '" + std::string(digits) + "' is not a number for " + name;
-    }
+    const std::string text(setting.substr(equals + 1));
+    const std::optional<std::uint64_t> value = limit_value(name, text);
+    if (!value) return "--limits: '" + text + "' is not a number for " + name;
     if (limit == nullptr) {
       warnings.push_back("--limits: " + name + " is no longer a limit, and is ignored");
     } else {
-      limits.*limit = value;
+      limits.*limit = *value;
     }
   }
   return Done{};
@@ -253,7 +260,7 @@ Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::strin
 
 Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& gates, std::uint64_t memory_bytes,
                                       std::vector<std::string>& warnings) {
-  const auto given = flags.memory_limit.empty() ? 0 : parse_size(flags.memory_limit);
+  const auto given = flags.memory_limit.empty() ? 0 : cli::parse_size(flags.memory_limit);
   if (!given) return "--memory-limit: '" + flags.memory_limit + "' is not a size such as 512MiB";
   if (*given > memory_bytes) warnings.emplace_back("--memory-limit exceeds the memory of the control group or machine");
   const std::int64_t quota = flags.quota_backend_bytes == 0 ? default_quota_bytes : flags.quota_backend_bytes;
@@ -284,7 +291,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
 Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
   configuration.has_bootstrap_flags =
       flags.given.contains("initial-cluster") || flags.given.contains("initial-advertise-peer-urls");
-  if (const Verdict verdict = check_absent(flags, Absence::bootstrap); !verdict) {
+  if (const Verdict verdict = check_absent(flags, cli::Absence::bootstrap); !verdict) {
     configuration.has_bootstrap_flags = true;
     return verdict;
   }
@@ -409,7 +416,7 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
   if (!auth) return auth.error();
   configuration.auth = auth.value();
   member.config.limits = limits.value();
-  member.follows_cgroup = (flags.memory_limit.empty() || parse_size(flags.memory_limit) == 0U) &&
+  member.follows_cgroup = (flags.memory_limit.empty() || cli::parse_size(flags.memory_limit) == 0U) &&
                           flags.limits.find("memory_bytes_max") == std::string::npos;
   member.config.compaction_pause = compaction_pause_of(flags, limits.value());
   member.config.token_ttl = auth.value().token_ttl;
@@ -443,7 +450,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
   flags.name = trimmed(flags.name);
   for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags),
-                                 check_absent(flags, Absence::refused)}) {
+                                 check_absent(flags, cli::Absence::refused)}) {
     if (!verdict) return verdict.error();
   }
   if (flags.trace_size > 0 && flags.trace_size < 65'536)

@@ -12,12 +12,6 @@ namespace {
 constexpr std::string_view etcd_prefix = "ETCD_";
 constexpr std::string_view own_prefix = "METASTORE_";
 
-std::string variable_of(std::string_view prefix, std::string_view flag) {
-  std::string name(prefix);
-  for (const char c : flag) name += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return name;
-}
-
 bool is_number(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
@@ -48,16 +42,16 @@ class Reader {
   }
 
   Status<std::string> read() {
-    for (const FlagRow& row : flag_rows()) {
-      if (row.is_own) continue;
-      if (const auto status = set(row, variable_of(etcd_prefix, row.flag)); !status) return status;
+    for (const cli::FlagRow& row : cli::member_flags()) {
+      if (row.is_own()) continue;
+      if (const auto status = set(row, cli::variable_of(etcd_prefix, row.name)); !status) return status;
     }
-    for (const AbsentFlag& flag : absent_flags()) note(flag);
-    for (const FlagRow& row : flag_rows()) {
-      if (!row.is_own) continue;
+    for (const cli::AbsentFlag& flag : cli::absent_flags()) note(flag);
+    for (const cli::FlagRow& row : cli::member_flags()) {
+      if (!row.is_own()) continue;
       for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
-        const std::string name = variable_of(prefix, row.flag);
-        if (!is_meant(row.flag, prefix, value_of(name))) continue;
+        const std::string name = cli::variable_of(prefix, row.name);
+        if (!is_meant(row.name, prefix, value_of(name))) continue;
         if (const auto status = set(row, name); !status) return status;
       }
     }
@@ -73,24 +67,24 @@ class Reader {
     return found == variables_.end() ? std::string_view() : found->second;
   }
 
-  Status<std::string> set(const FlagRow& row, const std::string& name) {
+  Status<std::string> set(const cli::FlagRow& row, const std::string& name) {
     const std::string value(value_of(name));
     if (value.empty()) return Done{};
     variables_.erase(variables_.find(name));
-    if (!flags_.given.insert(row.flag).second) {
-      flags_.warnings.push_back(name + " is shadowed by the command line's --" + std::string(row.flag));
+    if (!flags_.given.insert(row.name).second) {
+      flags_.warnings.push_back(name + " is shadowed by the command line's --" + std::string(row.name));
       return Done{};
     }
-    const Complaint complaint = row.set(flags_, value);
+    const Complaint complaint = flags_.set(row, value);
     if (complaint.empty()) return Done{};
     return "invalid value \"" + value + "\" for " + name + ": " + std::string(complaint);
   }
 
-  void note(const AbsentFlag& flag) {
-    const auto found = variables_.find(variable_of(etcd_prefix, flag.flag));
+  void note(const cli::AbsentFlag& flag) {
+    const auto found = variables_.find(cli::variable_of(etcd_prefix, flag.flag));
     if (found == variables_.end()) return;
     const bool is_shadowed = std::any_of(flags_.absent.begin(), flags_.absent.end(),
-                                         [&flag](const AbsentSetting& setting) { return setting.flag == &flag; });
+                                         [&flag](const cli::AbsentSetting& setting) { return setting.flag == &flag; });
     if (!is_shadowed) flags_.absent.push_back({&flag, std::string(found->first), std::string(found->second)});
     variables_.erase(found);
   }

@@ -279,8 +279,9 @@ TEST_CASE("the short form takes an address with https") {
 TEST_CASE("the table above has every etcd flag that the parser knows") {
   std::set<std::string_view> known = {"discovery"};
   for (const FlagCase& row : etcd_flags) known.insert(row.flag);
-  for (const FlagRow& row : flag_rows()) CHECK((row.is_own || row.flag == "version" || known.contains(row.flag)));
-  for (const AbsentFlag& flag : absent_flags()) CHECK(known.contains(flag.flag));
+  for (const cli::FlagRow& row : cli::member_flags())
+    CHECK((row.is_own() || row.name == "version" || known.contains(row.name)));
+  for (const cli::AbsentFlag& flag : cli::absent_flags()) CHECK(known.contains(flag.flag));
 }
 
 TEST_CASE("an absent flag with a value that has no effect gives no warning") {
@@ -318,16 +319,16 @@ TEST_CASE("a refusal names the variable") {
 
 TEST_CASE("every flag has its variable") {
   const std::set<std::string_view> short_form = {"id", "grpc-addr", "port", "join"};
-  for (const FlagRow& row : flag_rows()) {
+  for (const cli::FlagRow& row : cli::member_flags()) {
     // These two only print a text.
-    if (row.flag == "version" || row.flag == "help-limits") continue;
-    std::string setting = row.is_own ? "METASTORE_" : "ETCD_";
-    for (const char c : row.flag) setting += c == '-' ? '_' : c >= 'a' ? static_cast<char>(c & ~0x20) : c;
-    setting += row.is_duration ? "=1s" : "=1";
+    if (row.name == "version" || row.name == "help-limits") continue;
+    std::string setting = row.is_own() ? "METASTORE_" : "ETCD_";
+    for (const char c : row.name) setting += c == '-' ? '_' : c >= 'a' ? static_cast<char>(c & ~0x20) : c;
+    setting += row.is_duration() ? "=1s" : "=1";
     CAPTURE(setting);
-    const Words words = short_form.contains(row.flag) ? Words{"--cluster=http://a:1"} : Words{};
+    const Words words = short_form.contains(row.name) ? Words{"--cluster=http://a:1"} : Words{};
     const Flags flags = parse_flags(words, Words{setting}).value();
-    CHECK(flags.given.contains(row.flag));
+    CHECK(flags.given.contains(row.name));
     CHECK(flags.warnings.empty());
   }
 }

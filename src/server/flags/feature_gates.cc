@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/values.h"
 #include "core/base/urls.h"
-#include "server/flags/flags.h"
 
 namespace metastore::server {
 
@@ -15,7 +15,7 @@ Result<FeatureGates, std::string> parse_feature_gates(std::string_view list) {
     const std::size_t equals = part.find('=');
     const std::string_view name = trimmed(part.substr(0, equals));
     if (equals == std::string_view::npos) return "missing bool value for " + std::string(name);
-    const auto value = parse_boolean(trimmed(part.substr(equals + 1)));
+    const auto value = cli::parse_boolean(trimmed(part.substr(equals + 1)));
     if (!value) return "invalid value of " + std::string(part);
     if (name != "AllAlpha" && name != "AllBeta" && std::ranges::count(feature_gates, name, &FeatureGate::name) == 0) {
       return "unrecognized feature gate: " + std::string(name);

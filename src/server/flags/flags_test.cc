@@ -74,6 +74,24 @@ TEST_CASE("durations have Go's syntax") {
   }
 }
 
+TEST_CASE("our own flags take units and days, and etcd's do not") {
+  CHECK(parsed({}).trace_size == 512 << 20);
+  for (const char* size : {"1MiB", "1024Ki", "1048576", "0x100000", "04000000"})
+    CHECK(parsed({"--trace-size", size}).trace_size == 1 << 20);
+  CHECK(parsed({}, {"METASTORE_VALUE_CACHE_BYTES=2MB"}).value_cache_bytes == 2'000'000);
+  CHECK(parsed({"--archive-retention=1.5d1h"}).archive_retention == Duration::seconds(37 * 3'600));
+  const Limits limits = configure(parsed({"--limits=fetch_bytes=2KiB,scrub_interval_ms=2d,upkeep_rest_us=1ms"}))
+                            .value()
+                            .member.config.limits;
+  CHECK(limits.fetch_bytes == 2'048);
+  CHECK(limits.scrub_interval_ms == 172'800'000);
+  CHECK(limits.upkeep_rest_us == 1'000);
+  for (const char* wrong : {"txn_ops_max=1K", "fetch_bytes=1s", "scrub_interval_ms=1us", "scrub_interval_ms=-1s"})
+    CHECK_FALSE(configure(parsed({"--limits", wrong})).ok());
+  for (const char* wrong : {"--quota-backend-bytes=1GiB", "--corrupt-check-time=1d", "--trace-size=1XiB"})
+    CHECK(parse({wrong}).error().status == 2);
+}
+
 TEST_CASE("an unknown or invalid flag gives usage on standard error and status 2") {
   struct Row {
     Words arguments;
@@ -149,10 +167,7 @@ TEST_CASE("help, version and limits are printed on standard output with status 0
     CHECK_FALSE(flags.error().to_stdout.empty());
   }
   const std::string help = parse({"--help"}).error().to_stdout;
-#define METASTORE_FLAG_IN_HELP(type, field, flag, initial, text) \
-  CHECK(help.find("  --" flag " '" initial "'\n    " text "\n") != std::string::npos);
-  METASTORE_FLAGS(METASTORE_FLAG_IN_HELP)
-#undef METASTORE_FLAG_IN_HELP
+  for (const cli::FlagRow& row : cli::member_flags()) CHECK(help.find("\n  --" + std::string(row.name)) != help.npos);
   CHECK(help.find("\n\nTLS:\n  --cert-file ") != std::string::npos);
   const std::string version = parse({"--version"}).error().to_stdout;
   std::size_t end = 0;

@@ -1,9 +1,9 @@
 #include "server/flags/tuning_flags.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
+#include "cli/values.h"
 #include "core/base/urls.h"
 #include "server/flags/flags.h"
 
@@ -23,7 +23,7 @@ std::string first_outer_address(std::string_view urls) {
 }
 
 Status<std::string> read_archive_flags(const Flags& flags, Tuning& tuning) {
-  const auto bytes = flags.archive_size.empty() ? UINT64_MAX : parse_size(flags.archive_size);
+  const auto bytes = flags.archive_size.empty() ? UINT64_MAX : cli::parse_size(flags.archive_size);
   if (bytes.value_or(0) == 0) return "--archive-size: '" + flags.archive_size + "' is not a size such as 50GiB";
   if (flags.archive_retention <= Duration()) return std::string("--archive-retention must be >0");
   if (!flags.archive_dir.empty() && flags.engine != "lmdb") return std::string("--archive-dir needs --engine=lmdb");
@@ -33,21 +33,6 @@ Status<std::string> read_archive_flags(const Flags& flags, Tuning& tuning) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> parse_size(std::string_view text) {
-  std::uint64_t bytes = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  std::string_view unit(end, text.data() + text.size());
-  unit.remove_prefix(unit.starts_with(' '));
-  unit.remove_suffix(unit.ends_with('B'));
-  const bool is_binary = unit.size() == 2 && unit[1] == 'i';
-  const std::size_t power = unit.empty() ? 0 : std::string_view("KMGT").find(unit[0]) + 1;
-  if (error != std::errc() || unit.size() != (power > 0 ? 1U + is_binary : 0U) ||
-      bytes > UINT64_MAX >> (10 * power + 1))
-    return std::nullopt;
-  for (std::size_t i = 0; i < power; ++i) bytes *= is_binary ? 1'024 : 1'000;
-  return bytes;
-}
 
 Duration compaction_pause_of(const Flags& flags, const Limits& limits) {
   if (flags.compaction_sleep_interval != Duration()) return flags.compaction_sleep_interval;

@@ -5,9 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "archive/options.h"
@@ -35,8 +33,6 @@ struct Tuning {
 /// Sets the replica's part in `config`, and adds to `warnings` what has no effect.
 /// Errors: a sentence that says what to change.
 Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::vector<std::string>& warnings);
-/// A number of bytes, with the units of Kubernetes: "512Mi" or "512MiB" is binary, "512M" or "512MB" is decimal.
-std::optional<std::uint64_t> parse_size(std::string_view text);
 /// Between the steps of a compaction.
 Duration compaction_pause_of(const Flags& flags, const Limits& limits);
 

@@ -74,7 +74,7 @@ void write_mvcc(MetricsPage& page, const MetricsSources& sources, const ReplicaM
   page.counter("etcd_mvcc_range_total", "Ranges, alone or in a transaction.").sample(metrics.requests.ranges);
   page.counter("etcd_mvcc_txn_total", "Transactions that clients sent.").sample(metrics.requests.txns);
   page.gauge("etcd_mvcc_db_total_size_in_bytes", "The size of the database, as in Status.").sample(status.size_bytes);
-  page.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The part of it that is in use, as in Status.")
+  page.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The part of the database that is in use, as in Status.")
       .sample(status.size_in_use_bytes);
   constexpr std::string_view former = "The name of etcd 3.4 for the metric without 'debugging'.";
   page.counter("etcd_debugging_mvcc_put_total", former).sample(metrics.requests.puts);
@@ -158,7 +158,7 @@ void write_calls(MetricsPage& page, const api::CallCounts& calls, MetricsDetail 
   each_sample(&api::MethodCounts::messages_received);
   page.counter("grpc_server_msg_sent_total", "Messages sent.");
   each_sample(&api::MethodCounts::messages_sent);
-  page.counter("grpc_server_handled_total", "Calls ended, by status.");
+  page.counter("grpc_server_handled_total", "Calls completed, by status.");
   each_method([&](const MethodLabels& method, const api::MethodCounts& counts) {
     for (std::size_t code = 0; code < code_names.size(); ++code) {
       page.sample(counts.handled[code], {{"grpc_code", code_names[code]},
@@ -186,11 +186,12 @@ void write_calls(MetricsPage& page, const api::CallCounts& calls, MetricsDetail 
 }
 
 void write_work(MetricsPage& page, const MetricsSources& sources, const ReplicaMetrics& metrics) {
-  page.counter("etcd_server_slow_apply_total", "Turns that applied entries and exceeded --warning-apply-duration.")
+  page.counter("etcd_server_slow_apply_total",
+               "Event loop turns that applied entries and exceeded --warning-apply-duration.")
       .sample(sources.turns.slow_applies);
-  page.counter("etcd_server_heartbeat_send_failures_total", "Turns of a leader that were a heartbeat interval late.")
+  page.counter("etcd_server_heartbeat_send_failures_total", "Times that the leader was a heartbeat interval late.")
       .sample(sources.turns.missed_heartbeats);
-  page.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "Turns that freed records.")
+  page.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "Duration of compaction steps.")
       .sample(sources.turns.compaction_nanoseconds.view(), MetricUnit::nanoseconds_as_milliseconds);
   page.histogram("etcd_disk_backend_defrag_duration_seconds", "Duration of defragmentations.")
       .sample(metrics.counts.defragment_nanoseconds.view(), MetricUnit::nanoseconds);
@@ -216,7 +217,7 @@ void write_peers(MetricsPage& page, const MetricsSources& sources) {
   for (const auto& [id, member] : sources.replica.members().all()) pair(id, 1);
   page.gauge("etcd_network_active_peers", "1 if the peer is connected.");
   for (const auto& [id, traffic] : peers) pair(id, sources.peers.is_connected(id) ? 1 : 0);
-  page.counter("etcd_network_disconnected_peers_total", "Times that the connection to the peer has ended.");
+  page.counter("etcd_network_disconnected_peers_total", "Times that the connection to the peer was closed.");
   for (const auto& [id, traffic] : peers) pair(id, traffic.disconnections);
   page.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.");
   each("To", &net::PeerTraffic::sent_bytes);
@@ -226,7 +227,7 @@ void write_peers(MetricsPage& page, const MetricsSources& sources) {
   each("To", &net::PeerTraffic::messages_dropped);
   page.counter("etcd_network_peer_received_failures_total", "Messages from the peer that could not be read.");
   each("From", &net::PeerTraffic::messages_damaged);
-  page.histogram("etcd_network_peer_round_trip_time_seconds", "Time until the peer answers a ping.");
+  page.histogram("etcd_network_peer_round_trip_time_seconds", "Time until the peer responds to a ping.");
   for (const auto& [id, traffic] : peers) {
     page.sample(traffic.round_trip_nanoseconds.view(), MetricUnit::nanoseconds, {{"To", hexadecimal(id.value())}});
   }
@@ -235,13 +236,14 @@ void write_peers(MetricsPage& page, const MetricsSources& sources) {
 void write_snapshots(MetricsPage& page, const ReplicaCounts& counts) {
   const auto write = [&](const std::map<MemberId, SnapshotCounts>& peers, std::string_view label,
                          const std::array<std::string_view, 4>& names) {
-    page.counter(names[0], "Snapshots that were transferred.");
+    const std::string by_peer = " Label: " + std::string(label) + ".";
+    page.counter(names[0], "Snapshot transfers that succeeded." + by_peer);
     for (const auto& [id, one] : peers) page.sample(one.successes, {{label, hexadecimal(id.value())}});
-    page.counter(names[1], "Snapshots that were given up.");
+    page.counter(names[1], "Snapshot transfers that failed." + by_peer);
     for (const auto& [id, one] : peers) page.sample(one.failures, {{label, hexadecimal(id.value())}});
-    page.gauge(names[2], "Snapshots under way.");
+    page.gauge(names[2], "Snapshot transfers in progress." + by_peer);
     for (const auto& [id, one] : peers) page.sample(one.began ? 1 : 0, {{label, hexadecimal(id.value())}});
-    page.histogram(names[3], "Duration of complete transfers.");
+    page.histogram(names[3], "Duration of complete snapshot transfers." + by_peer);
     for (const auto& [id, one] : peers)
       page.sample(one.nanoseconds.view(), MetricUnit::nanoseconds, {{label, hexadecimal(id.value())}});
   };
@@ -264,7 +266,7 @@ std::string request_type(kv::Method method) {
 }
 
 void write_durations(MetricsPage& page, const api::CallCounts& calls) {
-  page.histogram("etcd_server_request_duration_seconds", "Duration of requests, from their arrival to their reply.");
+  page.histogram("etcd_server_request_duration_seconds", "Duration of requests, from their arrival to their response.");
   for (std::size_t i = 0; i < kv::method_count; ++i) {
     const api::MethodCounts& counts = calls.of(static_cast<kv::Method>(i));
     const std::string type = request_type(static_cast<kv::Method>(i));
@@ -279,9 +281,9 @@ void write_durations(MetricsPage& page, const api::CallCounts& calls) {
   write("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV calls.", calls.long_calls().hash_kv);
   write("etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot calls.", calls.long_calls().snapshot);
   const auto& promotions = calls.of(kv::Method::member_promote).handled;
-  page.counter("etcd_server_learner_promote_successes", "Promotions that this member was asked for.")
+  page.counter("etcd_server_learner_promote_successes", "Successful promotions that clients asked this member for.")
       .sample(promotions[0]);
-  page.counter("etcd_server_learner_promote_failures", "Promotions that failed, by gRPC's status.");
+  page.counter("etcd_server_learner_promote_failures", "Promotions that failed, by gRPC's status. Label: Reason.");
   for (std::size_t code = 1; code < code_names.size(); ++code) {
     if (promotions[code] > 0) page.sample(promotions[code], {{"Reason", code_names[code]}});
   }
@@ -291,7 +293,8 @@ void write_pages(MetricsPage& page, const api::PageCounts& pages) {
   const api::HealthCounts& health = pages.health;
   page.counter("etcd_server_health_success", "Requests to /health that found the member healthy.")
       .sample(health.health.successes);
-  page.counter("etcd_server_health_failures", "Requests to /health that did not.").sample(health.health.errors);
+  page.counter("etcd_server_health_failures", "Requests to /health that found the member unhealthy.")
+      .sample(health.health.errors);
   page.gauge("etcd_server_healthcheck", "1 if the last check of this name succeeded.");
   for (const auto& [check, outcomes] : health.checks) {
     page.sample(outcomes.last ? 1 : 0, {{"name", check.second}, {"type", check.first}});
@@ -307,49 +310,54 @@ void write_pages(MetricsPage& page, const api::PageCounts& pages) {
 
 void write_recorder(MetricsPage& page, const port::RecorderCounts& counts) {
   page.counter("metastore_trace_events_total", "Inputs that the flight recorder has recorded.").sample(counts.events);
-  page.counter("metastore_trace_bytes_total", "Bytes of its turns and anchors.").sample(counts.bytes);
-  page.counter("metastore_trace_drops_total", "Gaps in its trace.").sample(counts.drops);
-  page.gauge("metastore_trace_replayable_seconds", "How much of this run of the member its trace can replay.")
+  page.counter("metastore_trace_bytes_total", "Bytes that the flight recorder has recorded.").sample(counts.bytes);
+  page.counter("metastore_trace_drops_total", "Gaps in the flight recorder's trace.").sample(counts.drops);
+  page.gauge("metastore_trace_replayable_seconds", "Time since the member's start that its trace can replay.")
       .sample(counts.replayable);
-  page.counter("metastore_trace_anchor_seconds_total", "Time of the loop for its anchors.").sample(counts.anchors_took);
+  page.counter("metastore_trace_anchor_seconds_total",
+               "Event loop time spent on anchors, the states at which a replay can start.")
+      .sample(counts.anchors_took);
 }
 
 void write_archive(MetricsPage& page, const archive::Figures& figures) {
   page.gauge("metastore_archive_newest_write_age_seconds", "The age of the newest write that the archive can restore.")
       .sample(figures.age);
-  page.gauge("metastore_archive_lag_seconds", "The age of the oldest write that it cannot restore yet; 0 if none.")
+  page.gauge("metastore_archive_lag_seconds", "The age of the oldest write that is not archived yet; 0 if none.")
       .sample(figures.lag);
-  page.gauge("metastore_archive_oldest_restorable_timestamp_seconds", "The oldest time that it can restore; 0 if none.")
+  page.gauge("metastore_archive_oldest_restorable_timestamp_seconds", "Oldest time that can be restored; 0 if none.")
       .sample(figures.oldest_unix_seconds);
-  page.gauge("metastore_archive_newest_restorable_timestamp_seconds", "The newest time that it can restore; 0 if none.")
+  page.gauge("metastore_archive_newest_restorable_timestamp_seconds", "Newest time that can be restored; 0 if none.")
       .sample(figures.newest_unix_seconds);
-  page.gauge("metastore_archive_name_in_use", "1 while another process archives there under this member's name.")
+  page.gauge("metastore_archive_name_in_use", "1 while another process writes to the archive under this member's name.")
       .sample(figures.is_name_in_use ? 1 : 0);
-  page.gauge("metastore_archive_failing", "1 while its directory cannot be written.")
+  page.gauge("metastore_archive_failing", "1 while the archive's directory cannot be written.")
       .sample(figures.is_failing ? 1 : 0);
-  page.gauge("metastore_archive_bytes", "The size of this member's files there.").sample(figures.bytes);
-  page.counter("metastore_archive_gaps_total", "Gaps that this run has left or found.").sample(figures.gaps);
-  page.counter("metastore_archive_bases_total", "Bases that this run has written.").sample(figures.bases);
+  page.gauge("metastore_archive_bytes", "The size of this member's files in the archive.").sample(figures.bytes);
+  page.counter("metastore_archive_gaps_total", "Gaps in the archive that this process has left or found.")
+      .sample(figures.gaps);
+  page.counter("metastore_archive_bases_total", "Base backups that this process has written.").sample(figures.bases);
 }
 
 void write_memory(MetricsPage& page, const Replica& replica) {
   page.gauge("metastore_memory_limit_bytes", "The value of --memory-limit, or the current limit of the cgroup.")
       .sample(replica.memory().limit_bytes());
-  page.gauge("metastore_memory_store_bytes", "Memory of the store with its gaps.").sample(replica.memory().kept());
-  page.gauge("metastore_memory_store_limit_bytes", "The member is full when the store takes so much memory.")
+  page.gauge("metastore_memory_store_bytes", "Memory of the store, including fragmentation.")
+      .sample(replica.memory().kept());
+  page.gauge("metastore_memory_store_limit_bytes", "Memory of the store at which the member is full.")
       .sample(replica.memory().kept_max());
-  page.gauge("metastore_memory_full", "Whether this member refuses writes for lack of memory.")
+  page.gauge("metastore_memory_full", "1 while this member refuses writes for lack of memory.")
       .sample(std::uint64_t{replica.is_memory_full()});
-  page.gauge("metastore_memory_bytes", "Memory that is charged to the limit.");
+  page.gauge("metastore_memory_bytes", "Memory that counts against the limit, by its use.");
   for (std::size_t use = 0; use < use_names.size(); ++use)
     page.sample(replica.memory().charged(static_cast<Use>(use)), {{"use", use_names[use]}});
 }
 
 void write_values(MetricsPage& page, const ReplicaMetrics& replica, const Limits& limits) {
-  page.gauge("metastore_value_cache_bytes", "Large values in memory.").sample(replica.cached_bytes);
+  page.gauge("metastore_value_cache_bytes", "Bytes of large values in the cache.").sample(replica.cached_bytes);
   page.gauge("metastore_value_cache_limit_bytes", "The value of --value-cache-bytes.").sample(limits.value_cache_bytes);
-  page.gauge("metastore_values_on_disk_bytes", "Large values that are only on disk.").sample(replica.missing_bytes);
-  page.counter("metastore_values_fetched_bytes_total", "Large values that were read from disk.")
+  page.gauge("metastore_values_on_disk_bytes", "Bytes of large values that are only on disk.")
+      .sample(replica.missing_bytes);
+  page.counter("metastore_values_fetched_bytes_total", "Bytes of large values that were read from disk.")
       .sample(replica.fetched_bytes);
 }
 
@@ -367,21 +375,24 @@ void write_repairs(MetricsPage& page, const MetricsSources& sources) {
   for (const raft::PeerStatus& peer : sources.replica.peers()) {
     if (members.is_successor(peer.id)) lag = sources.replica.raft().last_index().value() - peer.match_index.value();
   }
-  page.gauge("metastore_replacement_lag_entries", "At the leader: entries that the successor lacks.").sample(lag);
+  page.gauge("metastore_replacement_lag_entries", "At the leader: entries that the replacement member lacks.")
+      .sample(lag);
   if (sources.scrub == nullptr) return;
-  page.counter("metastore_scrubs_total", "Checks of the member's files.").sample(sources.scrub->passes());
-  page.gauge("metastore_scrub_failed", "1 if the last check found damage, or could not read a file.")
+  page.counter("metastore_scrubs_total", "Scrubs, which check the member's files for damage.")
+      .sample(sources.scrub->passes());
+  page.gauge("metastore_scrub_failed", "1 if the last scrub found damage, or could not read a file.")
       .sample(sources.scrub->finding() ? 1 : 0);
 }
 
 void write_limits(MetricsPage& page, const LimitLog& limits) {
-  page.counter("metastore_limit_reached_total", "Calls and connections that a limit has refused or ended.");
+  page.counter("metastore_limit_reached_total",
+               "Calls and connections that a limit has refused or closed. Label: limit.");
   for (const auto& [limit, count] : limits.counts()) page.sample(count.total, {{"limit", limit}});
 }
 
 void write_process(MetricsPage& page, const port::ProcessUse& use) {
-  page.counter("process_cpu_seconds_total", "Processor time of all threads.").sample(use.cpu);
-  page.counter("metastore_loop_busy_seconds_total", "Time in which the loop's thread ran, or waited for a CPU.")
+  page.counter("process_cpu_seconds_total", "CPU time of all threads.").sample(use.cpu);
+  page.counter("metastore_loop_busy_seconds_total", "Time in which the event loop ran, or waited for a CPU.")
       .sample(use.thread_busy);
   page.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.").sample(use.started);
   page.gauge("process_resident_memory_bytes", "Resident memory.").sample(use.resident_bytes);

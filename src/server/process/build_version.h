@@ -4,10 +4,14 @@
 #define METASTORE_SERVER_PROCESS_BUILD_VERSION_H_
 
 #include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 namespace metastore::server {
 
-std::string version_text();
+/// The label and the value of each line.
+std::vector<std::pair<std::string_view, std::string>> version_fields();
 
 }  // namespace metastore::server
 

@@ -10,6 +10,8 @@
 
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
+#include "sim/tools/result_line.h"
+#include "sim/tools/results_posix.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {
@@ -90,13 +92,16 @@ int compare_runs(const Options& options) {
       continue;
     }
     const std::string event = has_one ? one.substr(0, one.find(' ')) : two.substr(0, two.find(' '));
-    std::printf("DIVERGED at event %s, equal up to %s\n", event.c_str(), before.empty() ? "none" : before.c_str());
+    ResultLine line("DIVERGED");
+    line.detail("event", event, " at event " + event);
+    print_result(
+        line.detail("last_equal", before, ", equal up to " + (before.empty() ? "none" : before)).render(options));
     print_event("one", first_command, event);
     print_event("other", second_command, event);
     return 1;
   }
   if (before.empty()) return 2;
-  std::printf("EQUAL %s\n", before.c_str());
+  print_result(ResultLine("EQUAL").detail("last_equal", before, " " + before).render(options));
   return 0;
 }
 

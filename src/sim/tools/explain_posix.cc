@@ -10,6 +10,7 @@
 #include "explain/watch_question.h"
 #include "sim/plan/words.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/scenes_posix.h"
 
 namespace metastore::sim {
@@ -53,7 +54,7 @@ class Asked {
       return "--client goes with --watch or --slower-than";
     if (has("--lease") && leases().empty())
       return "--lease " + explain::shown(value("--lease")) + " is not the id of a lease, such as 694d77aa9e38260f";
-    if (has("--slower-than") && !parse_duration(value("--slower-than")))
+    if (has("--slower-than") && !cli::parse_period(value("--slower-than")))
       return "--slower-than " + explain::shown(value("--slower-than")) + " is not a duration, such as 100ms or 1.5s";
     return "";
   }
@@ -102,16 +103,15 @@ class Hearing {
   std::map<std::uint64_t, std::vector<Recorded>> recorded_;
 };
 
-std::vector<explain::Fact> answer(const Asked& asked, explain::Window window, Hearing& hearing) {
+std::vector<explain::Fact> answer(const Asked& asked, explain::Window window, bool as_json, Hearing& hearing) {
   if (asked.has("--elections")) return hearing.ask<explain::ElectionQuestion>({explain::ElectionQuestion(window)});
   if (asked.has("--watch")) {
     const explain::WatchQuestion::Subject subject{asked.keys("--key"), asked.value("--client"), asked.keys("--watch")};
     return hearing.ask<explain::WatchQuestion>({explain::WatchQuestion(subject, window)});
   }
   if (asked.has("--key"))
-    return hearing.ask<explain::KeyQuestion>(
-        {explain::KeyQuestion(*asked.keys("--key"), window, !asked.has("--json"))});
-  if (const auto limit = parse_duration(asked.value("--slower-than")))
+    return hearing.ask<explain::KeyQuestion>({explain::KeyQuestion(*asked.keys("--key"), window, !as_json)});
+  if (const auto limit = cli::parse_period(asked.value("--slower-than")))
     return hearing.ask<explain::SlowQuestion>({explain::SlowQuestion(*limit, asked.value("--client"), window)});
   std::vector<explain::LeaseQuestion> questions;
   for (const LeaseId id : asked.leases()) questions.emplace_back(id, window);
@@ -134,9 +134,9 @@ void print_text(const SideBySide& traces, const Hearing& hearing, const std::vec
 
 /// One fact in each line.
 void print_json(const SideBySide& traces, const Hearing& hearing, const std::vector<explain::Fact>& facts) {
-  std::fputs("{\"facts\":[", stdout);
+  std::fputs("{\"facts\":[", result_stream);
   for (const explain::Fact& fact : facts)
-    std::printf("%s\n%s", &fact == facts.data() ? "" : ",", explain::json_of(fact).c_str());
+    std::fprintf(result_stream, "%s\n%s", &fact == facts.data() ? "" : ",", explain::json_of(fact).c_str());
   std::vector<std::string> recordings;
   for (const auto& [trace, runs] : hearing.recorded()) {
     for (const Hearing::Recorded& run : runs) {
@@ -145,7 +145,8 @@ void print_json(const SideBySide& traces, const Hearing& hearing, const std::vec
       recordings.push_back(fields.span("clock_shift", traces.tracks()[trace - 1].replayer->shift()).object());
     }
   }
-  std::printf("],\n%s\n", explain::JsonFields().list("recordings", recordings).object().substr(1).c_str());
+  std::fprintf(result_stream, "],\n%s\n",
+               explain::JsonFields().list("recordings", recordings).object().substr(1).c_str());
 }
 
 }  // namespace
@@ -164,13 +165,13 @@ int explain_traces(const Options& options) {
   const std::optional<explain::Window> window = scenes.window(options);
   if (!window) return 2;
   Hearing hearing(scenes);
-  const std::vector<explain::Fact> facts = answer(asked, *window, hearing);
-  asked.has("--json") ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);
+  const std::vector<explain::Fact> facts = answer(asked, *window, options.writes_json, hearing);
+  options.writes_json ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);
   int status = 0;
   for (const SideBySide::Track& track : traces->tracks()) {
     if (track.replayer->is_exact()) continue;
     std::fprintf(stderr, "%s: %s, so the answer may lack something. `replay` says more; the build %s recorded it\n",
-                 options.traces[track.number - 1].c_str(), track.replayer->verdict().c_str(),
+                 options.traces[track.number - 1].c_str(), track.replayer->verdict().text.c_str(),
                  explain::visible(track.replayer->playback().head().build).c_str());
     status = 1;
   }

@@ -5,6 +5,7 @@
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
 #include "sim/tools/replayer_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/verdict_text.h"
 
@@ -62,7 +63,7 @@ int run_fork(const Options& options) {
   replayer->check_with(cluster);
   std::optional<Origin> origin = replay_to_origin(*replayer, *stop);
   if (replayer->finding()) {
-    replayer->say(replayer->verdict() + " " + replayer->place());
+    print_result(replayer->with_place(replayer->verdict()).render(options));
     return 1;
   }
   if (!origin && replayer->differs())
@@ -88,18 +89,12 @@ int run_fork(const Options& options) {
   std::fputs(simulation.take_trace().c_str(), stdout);
   const Report report = simulation.report();
   const auto wall = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
-  std::fputs(
-      (report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall.count())).c_str(),
-      stdout);
+  print_result(report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall.count()));
   return report.violation ? 1 : 0;
 }
 
 }  // namespace
 
-int fork_trace(const Options& options) {
-  if (options.traces.size() != 1 || !options.seed || options.stop_at.empty())
-    return refuse_fork("fork needs one trace, --at and --seed");
-  return run_bounded(options, run_fork);
-}
+int fork_trace(const Options& options) { return run_bounded(options, run_fork); }
 
 }  // namespace metastore::sim

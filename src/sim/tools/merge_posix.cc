@@ -3,6 +3,7 @@
 #include "sim/page/painter.h"
 #include "sim/page/report_page.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/scenes_posix.h"
 #include "sim/tools/text_file_posix.h"
 #include "sim/world/trace_log.h"
@@ -40,17 +41,21 @@ int merge_traces(const Options& options) {
     return 2;
   }
   std::string verdicts;
+  std::string results;
   bool is_exact = true;
   for (const SideBySide::Track& track : traces->tracks()) {
     track.replayer->say_checked();
-    verdicts += track.replayer->verdict() + " " + track.replayer->place() + " clock=+" +
-                seconds_text(Instant() + track.replayer->shift()) + track.replayer->name_field() + "\n";
+    ResultLine line = track.replayer->with_place(track.replayer->verdict());
+    line = track.replayer->with_name(line.word("clock", "+" + seconds_text(Instant() + track.replayer->shift())));
+    verdicts += line.text + "\n";
+    results += line.render(options);
     is_exact = is_exact && track.replayer->is_exact();
   }
-  const std::string path = options.output_path.empty() ? "report.html" : options.output_path;
+  const std::string& path = options.output_path;
   if (!write_text_file(path, report_page(diagram, title, is_exact ? "BIT-EXACT" : "FAIL: " + verdicts, verdicts)))
     return 2;
-  std::printf("%sREPORT to=%s moments=%zu\n", verdicts.c_str(), path.c_str(), diagram.moments().size());
+  print_result(results +
+               ResultLine("REPORT").word("to", path).count("moments", diagram.moments().size()).render(options));
   return is_exact ? 0 : 1;
 }
 

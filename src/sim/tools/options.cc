@@ -1,22 +1,14 @@
 #include "sim/tools/options.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/plan/profiles.h"
 #include "sim/plan/words.h"
 
 namespace metastore::sim {
 namespace {
 
 constexpr std::uint64_t members_max = 7;
-
-/// Whether a line of the help describes this option.
-bool is_described(std::string_view option, std::string_view help) {
-  const std::size_t line = help.find("\n  " + std::string(option) + " ");
-  return option.starts_with("-") && line != std::string_view::npos;
-}
 
 std::optional<SeedRange> parse_seeds(std::string_view text) {
   const std::size_t dots = text.find("..");
@@ -27,103 +19,75 @@ std::optional<SeedRange> parse_seeds(std::string_view text) {
   return SeedRange{*first, *last};
 }
 
-/// Accepts "12", "0.5", or a duration with its unit.
-std::optional<Duration> parse_seconds(std::string_view text) {
-  return parse_duration(std::string(text) + (text.ends_with("s") ? "" : "s"));
+std::string path_flag(cli::Arguments& flags, std::string_view name) {
+  flags.demand(!flags.has(name) || !flags.text(name).empty(), name, "the name of a file");
+  return flags.text(name);
 }
 
-/// Sets an option that has no value. Returns false if there is no such option.
-bool take_flag(Options& options, std::string_view name) {
-  const std::pair<std::string_view, bool*> flags[] = {{"--calm", &options.is_calm},
-                                                      {"--speed", &options.is_speed},
-                                                      {"--trace", &options.is_trace_wanted},
-                                                      {"--print", &options.is_trace_wanted},
-                                                      {"--dump", &options.is_dump_wanted},
-                                                      {"--no-oracles", &options.skips_oracles},
-                                                      {"--print-plan", &options.is_plan_wanted},
-                                                      {"--hashes", &options.are_hashes_wanted},
-                                                      {"--twice", &options.is_twice}};
-  for (const auto& [flag, place] : flags) {
-    if (name == flag) return *place = true;
+void read_which_run(cli::Arguments& flags, Options& options) {
+  if (flags.has("seed")) options.seed = flags.number("seed");
+  options.seeds = parse_seeds(flags.text("seeds"));
+  flags.demand(options.seeds || !flags.has("seeds"), "seeds", "a rising range, such as 1..100");
+  options.is_speed = flags.is_on("speed");
+  options.plan_path = path_flag(flags, "plan");
+  const int runs = flags.has("seed") + flags.has("plan") + options.is_speed;
+  if (runs != 1 && flags.operands.empty() && flags.command->name != "swarm")
+    flags.refuse("name one run, with --seed, --plan or --speed");
+  options.members = flags.number("members", 1, members_max);
+  options.profile = flags.text("profile");
+  options.is_calm = flags.is_on("calm");
+  options.settings = flags.all("set");
+  for (const std::string& setting : options.settings) {
+    const Plan fixed = speed_plan();
+    Plan plan = fixed;
+    if (const std::string wrong = read_plan(setting, plan); !wrong.empty()) flags.refuse("--set: " + wrong);
+    if (plan.seed != fixed.seed || plan.members != fixed.members || plan.newcomers != fixed.newcomers)
+      flags.refuse("--set cannot change the seed, the members or the newcomers; use --seed or --members");
   }
-  return false;
 }
 
-/// Keeps the option at `i` as typed, if it is one of Options::asked, and moves to its last word.
-bool take_asked(Options& options, const std::vector<std::string_view>& words, std::size_t& i) {
-  constexpr std::string_view flags[] = {"--elections", "--prefix", "--json", "--watch"};
-  constexpr std::string_view with_values[] = {"--key", "--lease", "--slower-than", "--client", "--from", "--to"};
-  const std::string_view name = words[i];
-  const bool has_value = i + 1 < words.size() && (std::ranges::count(with_values, name) > 0 ||
-                                                  (name == "--watch" && !words[i + 1].starts_with("--")));
-  if ((!has_value && std::ranges::count(flags, name) == 0) || options.asked.contains(name)) return false;
-  options.asked.emplace(name, has_value ? words[++i] : "");
-  return true;
-}
-
-/// Sets an option that has a value. Returns false if there is no such option, or if the value is invalid.
-bool take_value(Options& options, std::string_view name, std::string_view value) {
-  if (name == "--plan") return !(options.plan_path = value).empty();
-  if (name == "--profile") return find_profile(options.profile = value) != nullptr;
-  if (name == "--faults") return !(options.faults_path = value).empty();
-  if (name == "--with") return !(options.other_binary = value).empty();
-  if (name == "--and-plan") return !(options.other_plan_path = value).empty();
-  if (name == "-o") return !(options.output_path = value).empty();
-  if (name == "--set") {
-    options.settings.emplace_back(value);
-    Plan plan = speed_plan();
-    // Seeds and members have their own options.
-    return read_plan(value, plan).empty() && plan.seed == speed_plan().seed && plan.members == speed_plan().members &&
-           plan.newcomers == speed_plan().newcomers;
+void read_trace_flags(cli::Arguments& flags, Options& options) {
+  options.traces = flags.operands;
+  options.stop_at = flags.text(flags.command->name == "replay" ? "until" : "at");
+  options.break_event = flags.number("break", 1);
+  options.is_dump_wanted = flags.is_on("dump");
+  options.skips_oracles = flags.is_on("no-oracles");
+  options.faults_path = path_flag(flags, "faults");
+  for (const char* name : {"key", "lease", "watch", "slower-than", "client", "from", "to"}) {
+    flags.demand(flags.all(name).size() <= 1, name, "given only once");
+    if (flags.has(name)) options.asked.emplace(std::string("--") + name, flags.text(name));
   }
-  if (name == "--seeds") return (options.seeds = parse_seeds(value)).has_value();
-  if (name == "--until" || name == "--cpu-seconds") {
-    const std::optional<Duration> time = parse_seconds(value);
-    if (name == "--until") options.until = Instant() + time.value_or(Duration());
-    if (name == "--cpu-seconds") options.cpu_time_max = time.value_or(Duration());
-    return time && *time > Duration();
+  for (const char* name : {"elections", "prefix"}) {
+    if (flags.is_on(name)) options.asked.emplace(std::string("--") + name, "");
   }
-  const std::optional<std::uint64_t> number = parse_count(value);
-  if (!number) return false;
-  if (name == "--seed") return (options.seed = *number).has_value();
-  if (name == "--until-event") {
-    options.until_events.push_back(*number);
-    return true;
-  }
-  if (*number == 0) return false;
-  if (name == "--trace-event") return (options.trace_event = *number) > 0;
-  if (name == "--break") return (options.break_event = *number) > 0;
-  if (name == "--members") return (options.members = *number) <= members_max;
-  if (name == "--seconds") return (options.seconds = *number) < 1'000'000;
-  return name == "--jobs" && (options.jobs = *number) < 1'000;
 }
 
 }  // namespace
 
-std::optional<Options> parse_options(const std::vector<std::string_view>& words, std::string_view help) {
+Options options_of(cli::Arguments& flags) {
   Options options;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (!words[i].starts_with("-") && help.find(" DIR") != std::string_view::npos) {
-      options.traces.emplace_back(words[i]);
-      continue;
-    }
-    if (!is_described(words[i], help)) return std::nullopt;
-    if (take_flag(options, words[i]) || take_asked(options, words, i)) continue;
-    if (i + 1 == words.size()) return std::nullopt;
-    const std::string_view name = words[i];
-    const std::string_view value = words[++i];
-    if (help.find(std::string(name) + " WHEN") != std::string_view::npos) {
-      options.stop_at = value;
-    } else if (!take_value(options, name, value)) {
-      return std::nullopt;
-    }
+  read_which_run(flags, options);
+  read_trace_flags(flags, options);
+  if (flags.has("until") && flags.command->name != "replay")
+    options.until = Instant() + flags.duration("until", "1ns", "10000d");
+  options.is_trace_wanted = flags.is_on("trace") || flags.is_on("print");
+  options.writes_json = flags.writes_json() || flags.is_on("json");
+  options.is_plan_wanted = flags.is_on("print-plan");
+  options.are_hashes_wanted = flags.is_on("hashes");
+  for (const std::string& event : flags.all("until-event")) options.until_events.push_back(*parse_count(event));
+  options.trace_event = flags.number("trace-event", 1);
+  options.output_path = path_flag(flags, "output");
+  options.is_twice = flags.is_on("twice");
+  if (flags.has("seconds")) options.seconds = flags.duration("seconds", "1s", "10000d").milliseconds() / 1'000;
+  options.jobs = flags.number("jobs", 1, 999);
+  options.other_binary = path_flag(flags, "with");
+  options.other_plan_path = path_flag(flags, "and-plan");
+  if (flags.has("cpu-seconds")) options.cpu_time_max = flags.duration("cpu-seconds", "1us", "10000d");
+  for (const char* name : {"print-plan", "hashes", "until-event", "dump"}) {
+    if (options.writes_json && flags.has(name) && flags.command->name != "swarm")
+      flags.refuse(std::string("--") + name + " has its own output format; leave out -w json");
   }
   return options;
-}
-
-bool has_one_run(const Options& options) {
-  if (!options.traces.empty()) return true;
-  return (options.seed ? 1 : 0) + (options.is_speed ? 1 : 0) + (options.plan_path.empty() ? 0 : 1) == 1;
 }
 
 std::string name_of(const Options& options) {

@@ -1,5 +1,4 @@
-// The options of the simulator's commands, read by one parser. A command accepts exactly the options that its help
-// describes, so that none is undocumented.
+// The flags of the simulator's commands as typed values. cli/table.cc says which command takes which flag.
 #ifndef METASTORE_SIM_TOOLS_OPTIONS_H_
 #define METASTORE_SIM_TOOLS_OPTIONS_H_
 
@@ -10,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/arguments.h"
 #include "core/base/time.h"
 #include "sim/plan/plan.h"
 
@@ -35,6 +35,7 @@ struct Options {
   // How far to run, and what to print.
   Instant until = Instant::never();
   bool is_trace_wanted = false;
+  bool writes_json = false;
   bool is_plan_wanted = false;
   bool are_hashes_wanted = false;
   std::vector<std::uint64_t> until_events;  ///< Rising.
@@ -61,11 +62,8 @@ struct Options {
   Duration cpu_time_max = Duration::seconds(300);  ///< For one run.
 };
 
-/// Returns none if the command's help does not describe an option, or if a value is invalid.
-std::optional<Options> parse_options(const std::vector<std::string_view>& words, std::string_view help);
-
-/// Whether the options name one run.
-bool has_one_run(const Options& options);
+/// Notes mistakes in `flags`.
+Options options_of(cli::Arguments& flags);
 
 /// "seed 5", or the path of its file.
 std::string name_of(const Options& options);

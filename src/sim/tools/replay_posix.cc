@@ -33,7 +33,7 @@ void on_replayed_assertion(int) {
                  : is_same          ? "the member failed in the same turn, with the same state"
                  : turn.digest == 0 ? "the member failed in the same turn"
                                     : "the member failed in the same turn, with another state");
-  replaying->say("ASSERTION " + replaying->place());
+  replaying->say_result(replaying->with_place(ResultLine("ASSERTION")));
   ::_exit(replay_options->stop_at == "assert" ? 0 : 1);
 }
 
@@ -46,9 +46,8 @@ void on_break_without_debugger(int) {
 }  // namespace
 
 int replay_trace(const Options& options) {
-  if (options.traces.size() != 1) std::fputs("replay takes one trace; merge takes several\n", stderr);
   const auto stop = StopAt::parse(options.stop_at);
-  if (!stop || options.traces.size() != 1) return 2;
+  if (!stop) return 2;
   RecordedClusterOracle cluster;
   const auto replayer = Replayer::open(options.traces[0], options, options.is_dump_wanted ? stderr : stdout);
   if (replayer == nullptr) return 2;
@@ -69,7 +68,7 @@ int replay_trace(const Options& options) {
   const bool is_missed = !is_reached && !options.stop_at.empty();
   if (is_missed) replayer->say("the replay ends before --until " + options.stop_at);
   replayer->say_checked();
-  replayer->say(replayer->verdict() + " " + replayer->place() + replayer->name_field());
+  replayer->say_result(replayer->with_name(replayer->with_place(replayer->verdict())));
   return !replayer->has_begun() ? 2 : replayer->is_exact() && !is_missed ? 0 : 1;
 }
 

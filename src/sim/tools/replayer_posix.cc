@@ -6,6 +6,7 @@
 #include "explain/turn_text.h"
 #include "recorder/digest.h"
 #include "sim/plan/words.h"
+#include "sim/tools/results_posix.h"
 #include "sim/world/trace_log.h"
 #include "tools/terminal/times_posix.h"
 
@@ -19,7 +20,7 @@ constexpr std::uint64_t events_between_progress = 1'000'000;
 std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (text.empty() || text == "assert") return StopAt();
   if (const auto event = parse_count(text)) return StopAt{.event = *event};
-  if (const auto elapsed = parse_duration(text)) return StopAt{.elapsed = *elapsed};
+  if (const auto elapsed = cli::parse_period(text)) return StopAt{.elapsed = *elapsed};
   if (const auto time = tools::parse_time(text)) return StopAt{.wall_time = *time};
   std::fprintf(stderr, "%s is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'\n", text.c_str());
   return std::nullopt;
@@ -133,14 +134,19 @@ Duration Replayer::elapsed() const {
   return began_ ? Duration::nanoseconds(playback_->wall_now().unix_nanoseconds - began_->unix_nanoseconds) : Duration();
 }
 
-std::string Replayer::verdict() const {
-  if (finding_) return "VIOLATED oracle=" + oracle_code(finding_->oracle);
-  return differs_ ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR";
+ResultLine Replayer::verdict() const {
+  if (finding_)
+    return ResultLine("VIOLATED").word("oracle", oracle_code(finding_->oracle)).detail("message", finding_->text, "");
+  return ResultLine(differs_ ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR");
 }
 
-std::string Replayer::place() const {
-  return "member=" + playback_->head().name + " turns=" + std::to_string(turns_) + " event=" + std::to_string(event_) +
-         " at=" + seconds_text(Instant() + std::max(elapsed(), Duration()));
+ResultLine Replayer::with_place(ResultLine line) const {
+  line.word("member", playback_->head().name).count("turns", turns_).count("event", event_);
+  return line.word("at", seconds_text(Instant() + std::max(elapsed(), Duration())));
+}
+
+void Replayer::say_result(const ResultLine& line) const {
+  options_.writes_json ? print_result(line.json.line()) : say(line.text);
 }
 
 void Replayer::say(const std::string& line) const {

@@ -10,6 +10,7 @@
 #include "recorder/playback_posix.h"
 #include "sim/oracles/suite/recording_oracles.h"
 #include "sim/tools/options.h"
+#include "sim/tools/result_line.h"
 
 namespace metastore::sim {
 
@@ -59,11 +60,16 @@ class Replayer {
   /// Whether all is as recorded, and right.
   bool is_exact() const { return !differs_ && damages_ == 0 && has_begun() && !finding_; }
   /// "BIT-EXACT", or what is wrong.
-  std::string verdict() const;
-  /// The last field of the verdict's line, such as " name=watch/no-missed-event". Empty without a finding.
-  std::string name_field() const { return finding_ ? " name=" + oracle_name(finding_->oracle) : ""; }
+  ResultLine verdict() const;
+  /// Adds the fields of place().
+  ResultLine with_place(ResultLine line) const;
+  /// Adds the last field, such as "name=watch/no-missed-event", if there is a finding.
+  ResultLine with_name(ResultLine line) const {
+    return finding_ ? line.word("name", oracle_name(finding_->oracle)) : line;
+  }
   /// "member=m1 turns=5 event=12 at=0.5s".
-  std::string place() const;
+  std::string place() const { return with_place(ResultLine("")).text.substr(1); }
+  void say_result(const ResultLine& line) const;
   void say(const std::string& line) const;
 
  private:

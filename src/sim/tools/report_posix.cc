@@ -10,6 +10,8 @@
 #include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
+#include "sim/tools/result_line.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/run_painter.h"
 #include "sim/tools/text_file_posix.h"
 #include "sim/world/trace_log.h"
@@ -23,12 +25,14 @@ struct Unwritten {
   const Simulation& simulation;
   std::string title;
   std::string plan;
-  std::string path;
+  const Options& options;
 
   bool write(const std::string& verdict) const {
-    if (!write_text_file(path, report_page(diagram, title, verdict, plan))) return false;
-    std::printf("REPORT to=%s moments=%zu happenings=%zu arrows=%zu %s\n", path.c_str(), diagram.moments().size(),
-                diagram.happenings().size(), diagram.arrows().size(), verdict.c_str());
+    if (!write_text_file(options.output_path, report_page(diagram, title, verdict, plan))) return false;
+    ResultLine line("REPORT");
+    line.word("to", options.output_path).count("moments", diagram.moments().size());
+    line.count("happenings", diagram.happenings().size()).count("arrows", diagram.arrows().size());
+    print_result(line.detail("verdict", verdict, " " + verdict).render(options));
     return true;
   }
 };
@@ -72,8 +76,7 @@ int write_report(const Options& options, const WrittenRun& run) {
   Simulation simulation(run.plan, false, &actions, &diagram);
   actions.set(simulation);
   begin(simulation, run);
-  Unwritten page{diagram, simulation, name_of(options), describe(run.plan),
-                 options.output_path.empty() ? "report.html" : options.output_path};
+  Unwritten page{diagram, simulation, name_of(options), describe(run.plan), options};
   unwritten = &page;
   std::signal(SIGABRT, on_abort);
   while (simulation.step() && simulation.now() < options.until) painter.after_step(simulation);

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "sim/plan/words.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
@@ -82,7 +83,7 @@ int run_bounded(const Options& options, int (*command)(const Options&)) {
   int status = 0;
   ::waitpid(child, &status, 0);
   if (WIFEXITED(status) && WEXITSTATUS(status) != out_of_memory) return WEXITSTATUS(status);
-  std::fputs(broken_run_text(options, status).c_str(), stdout);
+  print_result(broken_run_text(options, status));
   return 1;
 }
 

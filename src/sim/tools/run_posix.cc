@@ -4,9 +4,9 @@
 
 #include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/verdict_text.h"
-#include "sim/world/trace_log.h"
 
 namespace metastore::sim {
 namespace {
@@ -23,14 +23,12 @@ int run_seed(const Options& options) {
   }
   std::fputs(simulation.take_trace().c_str(), stdout);
   if (!simulation.is_over()) {
-    std::printf("STOPPED seed=%llu at=%s\n", static_cast<unsigned long long>(plan.seed),
-                seconds_text(simulation.now()).c_str());
+    print_result(stopped_text(options, simulation.now()));
     return 0;
   }
   const Report report = simulation.report();
   const auto wall = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - began).count();
-  std::fputs((report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall)).c_str(),
-             stdout);
+  print_result(report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall));
   return report.violation ? 1 : 0;
 }
 

@@ -8,9 +8,9 @@
 #include "sim/run/scenario.h"
 #include "sim/tools/action_writer_posix.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/text_file_posix.h"
 #include "sim/tools/verdict_text.h"
-#include "sim/world/trace_log.h"
 
 namespace metastore::sim {
 namespace {
@@ -54,21 +54,18 @@ int run_scenario(const Options& options) {
   if (story.simulation() == nullptr) return 2;
   const Report report = story.simulation()->report();
   if (options.until != Instant::never() && !story.simulation()->is_over()) {
-    std::printf("STOPPED plan=%s at=%s\n", options.plan_path.c_str(), seconds_text(story.simulation()->now()).c_str());
+    print_result(stopped_text(options, story.simulation()->now()));
     return 0;
   }
   if (report.violation) {
-    std::fputs(fail_text(options, *report.violation).c_str(), stdout);
+    print_result(fail_text(options, *report.violation));
     return 1;
   }
   const auto wall = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began).count();
-  std::printf("%s plan=%s members=%llu ops=%llu events=%llu sim_seconds=%lld.%03lld wall_ms=%lld hash=%s\n",
-              is_as_told && story.has_converged() ? "PASS" : "FAIL", options.plan_path.c_str(),
-              static_cast<unsigned long long>(report.members), static_cast<unsigned long long>(report.operations),
-              static_cast<unsigned long long>(report.events),
-              static_cast<long long>(report.simulated.milliseconds() / 1000),
-              static_cast<long long>(report.simulated.milliseconds() % 1000), static_cast<long long>(wall),
-              report.hash.c_str());
+  ResultLine line = run_line(is_as_told && story.has_converged() ? "PASS" : "FAIL", options);
+  line.count("members", report.members).count("ops", report.operations).count("events", report.events);
+  line.digits("sim_seconds", milliseconds_as_seconds(report.simulated.milliseconds()));
+  print_result(line.count("wall_ms", wall).word("hash", report.hash).render(options));
   if (!story.has_converged()) std::printf("  a scenario ends with `converge`\n");
   return is_as_told && story.has_converged() ? 0 : 1;
 }

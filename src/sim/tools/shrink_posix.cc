@@ -12,6 +12,8 @@
 #include "sim/tools/action_writer_posix.h"
 #include "sim/tools/children_posix.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/result_line.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/shrink.h"
 #include "sim/tools/text_file_posix.h"
@@ -83,10 +85,6 @@ void play(const Plan& plan, const std::vector<Action>& actions, std::FILE* out) 
   write_failure(simulation.run(), out);
 }
 
-std::string output_path(const Options& options) {
-  return options.output_path.empty() ? "shrunk.txt" : options.output_path;
-}
-
 /// Executes the smaller runs and prints how small they have become.
 class ChildRunner {
  public:
@@ -128,7 +126,7 @@ class ChildRunner {
   /// Whether the run passes with the other binary, if one was given.
   bool passes_elsewhere(const ShrinkableRun& run) const {
     if (options_.other_binary.empty()) return true;
-    const std::string path = output_path(options_) + ".candidate";
+    const std::string path = options_.output_path + ".candidate";
     if (!write_text_file(path, scenario_text("", *run.plan(), run.actions))) return false;
     const ChildEnd end = run_child(candidate_seconds_max, [&](std::FILE* out) {
       ::dup2(::fileno(out), STDOUT_FILENO);
@@ -215,11 +213,14 @@ int shrink_run(const Options& options) {
   const ShrinkableRun small = Shrinker(whole, runner).shrink();
   const std::string about =
       "Minimized from " + origin + ", which failed by " + runner.failure().name() + ":\n" + runner.failure().message;
-  const std::string path = output_path(options);
+  const std::string& path = options.output_path;
   if (!write_text_file(path, scenario_text(about, *small.plan(), small.actions))) return 1;
-  std::printf("SHRUNK to=%s oracle=%s events=%zu faults=%zu settings=%zu runs=%zu seconds=%.1f name=%s\n", path.c_str(),
-              runner.failure().oracle.c_str(), small.events(), small.faults(), small.settings.size(), runner.runs(),
-              runner.seconds(), runner.failure().name().c_str());
+  const auto tenths = static_cast<std::uint64_t>(runner.seconds() * 10);
+  ResultLine line("SHRUNK");
+  line.word("to", path).word("oracle", runner.failure().oracle).count("events", small.events());
+  line.count("faults", small.faults()).count("settings", small.settings.size()).count("runs", runner.runs());
+  line.digits("seconds", std::to_string(tenths / 10) + "." + std::to_string(tenths % 10));
+  print_result(line.word("name", runner.failure().name()).render(options));
   return 0;
 }
 

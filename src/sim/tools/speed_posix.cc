@@ -7,6 +7,7 @@
 
 #include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/verdict_text.h"
 
 namespace metastore::sim {
@@ -39,7 +40,7 @@ int run_speed(const Options& options) {
     if (name.starts_with("fault: ")) faults += count;
   }
   if (report.violation) {
-    std::fputs(fail_text(options, *report.violation).c_str(), stdout);
+    print_result(fail_text(options, *report.violation));
     return 1;
   }
   Plan idle_plan = without_faults(plan);
@@ -51,16 +52,13 @@ int run_speed(const Options& options) {
   while (idle.now() - Instant() < idle_length && idle.step()) {
   }
   const std::int64_t idle_us = microseconds_since(idle_began);
-  std::printf(
-      "SPEED ops=%llu ops_a_second=%llu faults=%llu events=%llu sim_seconds=%lld workload_ms=%lld judging_ms=%lld "
-      "speedup=%lld idle_events=%llu idle_speedup=%lld hash=%s\n",
-      static_cast<unsigned long long>(operations),
-      static_cast<unsigned long long>(operations * 1'000 / static_cast<std::uint64_t>(profile_length.milliseconds())),
-      static_cast<unsigned long long>(faults), static_cast<unsigned long long>(events),
-      static_cast<long long>(profile_length.milliseconds() / 1'000), static_cast<long long>(workload_us / 1'000),
-      static_cast<long long>((whole_us - workload_us) / 1'000),
-      static_cast<long long>(profile_length.microseconds() / whole_us), static_cast<unsigned long long>(idle.events()),
-      static_cast<long long>(idle_length.microseconds() / idle_us), report.hash.c_str());
+  const auto length = static_cast<std::uint64_t>(profile_length.milliseconds() / 1'000);
+  ResultLine line("SPEED");
+  line.count("ops", operations).count("ops_a_second", operations / length).count("faults", faults);
+  line.count("events", events).count("sim_seconds", length).count("workload_ms", workload_us / 1'000);
+  line.count("judging_ms", (whole_us - workload_us) / 1'000).count("speedup", profile_length.microseconds() / whole_us);
+  line.count("idle_events", idle.events()).count("idle_speedup", idle_length.microseconds() / idle_us);
+  print_result(line.word("hash", report.hash).render(options));
   return 0;
 }
 

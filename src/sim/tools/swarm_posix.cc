@@ -23,6 +23,7 @@
 #include "sim/plan/words.h"
 #include "sim/run/simulation.h"
 #include "sim/tools/commands_posix.h"
+#include "sim/tools/results_posix.h"
 #include "sim/tools/run_bounds_posix.h"
 #include "sim/tools/swarm_table.h"
 #include "sim/tools/verdict_text.h"
@@ -99,7 +100,7 @@ class Swarm {
     for (SwarmChild& child : children_) start(child);
     while (std::any_of(children_.begin(), children_.end(), [](const SwarmChild& child) { return child.in >= 0; }))
       listen();
-    std::fputs(given_up_.c_str(), stdout);
+    print_result(given_up_);
     return is_fresh() && failed_seed_ ? shrink(*failed_seed_) : print_table();
   }
 
@@ -177,7 +178,7 @@ class Swarm {
   void on_verdict(SwarmChild& child, Verdict verdict) {
     const std::uint64_t seed = *std::exchange(child.seed, std::nullopt);
     const std::string told = std::exchange(child.told, {});
-    if (verdict != Verdict::passed || seeds_.first == seeds_.last) std::fputs(told.c_str(), stdout);
+    if (verdict != Verdict::passed || seeds_.first == seeds_.last) print_result(told);
     if (verdict != Verdict::passed) ++failed_;
     if (++ended_ % 100 == 0) {
       std::fprintf(stderr, "%llu seeds, %llu failed, %llds\n", static_cast<unsigned long long>(ended_),
@@ -198,12 +199,15 @@ class Swarm {
     const Options run = with_seed(options_, *child.seed);
     if (is_stopping_) {
       if (!is_fresh() || !failed_seed_) {
-        given_up_ += "GAVE UP " + name_of(run) + " after " + milliseconds_as_seconds(milliseconds_since(child.began)) +
-                     " s: the time of the swarm was over\n";
+        const std::string spent = milliseconds_as_seconds(milliseconds_since(child.began));
+        ResultLine line = run_line("GAVE UP", run).digits("wall_seconds", spent);
+        line.text = "GAVE UP " + name_of(run) + " after " + spent + " s: the time of the swarm was over";
+        given_up_ += line.render(options_);
       }
       return;
     }
-    child.told += std::exchange(child.rest, {});
+    // An incomplete line is not JSON.
+    if (const std::string rest = std::exchange(child.rest, {}); !options_.writes_json) child.told += rest;
     child.told += broken_run_text(run, status);
     on_verdict(child, is_beyond_bound(status) ? Verdict::undecided : Verdict::failed);
     start(child);
@@ -225,12 +229,11 @@ class Swarm {
     if (!is_one) std::fputs(table_.rows().c_str(), stdout);
     const bool has_passed = ended_ > 0 && failed_ == 0;
     if (is_one) return has_passed ? 0 : 1;
-    std::printf("%s seeds=%llu range=%llu..%llu failed=%llu never=%llu %s wall_seconds=%s\n",
-                has_passed ? "PASS" : "FAIL", static_cast<unsigned long long>(ended_),
-                static_cast<unsigned long long>(seeds_.first),
-                static_cast<unsigned long long>(std::min(next_seed_.peek() - 1, seeds_.last)),
-                static_cast<unsigned long long>(failed_), static_cast<unsigned long long>(table_.zeros()),
-                table_.totals().c_str(), milliseconds_as_seconds(milliseconds_since(began_)).c_str());
+    ResultLine line(has_passed ? "PASS" : "FAIL");
+    const std::uint64_t last = std::min(next_seed_.peek() - 1, seeds_.last);
+    line.count("seeds", ended_).word("range", std::to_string(seeds_.first) + ".." + std::to_string(last));
+    table_.add_totals(line.count("failed", failed_).count("never", table_.zeros()), options_.are_hashes_wanted);
+    print_result(line.digits("wall_seconds", milliseconds_as_seconds(milliseconds_since(began_))).render(options_));
     return has_passed ? 0 : 1;
   }
 

@@ -76,13 +76,16 @@ std::string SwarmTable::rows() const {
   return text;
 }
 
-std::string SwarmTable::totals() const {
+void SwarmTable::add_totals(ResultLine& line, bool with_hashes) const {
   std::vector<std::uint64_t> sorted = operations_;
   std::sort(sorted.begin(), sorted.end());
   const std::uint64_t all = std::accumulate(sorted.begin(), sorted.end(), std::uint64_t{0});
   const std::uint64_t median = sorted.empty() ? 0 : sorted[sorted.size() / 2];
-  return "ops=" + std::to_string(all) + " median_ops=" + std::to_string(median) +
-         " sim_hours=" + std::to_string(simulated_ms_ / 3'600'000);
+  JsonText& json =
+      line.count("ops", all).count("median_ops", median).count("sim_hours", simulated_ms_ / 3'600'000).json;
+  json.table("counters", counts_, [&](const auto& one) { json.string("name", one.first).number("count", one.second); });
+  if (!with_hashes) return;
+  json.table("hashes", hashes_, [&](const auto& one) { json.number("seed", one.first).string("hash", one.second); });
 }
 
 }  // namespace metastore::sim

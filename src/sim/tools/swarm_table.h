@@ -11,6 +11,7 @@
 
 #include "sim/run/simulation.h"
 #include "sim/tools/recovery_table.h"
+#include "sim/tools/result_line.h"
 
 namespace metastore::sim {
 
@@ -26,8 +27,8 @@ class SwarmTable {
   /// "seed=5 hash=...", one line a seed, in order.
   std::string hashes() const;
   std::string rows() const;
-  /// "ops=1234 median_ops=12 sim_hours=1".
-  std::string totals() const;
+  /// Adds "ops=1234 median_ops=12 sim_hours=1". The JSON also gets the counters.
+  void add_totals(ResultLine& line, bool with_hashes) const;
 
  private:
   std::map<std::string, std::uint64_t> counts_;

@@ -10,10 +10,14 @@
 #include "sim/oracles/violation.h"
 #include "sim/run/simulation.h"
 #include "sim/tools/options.h"
+#include "sim/tools/result_line.h"
 
 namespace metastore::sim {
 
+/// Such as "PASS seed=5".
+ResultLine run_line(std::string_view result, const Options& options);
 std::string pass_text(const Options& options, const Report& report, std::int64_t wall_microseconds);
+std::string stopped_text(const Options& options, Instant at);
 std::string fail_text(const Options& options, const Violation& violation);
 /// For a run whose process was ended by an assertion, so the virtual time is unknown.
 std::string assertion_text(const Options& options, int signal);

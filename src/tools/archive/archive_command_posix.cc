@@ -17,6 +17,7 @@
 #include "storage/posix/files_posix.h"
 #include "storage/whole_files.h"
 #include "tools/archive/archive_text.h"
+#include "tools/terminal/printout.h"
 #include "tools/terminal/progress_lines_posix.h"
 #include "tools/terminal/times_posix.h"
 
@@ -112,7 +113,7 @@ class ArchiveReading {
     History* const found = meant.empty() ? ending_last_ : meant.front();
     if (const auto status = archive::visit_revisions(*found, command_.from, {}, workplace(), visit); !status)
       return status.error();
-    return catalog_.histories.size() == 1 ? 0 : static_cast<std::size_t>(found - catalog_.histories.data()) + 1;
+    return catalog_.histories.size() == 1 ? 0 : number_of(found);
   }
 
   void print_damages() const {
@@ -191,10 +192,11 @@ class ArchiveReading {
     return StorageError{"cannot create a scratch file", "set TMPDIR to a directory that can be written"};
   }
   archive::Workplace workplace() { return {*scratch_, &progress_}; }
-  std::string heading(const History* history) const {
-    return heading_of(*history, static_cast<std::size_t>(history - catalog_.histories.data()) + 1);
+  std::size_t number_of(const History* history) const {
+    return static_cast<std::size_t>(history - catalog_.histories.data()) + 1;
   }
-  static void print(const std::string& text) { std::fputs(text.c_str(), stdout); }
+  std::string heading(const History* history) const { return heading_of(*history, number_of(history)); }
+  void print(const Printout& printout) const { std::fputs(printout.render(command_.writes_json).c_str(), stdout); }
   std::vector<std::string> damages() const {
     std::vector<std::string> all = unread_folders_;
     all.insert(all.end(), catalog_.damages.begin(), catalog_.damages.end());
@@ -203,15 +205,17 @@ class ArchiveReading {
   }
 
   StorageStatus show_status() {
-    for (const History* history : chosen_) print(heading(history) + spans_text(*history) + steps_text(*history));
+    for (const History* history : chosen_)
+      print(
+          {heading(history) + spans_text(*history) + steps_text(*history), history_json(*history, number_of(history))});
     return Done{};
   }
 
   StorageStatus show_log() {
     for (History* history : chosen_) {
-      if (chosen_.size() > 1) print(heading(history));
+      if (chosen_.size() > 1 && !command_.writes_json) print({heading(history)});
       const auto show = [&](const archive::Replay& replay, const archive::Entry& entry) {
-        print(changes_text(replay.state().store(), entry, command_.key, command_.is_prefix));
+        std::fputs(changes_text(replay.state().store(), entry, command_, number_of(history)).c_str(), stdout);
       };
       if (const auto status = archive::visit_revisions(*history, command_.from, command_.to, workplace(), show);
           !status)
@@ -235,8 +239,9 @@ class ArchiveReading {
     for (History* history : chosen_) {
       const StorageResult<std::uint64_t> applied = archive::verify(*history, workplace());
       if (!applied) return applied.error();
-      print(heading(history) + spans_text(*history) + "  applied " + std::to_string(applied.value()) +
-            " entries; all their hashes agree\n");
+      print({heading(history) + spans_text(*history) + "  applied " + std::to_string(applied.value()) +
+                 " entries; all their hashes agree\n",
+             history_json(*history, number_of(history)).number("applied_entries", applied.value())});
       is_complete = is_complete && std::ranges::none_of(history->spans(), [](const archive::Span& span) {
                       return span.lacks_a_file || span.lacks_a_base;
                     });
@@ -328,18 +333,24 @@ class ArchiveReading {
     return status;
   }
 
-  std::string summary(const archive::Replay& replay) const {
+  Printout summary(const archive::Replay& replay) const {
     Revision highest;
     for (const History& history : catalog_.histories) {
       for (const archive::Filed& file : history.files()) highest = std::max(highest, file.head.last.revision);
     }
     const kv::Applier& state = *replay.state().applier;
     const std::int64_t bump = highest.value() - replay.stamp().revision.value() + revisions_of_safety;
-    return "Saved " + stamp_text(replay.stamp()) + ": keys " + std::to_string(state.store().live_keys()) + ", leases " +
-           std::to_string(state.lessor().size()) + ", users " + std::to_string(state.accounts().users().size()) +
-           ".\nTo restore it, run this for each member, with its --name, --data-dir and the flags of its cluster:\n"
-           "  metastore snapshot restore " +
-           shell_word(command_.file) + " --bump-revision " + std::to_string(bump) + " --mark-compacted\n";
+    JsonText json;
+    write_stamp(json.string("file", command_.file), replay.stamp());
+    json.number("keys", state.store().live_keys()).number("leases", state.lessor().size());
+    json.number("users", state.accounts().users().size()).number("bump_revision", bump);
+    return {
+        "Saved " + stamp_text(replay.stamp()) + ": keys " + std::to_string(state.store().live_keys()) + ", leases " +
+            std::to_string(state.lessor().size()) + ", users " + std::to_string(state.accounts().users().size()) +
+            ".\nTo restore it, run this for each member, with its --name, --data-dir and the flags of its cluster:\n"
+            "  metastore snapshot restore " +
+            shell_word(command_.file) + " --bump-revision " + std::to_string(bump) + " --mark-compacted\n",
+        json};
   }
 
   const ArchiveCommand& command_;
@@ -355,16 +366,16 @@ class ArchiveReading {
 
 }  // namespace
 
-server::Exit run_archive_command(std::span<const std::string_view> arguments) {
-  const Result<ArchiveCommand, server::Exit> command = parse_archive_command(arguments, wall_clock());
+cli::Exit run_archive_command(cli::Arguments& arguments) {
+  const Result<ArchiveCommand, cli::Exit> command = archive_command_of(arguments, wall_clock());
   if (!command) return command.error();
   // A write beyond the file size limit is an error, not a signal.
   std::signal(SIGXFSZ, SIG_IGN);
   ArchiveReading reading(command.value());
   const StorageStatus status = reading.run();
-  if (std::fflush(stdout) != 0) return {1, {}, "metastore: cannot write to standard output\n"};
+  if (std::fflush(stdout) != 0) return cli::failed("cannot write to standard output");
   reading.print_damages();
-  return status ? server::Exit() : server::Exit{1, {}, "metastore: " + status.error().message() + "\n"};
+  return status ? cli::Exit() : cli::failed(status.error().message());
 }
 
 StorageResult<backup::OfflineState> read_archived_state(const ArchiveCommand& command) {

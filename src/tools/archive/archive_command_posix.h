@@ -4,15 +4,12 @@
 
 #include <functional>
 #include <memory>
-#include <span>
-#include <string_view>
 
 #include "tools/archive/archive_flags.h"
 
 namespace metastore::tools {
 
-/// `arguments` follow the word `archive`.
-server::Exit run_archive_command(std::span<const std::string_view> arguments);
+cli::Exit run_archive_command(cli::Arguments& arguments);
 /// The state at the point `command.to`. Its large values are in a scratch file, which has no name.
 port::StorageResult<backup::OfflineState> read_archived_state(const ArchiveCommand& command);
 

@@ -1,16 +1,15 @@
-// The command lines of `metastore archive`. Flags may stand before and after the directories.
+// What a command line asks of an archive. `metastore archive` and `metastore undo` share it.
 #ifndef METASTORE_TOOLS_ARCHIVE_ARCHIVE_FLAGS_H_
 #define METASTORE_TOOLS_ARCHIVE_ARCHIVE_FLAGS_H_
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "archive/queries.h"
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
@@ -24,6 +23,7 @@ struct ArchiveCommand {
   archive::Target to;
   std::string key;
   bool is_prefix = true;
+  bool writes_json = false;
 };
 
 /// A revision, `latest`, or a time as parse_typed_time() takes it.
@@ -32,8 +32,7 @@ std::optional<archive::Target> parse_target(std::string_view text, WallTime now)
 inline constexpr std::string_view time_forms =
     "a time such as now, '10 minutes ago', 2d, 14:05 or '2026-12-30 14:05 UTC'. In an hour that "
     "daylight saving time skips or repeats, or if $TZ names no installed zone, add the zone";
-/// `arguments` follow the word `archive`.
-Result<ArchiveCommand, server::Exit> parse_archive_command(std::span<const std::string_view> arguments, WallTime now);
+Result<ArchiveCommand, cli::Exit> archive_command_of(cli::Arguments& flags, WallTime now);
 
 }  // namespace metastore::tools
 

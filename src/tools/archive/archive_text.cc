@@ -29,6 +29,16 @@ std::string gap_text(const Span* former, const Span& span) {
   return text;
 }
 
+std::pair<std::set<std::string>, std::uint64_t> members_and_bytes(const archive::History& history) {
+  std::set<std::string> members;
+  std::uint64_t bytes = 0;
+  for (const archive::Filed& file : history.files()) {
+    members.insert(file.name.member);
+    bytes += file.name.bytes;
+  }
+  return {members, bytes};
+}
+
 }  // namespace
 
 std::string stamp_text(const archive::Stamp& stamp) {
@@ -38,12 +48,7 @@ std::string stamp_text(const archive::Stamp& stamp) {
 }
 
 std::string heading_of(const archive::History& history, std::size_t number) {
-  std::set<std::string> members;
-  std::uint64_t bytes = 0;
-  for (const archive::Filed& file : history.files()) {
-    members.insert(file.name.member);
-    bytes += file.name.bytes;
-  }
+  const auto [members, bytes] = members_and_bytes(history);
   std::string text = "History " + std::to_string(number) + ", by";
   for (const std::string& member : members) text += " " + to_notation(member) + ",";
   return text + " in " + std::to_string(history.files().size()) + " files of " +
@@ -90,23 +95,64 @@ std::string doubt_text(const archive::TimeMatch& moment) {
   return text;
 }
 
-std::string changes_text(const mvcc::Store& store, const archive::Entry& entry, BytesView key, bool is_prefix) {
+std::string changes_text(const mvcc::Store& store, const archive::Entry& entry, const ArchiveCommand& command,
+                         std::size_t history) {
   std::string text;
-  std::string start;
-  std::string end;
+  std::optional<kv::Command> cause;
   store.history(entry.stamp.revision, [&](mvcc::Record record) {
-    if (is_prefix ? !record.key().starts_with(key) : record.key() != key) return true;
-    if (start.empty()) {
-      append_time(start, entry.stamp.time);
-      start += "  revision " + std::to_string(entry.stamp.revision.value());
-      const kv::Command command = *kv::decode_command(entry.command);
-      if (holds_alternative<kv::LeaseRevokeRequest>(command.body)) end = "  at the end of its lease";
-      if (command.caller.kind == auth::Caller::Kind::user) end += "  by " + to_notation(command.caller.name.view());
+    if (command.is_prefix ? !record.key().starts_with(command.key) : record.key() != command.key) return true;
+    if (!cause) cause = *kv::decode_command(entry.command);
+    const bool is_by_lease = holds_alternative<kv::LeaseRevokeRequest>(cause->body);
+    const std::string user =
+        cause->caller.kind == auth::Caller::Kind::user ? to_notation(cause->caller.name.view()) : "";
+    if (command.writes_json) {
+      JsonText json;
+      write_stamp(json.number("history", history), entry.stamp);
+      json.string("type", record.tombstone() ? "delete" : "put").string("key", to_notation(record.key()));
+      text += json.flag("lease_ended", is_by_lease).string("user", user).line();
+      return true;
     }
-    text += start + (record.tombstone() ? "  delete  " : "  put     ") + to_notation(record.key()) + end + "\n";
+    append_time(text, entry.stamp.time);
+    text += "  revision " + std::to_string(entry.stamp.revision.value()) +
+            (record.tombstone() ? "  delete  " : "  put     ") + to_notation(record.key()) +
+            (is_by_lease ? "  at the end of its lease" : "") + (user.empty() ? "" : "  by " + user) + "\n";
     return true;
   });
   return text;
+}
+
+void write_stamp(JsonText& json, const archive::Stamp& stamp) {
+  std::string time;
+  append_time(time, stamp.time);
+  json.number("revision", stamp.revision.value()).string("time", time);
+}
+
+JsonText history_json(const archive::History& history, std::size_t number) {
+  JsonText json;
+  const auto point = [&](std::string_view name, const std::optional<archive::Stamp>& stamp) {
+    if (stamp) json.object(name, [&] { write_stamp(json, *stamp); });
+    if (!stamp) json.null(name);
+  };
+  const auto [members, bytes] = members_and_bytes(history);
+  json.number("history", number)
+      .number("files", history.files().size())
+      .number("bytes", bytes)
+      .strings("members", members);
+  json.table("spans", history.spans(), [&](const Span& span) {
+    point("first", span.first);
+    point("restorable_from", span.restorable);
+    point("last", span.last);
+    json.string("gap_reason", span.gap).flag("lacks_a_file", span.lacks_a_file || span.lacks_a_base);
+  });
+  json.array("clock_steps", history.files(), [&](const archive::Filed& file) {
+    if (file.head.kind != archive::FileKind::step || file.is_damaged) return;
+    json.object({}, [&] {
+      json.string("member", file.name.member);
+      point("from", file.head.first);
+      point("to", file.head.last);
+    });
+  });
+  return json;
 }
 
 }  // namespace metastore::tools

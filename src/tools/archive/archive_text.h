@@ -6,6 +6,8 @@
 
 #include "archive/moment.h"
 #include "archive/queries.h"
+#include "core/base/json_text.h"
+#include "tools/archive/archive_flags.h"
 
 namespace metastore::tools {
 
@@ -21,8 +23,13 @@ std::string steps_text(const archive::History& history);
 std::string nearest_text(const archive::History& history, const archive::Target& target);
 /// Lines that say why a time names no certain state, and which states it may mean.
 std::string doubt_text(const archive::TimeMatch& moment);
-/// A line for each change that the entry has made of this key, or of keys with this prefix.
-std::string changes_text(const mvcc::Store& store, const archive::Entry& entry, BytesView key, bool is_prefix);
+/// A line of text or JSON for each change that the entry has made of the command's keys.
+std::string changes_text(const mvcc::Store& store, const archive::Entry& entry, const ArchiveCommand& command,
+                         std::size_t history);
+/// Adds "revision" and "time".
+void write_stamp(JsonText& json, const archive::Stamp& stamp);
+/// The heading, the spans and the steps.
+JsonText history_json(const archive::History& history, std::size_t number);
 
 }  // namespace metastore::tools
 

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -29,7 +28,6 @@
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
-#include "tools/backup/backup_flags.h"
 #include "tools/backup/stopped_member_posix.h"
 #include "tools/terminal/progress_lines_posix.h"
 
@@ -86,20 +84,21 @@ bool is_within(const std::string& path, const std::string& directory) {
   return false;
 }
 
-std::string summary_of(const backup::Database& database) {
+Printout summary_of(const backup::Database& database) {
   const kv::Applier& state = *database.state.applier;
-  std::string text = "Revision " + std::to_string(state.store().current_revision().value()) + ", keys " +
-                     std::to_string(state.store().live_keys()) + ", leases " +
-                     std::to_string(state.lessor().list().size()) + ".\n";
-  for (const std::string& note : database.notes) text += note + "\n";
-  if (!state.alarms().list(kv::AlarmType::none).empty()) {
-    text += "An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.\n";
-  }
-  return text;
+  const std::int64_t revision = state.store().current_revision().value();
+  const bool has_alarm = !state.alarms().list(kv::AlarmType::none).empty();
+  Printout summary{"Revision " + std::to_string(revision) + ", keys " + std::to_string(state.store().live_keys()) +
+                   ", leases " + std::to_string(state.lessor().size()) + ".\n"};
+  for (const std::string& note : database.notes) summary.text += note + "\n";
+  if (has_alarm) summary.text += "An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.\n";
+  summary.json.number("revision", revision).number("keys", state.store().live_keys());
+  summary.json.number("leases", state.lessor().size()).flag("alarm", has_alarm).strings("notes", database.notes);
+  return summary;
 }
 
-StorageResult<std::string> write_member(const backup::Database& database, const server::Configuration& configuration,
-                                        ProgressLines& progress) {
+Printed write_member(const backup::Database& database, const server::Configuration& configuration,
+                     ProgressLines& progress) {
   const server::MemberOptions::NewCluster cluster = server::new_cluster_of(configuration);
   backup::RestoredMember restored{.metadata = {cluster.self, cluster.cluster}, .members = cluster.members};
   std::uint64_t random = 0;
@@ -115,75 +114,99 @@ StorageResult<std::string> write_member(const backup::Database& database, const 
   const StorageStatus status = backup::restore(database.state, restored, *files.value(), engines, &progress);
   if (!status) return status.error();
   if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
-  return summary_of(database) + "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name +
-         " at " + server::joined(configuration.advertise_peer_urls) + ", of the new cluster " +
-         hexadecimal(cluster.cluster.value()) + ".\n";
+  Printout summary = summary_of(database);
+  summary.text += "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name + " at " +
+                  server::joined(configuration.advertise_peer_urls) + ", of the new cluster " +
+                  hexadecimal(cluster.cluster.value()) + ".\n";
+  summary.json.string("data_dir", configuration.data_dir).string("name", configuration.member.config.name);
+  summary.json.string("cluster_id", hexadecimal(cluster.cluster.value()));
+  summary.json.strings("peer_urls", configuration.advertise_peer_urls);
+  return summary;
 }
 
-StorageResult<std::string> run_status(const BackupCommand& command, ProgressLines& progress) {
-  const auto file = open_source(command.source);
+StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines& progress) {
+  const auto file = open_source(flags.operands[0]);
   if (!file) return file.error();
-  const auto check = command.skips_hash_check ? backup::HashCheck::skipped : backup::HashCheck::if_present;
-  auto reader = backup::open_snapshot(*file.value(), command.source, check, &progress);
+  const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::if_present;
+  auto reader = backup::open_snapshot(*file.value(), flags.operands[0], check, &progress);
   if (!reader) return reader.error();
   const auto status = backup::status_of(std::move(reader).value());
   if (!status) return status.error();
-  return backup::describe(status.value(), command.format);
+  return backup::describe(status.value(), flags.text("write-out"));
 }
 
-StorageResult<std::string> run_restore(const BackupCommand& command, ProgressLines& progress) {
-  if (const StorageStatus status = check_empty(command.member); !status) return status.error();
-  const auto check = command.skips_hash_check ? backup::HashCheck::skipped : backup::HashCheck::required;
-  auto database = load(command.source, check, command.bump, progress);
+Printed run_restore(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
+  if (const StorageStatus status = check_empty(configuration); !status) return status.error();
+  const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::required;
+  const std::uint64_t bump = flags.is_on("mark-compacted") ? flags.number("bump-revision") : 0;
+  auto database = load(flags.operands[0], check, bump, progress);
   if (!database) return database.error();
-  if (command.bump > 0) {
-    database.value().notes.push_back("The revision was bumped by " + std::to_string(command.bump) +
+  if (bump > 0) {
+    database.value().notes.push_back("The revision was bumped by " + std::to_string(bump) +
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
                                      "keeps revision and history.");
   }
-  return write_member(database.value(), command.member, progress);
+  return write_member(database.value(), configuration, progress);
 }
 
-StorageResult<std::string> run_migrate(const BackupCommand& command, ProgressLines& progress) {
-  const std::string wal_dir = command.source_wal_dir.empty()
-                                  ? command.source + "/" + std::string(storage::wal_directory)
-                                  : command.source_wal_dir;
-  if (!command.is_dry_run) {
-    for (const std::string& target : {command.member.data_dir, command.member.wal_dir}) {
-      if (!is_within(target, command.source) && !is_within(target, wal_dir)) continue;
+Printed run_migrate(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
+  const std::string source = flags.text("from");
+  std::string wal_dir = flags.text("from-wal-dir");
+  if (wal_dir.empty()) wal_dir = source + "/" + std::string(storage::wal_directory);
+  if (!flags.is_on("dry-run")) {
+    for (const std::string& target : {configuration.data_dir, configuration.wal_dir}) {
+      if (!is_within(target, source) && !is_within(target, wal_dir)) continue;
       return StorageError{target + " is within etcd's directory, which is never changed", "choose another one"};
     }
-    if (const StorageStatus status = check_empty(command.member); !status) return status.error();
+    if (const StorageStatus status = check_empty(configuration); !status) return status.error();
   }
-  auto database =
-      load(command.source + "/" + std::string(storage::etcd_database), backup::HashCheck::skipped, 0, progress);
+  auto database = load(source + "/" + std::string(storage::etcd_database), backup::HashCheck::skipped, 0, progress);
   if (!database) return database.error();
   const auto log = PosixFiles::open_existing(wal_dir);
   if (!log) return log.error().followed_by("; if etcd ran with --wal-dir, give it as --from-wal-dir");
   const auto end =
-      backup::apply_etcd_log(*log.value(), database.value(), server::etcd_settings(command.member), &progress);
+      backup::apply_etcd_log(*log.value(), database.value(), server::etcd_settings(configuration), &progress);
   if (!end) return end.error().prefixed(wal_dir + ": ");
   database.value().notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
                                    std::to_string(end.value().index.value()) +
                                    ". Of several members, take the one with the highest term, then the highest index.");
-  if (command.is_dry_run) return summary_of(database.value());
-  return write_member(database.value(), command.member, progress);
+  Printed printed =
+      flags.is_on("dry-run") ? summary_of(database.value()) : write_member(database.value(), configuration, progress);
+  if (printed) printed.value().json.number("term", end.value().term.value()).number("index", end.value().index.value());
+  return printed;
+}
+
+/// The member whose data directory is made or read. The server's code checks the flags that it has too. As in etcdutl,
+/// an empty value means the default.
+Result<server::Configuration, cli::Exit> configure_offline(cli::Arguments arguments) {
+  std::erase_if(arguments.given, [](const cli::Arguments::Given& one) { return one.value.empty(); });
+  Result<server::Configuration, cli::Exit> member = server::configure(server::read_flags(arguments, {}).value());
+  if (member && !member.value().bootstrap_mistake.empty())
+    return cli::bad_configuration(member.value().bootstrap_mistake);
+  return member;
 }
 
 }  // namespace
 
-server::Exit run_backup_command(std::span<const std::string_view> arguments) {
-  const Result<BackupCommand, server::Exit> command = parse_backup_command(arguments);
-  if (!command) return command.error();
+cli::Exit run_backup_command(cli::Arguments& arguments) {
+  const std::string_view command = arguments.command->last_word();
+  ProgressLines progress;
+  if (command == "status") {
+    const StorageResult<std::string> text = run_status(arguments, progress);
+    return text ? cli::Exit{0, text.value()} : cli::failed(text.error().message());
+  }
+  if (arguments.has("mark-compacted") && arguments.has("bump-revision") &&
+      arguments.is_on("mark-compacted") != (arguments.number("bump-revision") > 0))
+    return arguments.refuse("--mark-compacted is required if --bump-revision > 0, and not allowed otherwise");
+  const Result<server::Configuration, cli::Exit> configuration = configure_offline(arguments);
+  if (!configuration) return configuration.error();
   // A write beyond the file size limit is an error, not a signal.
   std::signal(SIGXFSZ, SIG_IGN);
-  ProgressLines progress;
-  // In the order of BackupCommand::Kind.
-  constexpr std::array runs = {run_status, run_restore, run_migrate, run_save, run_revert};
-  const StorageResult<std::string> text =
-      runs.at(static_cast<std::size_t>(command.value().kind))(command.value(), progress);
-  if (!text) return {1, {}, "metastore: " + text.error().message() + "\n"};
-  return {0, text.value(), {}};
+  const auto run = command == "restore"   ? run_restore
+                   : command == "migrate" ? run_migrate
+                   : command == "save"    ? run_save
+                                          : run_revert;
+  return exit_of(arguments, run(arguments, configuration.value(), progress));
 }
 
 }  // namespace metastore::tools

@@ -3,15 +3,12 @@
 #ifndef METASTORE_TOOLS_BACKUP_BACKUP_COMMANDS_POSIX_H_
 #define METASTORE_TOOLS_BACKUP_BACKUP_COMMANDS_POSIX_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
-/// Requires: is_backup_command(). Long work shows its progress on standard error.
-server::Exit run_backup_command(std::span<const std::string_view> arguments);
+/// Long work shows its progress on standard error.
+cli::Exit run_backup_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools
 

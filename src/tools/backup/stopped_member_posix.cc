@@ -103,9 +103,8 @@ struct SnapshotTarget {
   std::string name;
 };
 
-/// Returns where the saved state ends, as a line.
-StorageResult<std::string> save_to(const SnapshotTarget& target, backup::StoppedMember& member,
-                                   ProgressLines& progress) {
+/// Returns where the saved state ends.
+Printed save_to(const SnapshotTarget& target, backup::StoppedMember& member, ProgressLines& progress) {
   // The cluster may have acknowledged entries before this member learned of their commit.
   if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
   const StorageStatus status = storage::write_complete(target.files, target.name, [&](port::File& file) {
@@ -113,13 +112,17 @@ StorageResult<std::string> save_to(const SnapshotTarget& target, backup::Stopped
   });
   if (!status) return status.error();
   const backup::OfflineState& state = member.state;
-  return "Revision " + std::to_string(state.store().current_revision().value()) + ". The log ends at term " +
-         std::to_string(state.applied.term.value()) + ", index " + std::to_string(state.applied.index.value()) +
-         ". Of several members, take the one with the highest term, then the highest index.\n";
+  JsonText json;
+  json.number("revision", state.store().current_revision().value());
+  json.number("term", state.applied.term.value()).number("index", state.applied.index.value());
+  return Printout{"Revision " + std::to_string(state.store().current_revision().value()) + ". The log ends at term " +
+                      std::to_string(state.applied.term.value()) + ", index " +
+                      std::to_string(state.applied.index.value()) +
+                      ". Of several members, take the one with the highest term, then the highest index.\n",
+                  json};
 }
 
-StorageResult<std::string> save_whole(const server::Configuration& configuration, const SnapshotTarget& target,
-                                      ProgressLines& progress) {
+Printed save_whole(const server::Configuration& configuration, const SnapshotTarget& target, ProgressLines& progress) {
   std::unique_ptr<PosixFiles> data;
   auto member = read_for_snapshot(configuration, data, progress);
   if (!member) return member.error();
@@ -128,9 +131,8 @@ StorageResult<std::string> save_whole(const server::Configuration& configuration
 
 /// Saves the state in the engine's file `base`, or none if that is empty, with the entries that continue it. The
 /// result is empty if there is no such state.
-StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data,
-                                        const server::Configuration& configuration, const SnapshotTarget& target,
-                                        ProgressLines& progress) {
+Printed salvage_from(std::string_view base, PosixFiles& data, const server::Configuration& configuration,
+                     const SnapshotTarget& target, ProgressLines& progress) {
   backup::StoppedMember member{.state = {Image()}};
   if (!base.empty()) {
     storage::EnginesLmdb engines(data, configuration.data_dir,
@@ -149,25 +151,29 @@ StorageResult<std::string> salvage_from(std::string_view base, PosixFiles& data,
   member.tail = std::move(log.value().entries);
   // A staged snapshot is complete only if the log has its mark (law 3).
   if ((base == storage::staged_file && !log.value().has_mark) || (member.state.empty() && member.tail.empty()))
-    return std::string();
+    return Printout();
 
   std::string report;
   for (const std::string& sentence : log.value().damage) report += sentence + "\n";
   report += "Entries from the checkpoint: " + std::to_string(member.state.applied.index.value()) +
             ", from the log: " + std::to_string(member.tail.size()) + ".\n";
-  const auto saved = save_to(target, member, progress);
+  Printed saved = save_to(target, member, progress);
   if (!saved) return saved.error();
-  report += saved.value();
-  if (const LogIndex end = member.state.applied.index; end < log.value().reached) {
+  report += saved.value().text;
+  const LogIndex end = member.state.applied.index;
+  JsonText& json = saved.value().json;
+  json.number("lost_entries", std::max(end, log.value().reached).value() - end.value())
+      .strings("log_damage", log.value().damage);
+  if (end < log.value().reached) {
     report += "Entries " + std::to_string(end.next().value()) + " to " + std::to_string(log.value().reached.value()) +
               " are lost, because the log has a hole.\n";
   }
-  return report + "The state is whole up to that revision. Later writes may be lost, acknowledged ones too.\n";
+  return Printout{report + "The state is whole up to that revision. Later writes may be lost, acknowledged ones too.\n",
+                  json};
 }
 
 /// Tries the newest base first. It takes no lock, because that would write to the directory.
-StorageResult<std::string> salvage(const server::Configuration& configuration, const SnapshotTarget& target,
-                                   ProgressLines& progress) {
+Printed salvage(const server::Configuration& configuration, const SnapshotTarget& target, ProgressLines& progress) {
   const auto opened = PosixFiles::open_existing(configuration.data_dir);
   if (!opened) return opened.error();
   PosixFiles& data = *opened.value();
@@ -181,8 +187,9 @@ StorageResult<std::string> salvage(const server::Configuration& configuration, c
   std::string notes = data.exists(storage::engine_file) ? "" : data.full_path(storage::engine_file) + " is missing.\n";
   for (const std::string_view base : {storage::staged_file, storage::engine_file, std::string_view()}) {
     if (!base.empty() && !data.exists(base)) continue;
-    const auto report = salvage_from(base, data, configuration, target, progress);
-    if (report && !report.value().empty()) return notes + report.value();
+    Printed report = salvage_from(base, data, configuration, target, progress);
+    if (report && !report.value().text.empty())
+      return Printout{notes + report.value().text, report.value().json.string("checkpoint_damage", notes)};
     if (report) continue;
     // Only damage is a reason to take an older state.
     const StorageError& error = report.error();
@@ -196,27 +203,32 @@ StorageResult<std::string> salvage(const server::Configuration& configuration, c
 
 }  // namespace
 
-StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLines& progress) {
-  const std::string& data_dir = command.member.data_dir;
+Printed run_revert(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
+  const std::string& data_dir = configuration.data_dir;
   const AsOwner owner(data_dir);
-  const auto opened = open_stopped(command.member);
+  const auto opened = open_stopped(configuration);
   if (!opened) return opened.error();
   PosixFiles& files = *opened.value();
   if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
-  if (backup::belongs_to_etcd(files)) return data_dir + " is a data directory of etcd; there is nothing to do.\n";
+  JsonText json;
+  json.string("data_dir", data_dir).flag("reverted", !backup::belongs_to_etcd(files));
+  if (backup::belongs_to_etcd(files))
+    return Printout{data_dir + " is a data directory of etcd; there is nothing to do.\n", json};
   if (files.exists(storage::outdated_path)) {
     return port::outdated_error().prefixed("cannot revert " + data_dir + ": ");
   }
   StorageResult<std::string> version =
-      command.etcd_version.empty() ? backup::converted_from(files) : command.etcd_version;
-  if (!version) return version;
+      flags.text("etcd-version").empty() ? backup::converted_from(files) : flags.text("etcd-version");
+  if (!version) return version.error();
   if (!backup::can_revert_to(version.value())) {
     return StorageError{(version.value().empty() ? data_dir + " does not say from which etcd it came"
                                                  : "there is no way back to etcd " + version.value()),
                         "give --etcd-version 3.5, 3.6 or 3.7"};
   }
-  auto member = read_stopped(files, command.member, progress);
+  auto member = read_stopped(files, configuration, progress);
   if (!member) return member.error();
+  json.string("etcd_version", version.value()).number("uncommitted_entries", member.value().tail.size());
+  json.number("revision", member.value().state.store().current_revision().value());
   const std::string summary =
       "Revision " + std::to_string(member.value().state.store().current_revision().value()) +
       ", entries that are not known to be committed: " + std::to_string(member.value().tail.size());
@@ -224,22 +236,25 @@ StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLine
       backup::revert(files, std::move(member).value(), version.value(), &progress);
   if (!suffix) return suffix.error().prefixed("cannot revert " + data_dir + ": ");
   files.adopt_locks();
-  return summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
-         ".\nMetaStore's files are kept as " + server::kept_files(files, suffix.value()) +
-         ". Delete them once etcd serves, and never put them back.\n";
+  const std::string kept = server::kept_files(files, suffix.value());
+  return Printout{summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
+                      ".\nMetaStore's files are kept as " + kept +
+                      ". Delete them once etcd serves, and never put them back.\n",
+                  json.string("kept", kept)};
 }
 
-StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines& progress) {
-  const std::filesystem::path path(command.source);
+Printed run_save(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
+  const std::string& file = flags.operands[0];
+  const std::filesystem::path path(file);
   const std::string name = path.filename();
-  if (name.empty()) return StorageError{"'" + command.source + "' is not the name of a file"};
+  if (name.empty()) return StorageError{"'" + file + "' is not the name of a file"};
   const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
   if (!directory) return directory.error();
   const SnapshotTarget target{*directory.value(), name};
-  const auto report =
-      command.salvages ? salvage(command.member, target, progress) : save_whole(command.member, target, progress);
+  Printed report =
+      flags.is_on("salvage") ? salvage(configuration, target, progress) : save_whole(configuration, target, progress);
   if (!report) return report.error();
-  return report.value() + "Snapshot saved at " + command.source + "\n";
+  return Printout{report.value().text + "Snapshot saved at " + file + "\n", report.value().json.string("file", file)};
 }
 
 }  // namespace metastore::tools

@@ -3,17 +3,14 @@
 #ifndef METASTORE_TOOLS_BACKUP_STOPPED_MEMBER_POSIX_H_
 #define METASTORE_TOOLS_BACKUP_STOPPED_MEMBER_POSIX_H_
 
-#include <string>
-
-#include "core/host/port/files.h"
-#include "tools/backup/backup_flags.h"
+#include "server/flags/configuration.h"
+#include "tools/terminal/printout.h"
 #include "tools/terminal/progress_lines_posix.h"
 
 namespace metastore::tools {
 
-/// Both return the text for standard output.
-port::StorageResult<std::string> run_revert(const BackupCommand& command, ProgressLines& progress);
-port::StorageResult<std::string> run_save(const BackupCommand& command, ProgressLines& progress);
+Printed run_revert(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress);
+Printed run_save(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress);
 
 }  // namespace metastore::tools
 

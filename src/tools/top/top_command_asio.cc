@@ -10,10 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "api/accounting/rates.h"
+#include "api/grpc/grpc.h"
 #include "core/base/base64.h"
 #include "server/client/blocking_client_asio.h"
+#include "tools/client/client_flags.h"
 #include "tools/client/client_networks_asio.h"
-#include "tools/top/top_flags.h"
 #include "tools/top/top_screen.h"
 
 namespace metastore::tools {
@@ -22,7 +24,28 @@ namespace {
 /// The rows of a table, unless --rows or the terminal decides.
 constexpr std::size_t usual_rows = 20;
 
-server::Exit top_failure(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
+struct TopCommand {
+  ClientSettings client;
+  bool asks_cluster = false;  ///< Also the other members, at their advertised URLs.
+  bool writes_json = false;
+  bool is_once = false;
+  Duration interval;
+  Duration window;
+  std::uint64_t rows = 0;             ///< 0: as many as fit.
+  std::optional<std::string> prefix;  ///< Its children are shown instead of the tables.
+};
+
+TopCommand top_command_of(cli::Arguments& flags) {
+  static_assert(api::accounted_seconds == 300, "the longest window");
+  return {.client = client_settings(flags),
+          .asks_cluster = flags.is_on("cluster"),
+          .writes_json = flags.writes_json(),
+          .is_once = flags.is_on("once") || flags.writes_json(),
+          .interval = flags.duration("interval", "1ms", "24h"),
+          .window = flags.duration("window", "1s", "5m"),
+          .rows = flags.number("rows", 0, 100),
+          .prefix = flags.has("prefix") ? std::optional(api::percent_decode(flags.text("prefix"))) : std::nullopt};
+}
 
 /// Asks all endpoints at the same time.
 class TopClient {
@@ -85,13 +108,11 @@ void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
 
 }  // namespace
 
-server::Exit run_top_command(std::span<const std::string_view> arguments,
-                             std::span<const std::string_view> environment) {
-  auto parsed_command = parse_top_command(arguments, environment);
-  if (!parsed_command) return parsed_command.error();
-  TopCommand& command = parsed_command.value();
+cli::Exit run_top_command(cli::Arguments& arguments) {
+  TopCommand command = top_command_of(arguments);
+  if (arguments.mistake) return *arguments.mistake;
   ClientSettings& settings = command.client;
-  if (const auto asked = ask_for_password(settings); !asked) return top_failure(asked.error());
+  if (const auto asked = ask_for_password(settings); !asked) return cli::failed(asked.error());
   const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
   server::PageWish wish{.authorization = settings.token,
                         .dial_timeout = settings.dial_timeout,
@@ -102,15 +123,15 @@ server::Exit run_top_command(std::span<const std::string_view> arguments,
                                      "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
   if (!settings.user.empty()) wish.authorization = "Basic " + encode_base64(settings.user + ":" + *settings.password);
   TopClient client(command, std::move(wish));
-  if (const auto opened = client.open_tls(); !opened) return top_failure(opened.error());
+  if (const auto opened = client.open_tls(); !opened) return cli::failed(opened.error());
 
   std::vector<EndpointAnswer> answers = client.ask();
-  server::Exit exit;
+  cli::Exit exit;
   std::vector<EndpointAnswer> pages;
   for (const EndpointAnswer& answer : answers) {
     const std::string failure = failure_of(answer);
     if (failure.empty()) pages.push_back(answer);
-    if (!failure.empty()) exit = {1, {}, exit.to_stderr + top_failure(failure).to_stderr};
+    if (!failure.empty()) exit = {1, {}, exit.to_stderr + cli::failed(failure).to_stderr};
   }
   if (command.is_once || pages.empty() || ::isatty(STDOUT_FILENO) == 0) {
     if (command.writes_json) return {exit.status, top_json(answers), exit.to_stderr};

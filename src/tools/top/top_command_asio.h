@@ -2,16 +2,12 @@
 #ifndef METASTORE_TOOLS_TOP_TOP_COMMAND_ASIO_H_
 #define METASTORE_TOOLS_TOP_TOP_COMMAND_ASIO_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools {
 
-/// `arguments` are those behind "top". On a terminal, it returns only if no member answers at first.
-server::Exit run_top_command(std::span<const std::string_view> arguments,
-                             std::span<const std::string_view> environment);
+/// On a terminal, it returns only if no member answers at first.
+cli::Exit run_top_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools
 

@@ -133,4 +133,21 @@ std::string describe(const std::vector<Unwritten>& unwritten, std::size_t rows) 
   return text + rest_line(unwritten.size(), rows);
 }
 
+void write_json(JsonText& json, const UndoPlan& plan, const std::vector<Warning>& warnings, const PlanWriter& writer) {
+  json.table("differences", plan.differences, [&](const Difference& one) {
+    // In the order of Change and of Verdict.
+    constexpr std::string_view changes[] = {"deleted", "changed", "created"};
+    constexpr std::string_view actions[] = {"write", "skip_leased", "skip_changed_later", "leave"};
+    json.string("key", to_notation(one.key)).string("change", changes[static_cast<std::size_t>(one.change)]);
+    json.string("action", actions[static_cast<std::size_t>(one.verdict)]);
+  });
+  json.table("warnings", warnings, [&](const Warning& one) {
+    json.string("text", one.text).string("flag", one.flag);
+    json.array("keys", one.keys, [&](const std::string& key) { json.string({}, to_notation(key)); });
+  });
+  json.number("equal", plan.equal_keys).number("planned", plan.writes()).number("written", writer.written());
+  json.table("unwritten", writer.unwritten(),
+             [&](const Unwritten& one) { json.string("key", to_notation(one.key)).string("reason", one.reason); });
+}
+
 }  // namespace metastore::tools::undo

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/json_text.h"
 #include "core/base/tagged.h"
 #include "tools/undo/plan.h"
 #include "tools/undo/writer.h"
@@ -36,6 +37,8 @@ std::vector<Warning> losses(const UndoPlan& plan, const Wishes& wishes, const Ch
 std::string describe(const UndoPlan& plan, Revision until, std::size_t rows);
 std::string describe(const std::vector<Warning>& warnings, std::size_t rows);
 std::string describe(const std::vector<Unwritten>& unwritten, std::size_t rows);
+/// All three, with every key.
+void write_json(JsonText& json, const UndoPlan& plan, const std::vector<Warning>& warnings, const PlanWriter& writer);
 
 }  // namespace metastore::tools::undo
 

@@ -22,8 +22,6 @@
 namespace metastore::tools::undo {
 namespace {
 
-server::Exit failure_exit(const std::string& sentence) { return {1, {}, "metastore: " + sentence + "\n"}; }
-
 /// One run of the command.
 class Undo {
  public:
@@ -35,19 +33,29 @@ class Undo {
         wishes_(command.wishes),
         until_(command.until) {}
 
-  server::Exit run() {
+  cli::Exit run() {
     for (const auto step : {&Undo::open_cluster, &Undo::open_source, &Undo::check_namespace, &Undo::make_plan,
                             &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
-      if (const Step done = (this->*step)(); !done) return failure_exit(done.error());
+      if (const Step done = (this->*step)(); !done) return cli::failed(done.error());
     }
+    PlanWriter writer(plan_, command_.txn_ops_max);
+    cli::Exit exit = preview_and_write(writer);
+    if (!command_.writes_json) return exit;
+    JsonText json;
+    json.string("source", source_.name).number("revision", source_.revision.value()).number("until", until().value());
+    json.string("flags", repeating_flags()).string("notes", found_ + offers_);
+    write_json(json, plan_, warnings_, writer);
+    return {exit.status, json.line(), exit.to_stderr};
+  }
+
+ private:
+  cli::Exit preview_and_write(PlanWriter& writer) {
     const std::string preview = "Back to revision " + number_text(source_.revision) + " of " + source_.name +
                                 ", for changes up to revision " + number_text(until()) + ".\n" + found_ +
                                 describe(plan_, until(), command_.rows) + offers_ + describe(warnings_, command_.rows) +
                                 "\n";
     if (plan_.writes() == 0) return {0, preview + "There is nothing to write.\n", {}};
-    // The deletion of a namespace may go on until the controllers are stopped, so the present is no limit to keep.
-    const std::string flags =
-        flags_text(source_.revision, selection_.is_namespace() ? until_ : until()) + history_flag();
+    const std::string flags = repeating_flags();
     const auto obstacle = std::ranges::find_if(warnings_, [](const Warning& warning) { return !warning.flag.empty(); });
     if (!command_.applies) {
       const std::string first = obstacle == warnings_.end() ? "" : "First resolve each warning that names a flag. ";
@@ -55,19 +63,22 @@ class Undo {
     }
     if (obstacle != warnings_.end())
       return {1, preview, "metastore: nothing was written; resolve the warning, or give " + obstacle->flag + "\n"};
-    std::fputs((preview + "Writing. After an interruption, run it again with: " + flags + "\n").c_str(), stdout);
-    if (std::fflush(stdout) != 0) return failure_exit("cannot print the preview; nothing was written");
+    std::FILE* const out = command_.writes_json ? stderr : stdout;
+    std::fputs((preview + "Writing. After an interruption, run it again with: " + flags + "\n").c_str(), out);
+    if (std::fflush(out) != 0) return cli::failed("cannot print the preview; nothing was written");
 
-    PlanWriter writer(plan_, command_.txn_ops_max);
     const Step done = write_all(writer);
-    server::Exit exit = done ? server::Exit() : failure_exit(done.error() + "; the undo is incomplete");
+    cli::Exit exit = done ? cli::Exit() : cli::failed(done.error() + "; the undo is incomplete");
     exit.to_stdout = "Wrote " + std::to_string(writer.written()) + " of " + keys_text(plan_.writes()) + ".\n" +
                      describe(writer.unwritten(), command_.rows);
     if (!writer.unwritten().empty()) exit.status = 1;
     return exit;
   }
 
- private:
+  /// The deletion of a namespace may go on until the controllers are stopped, so the present is no limit to keep.
+  std::string repeating_flags() const {
+    return flags_text(source_.revision, selection_.is_namespace() ? until_ : until()) + history_flag();
+  }
   Revision until() const { return until_.value_or(now_); }
   std::string history_flag() const {
     return archive_.history == 0 ? "" : " --history=" + std::to_string(archive_.history);
@@ -378,10 +389,10 @@ class Undo {
 
 }  // namespace
 
-server::Exit run_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment) {
-  Result<UndoCommand, server::Exit> command = parse_command(arguments, environment, wall_clock());
+cli::Exit run_command(cli::Arguments& arguments) {
+  Result<UndoCommand, cli::Exit> command = command_of(arguments, wall_clock());
   if (!command) return command.error();
-  if (const auto asked = ask_for_password(command.value().client); !asked) return failure_exit(asked.error());
+  if (const auto asked = ask_for_password(command.value().client); !asked) return cli::failed(asked.error());
   return Undo(command.value()).run();
 }
 

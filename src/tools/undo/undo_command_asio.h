@@ -3,15 +3,11 @@
 #ifndef METASTORE_TOOLS_UNDO_UNDO_COMMAND_ASIO_H_
 #define METASTORE_TOOLS_UNDO_UNDO_COMMAND_ASIO_H_
 
-#include <span>
-#include <string_view>
-
-#include "server/flags/flags.h"
+#include "cli/arguments.h"
 
 namespace metastore::tools::undo {
 
-/// `arguments` are those behind "undo".
-server::Exit run_command(std::span<const std::string_view> arguments, std::span<const std::string_view> environment);
+cli::Exit run_command(cli::Arguments& arguments);
 
 }  // namespace metastore::tools::undo
 

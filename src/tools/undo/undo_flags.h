@@ -5,9 +5,7 @@
 
 #include <cstddef>
 #include <optional>
-#include <span>
 #include <string>
-#include <string_view>
 
 #include "core/base/tagged.h"
 #include "tools/archive/archive_flags.h"
@@ -29,6 +27,7 @@ struct UndoCommand {
   std::optional<Revision> until;
   Wishes wishes;
   bool applies = false;
+  bool writes_json = false;
   bool ignores_controller_manager = false;
   bool ignores_encryption_keys = false;
   std::size_t txn_ops_max = 0;
@@ -37,9 +36,7 @@ struct UndoCommand {
   bool reads_history() const { return snapshot.empty() && archive.directories.empty(); }
 };
 
-/// `arguments` are those behind "undo".
-Result<UndoCommand, server::Exit> parse_command(std::span<const std::string_view> arguments,
-                                                std::span<const std::string_view> environment, WallTime now = {});
+Result<UndoCommand, cli::Exit> command_of(cli::Arguments& flags, WallTime now = {});
 
 }  // namespace metastore::tools::undo
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/command_line.h"
 #include "tools/undo/changes.h"
 #include "tools/undo/kubernetes.h"
 #include "tools/undo/plan.h"
@@ -75,9 +76,11 @@ Sizes txn_sizes(const UndoPlan& plan) {
   return sizes;
 }
 
-Result<UndoCommand, server::Exit> parse(const std::vector<std::string_view>& arguments,
-                                        const std::vector<std::string_view>& environment = {}) {
-  return parse_command(arguments, environment);
+Result<UndoCommand, cli::Exit> parse(std::vector<std::string_view> words,
+                                     const std::vector<std::string_view>& environment = {}) {
+  words.insert(words.begin(), "undo");
+  auto arguments = cli::read_command_line({}, words, environment);
+  return arguments ? command_of(arguments.value()) : arguments.error();
 }
 
 /// Writes one revision for each change.
@@ -352,7 +355,7 @@ TEST_CASE("variables give the connection, and never make an undo write") {
 TEST_CASE("a wrong command line is refused with its reason") {
   const std::pair<std::vector<std::string_view>, std::string_view> cases[] = {
       {{}, "select keys"},
-      {{"a/"}, "unknown flag"},
+      {{"a/"}, "takes only flags"},
       {{"--prefix"}, "needs an argument"},
       {{"--prefix=\\q"}, "backslash"},
       {{"--pattern="}, "one byte"},

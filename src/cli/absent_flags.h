@@ -1,15 +1,15 @@
-// The flags of etcd 3.4 to 3.7 that flags.h lacks, and what happens if one is set, on the command line, as a variable
-// or in a file. A flag that has a new name or has become a feature gate is obeyed. The start is refused if ignoring the
-// flag would change the members, the place of the data or the allowed clients. Otherwise it gets a warning.
-#ifndef METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
-#define METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
+// The flags of etcd 3.4 to 3.7 that member_flags.h lacks, and what happens if one is set, on the command line, as a
+// variable or in a file. A flag that has a new name or has become a feature gate is obeyed. The start is refused if
+// ignoring the flag would change the members, the place of the data or the allowed clients. Other flags get a warning.
+#ifndef METASTORE_CLI_ABSENT_FLAGS_H_
+#define METASTORE_CLI_ABSENT_FLAGS_H_
 
 #include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 
-namespace metastore::server {
+namespace metastore::cli {
 
 enum class Absence : std::uint8_t {
   ignored,
@@ -41,6 +41,6 @@ struct AbsentSetting {
   std::string refusal() const { return spelled + " is set, but " + std::string(flag->why); }
 };
 
-}  // namespace metastore::server
+}  // namespace metastore::cli
 
-#endif  // METASTORE_SERVER_FLAGS_ABSENT_FLAGS_H_
+#endif  // METASTORE_CLI_ABSENT_FLAGS_H_

@@ -1,9 +1,9 @@
-#include "server/flags/absent_flags.h"
+#include "cli/absent_flags.h"
 
 #include <algorithm>
 #include <array>
 
-namespace metastore::server {
+namespace metastore::cli {
 namespace {
 
 constexpr AbsentFlag ignored(std::string_view flag, std::string_view idle) { return {.flag = flag, .idle = idle}; }
@@ -107,4 +107,4 @@ bool AbsentSetting::asks_for_nothing() const {
   return is_set && std::find(same.begin(), same.end(), value) != same.end();
 }
 
-}  // namespace metastore::server
+}  // namespace metastore::cli

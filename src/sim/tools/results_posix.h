@@ -1,0 +1,28 @@
+// Where the results of a command go. With -w json, standard output has nothing else.
+#ifndef METASTORE_SIM_TOOLS_RESULTS_POSIX_H_
+#define METASTORE_SIM_TOOLS_RESULTS_POSIX_H_
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <string>
+
+namespace metastore::sim {
+
+inline std::FILE* result_stream = stdout;
+
+/// Sends all other output to standard error from now on. Returns false if a stream is closed.
+inline bool separate_results() {
+  result_stream = ::fdopen(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), "w");
+  return result_stream != nullptr && ::dup2(STDERR_FILENO, STDOUT_FILENO) >= 0;
+}
+
+inline void print_result(const std::string& lines) {
+  std::fputs(lines.c_str(), result_stream);
+  std::fflush(result_stream);
+}
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_TOOLS_RESULTS_POSIX_H_
