@@ -12,6 +12,9 @@ namespace {
 
 /// In election timeouts. A disk that finishes no write for so long has failed, whatever the other disks do.
 constexpr std::int64_t failed_disk_timeouts = 10;
+/// An entry may wait for two other jobs of the leader's disk, and for none elsewhere. So an equal disk can take three
+/// times as long as the quorum. A leader gives way if it takes twice that.
+constexpr std::int64_t slower_disk_factor = 6;
 
 /// Whether a live leader exists, which an election would only disturb (thesis 4.2.3). A leader that asks for votes does
 /// not lead any more.
@@ -115,7 +118,11 @@ bool can_campaign(const State& state, Output& out) {
 /// When a leader gives up its office for its disk.
 Instant disk_fails_at(const State& state) {
   const Duration timeout = state.config.election_timeout;
-  return std::min(state.leadership->overtaken_at + timeout, state.outbox.stalled_at(timeout * failed_disk_timeouts));
+  const Leadership& leading = *state.leadership;
+  const Instant failed_at = state.outbox.stalled_at(timeout * failed_disk_timeouts);
+  if (leading.overtaken_at == Instant::never()) return failed_at;
+  const Instant slower_at = leading.raced_at + (leading.overtaken_at - leading.raced_at) * slower_disk_factor;
+  return std::min(std::max(leading.overtaken_at + timeout, slower_at), failed_at);
 }
 
 }  // namespace
@@ -197,8 +204,10 @@ void on_timeout_now(State& state, MemberId from, const TimeoutNow& order, Output
 void compare_disks(State& state) {
   Leadership& leading = state.leading();
   if (leading.raced_index <= state.log.persisted()) {
-    leading.raced_index = state.log.last_index();
     leading.overtaken_at = Instant::never();
+    if (!state.log.has_unwritten()) return;
+    leading.raced_index = state.log.last_index();
+    leading.raced_at = state.now;
   }
   if (state.log.persisted() < leading.raced_index && leading.raced_index <= state.commit) {
     leading.overtaken_at = std::min(leading.overtaken_at, state.now);

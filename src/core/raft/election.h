@@ -22,8 +22,8 @@ Instant election_due_at(const State& state);
 void hear_leader(State& state, MemberId from, Term term, Output& out);
 /// The election deadline has passed. Requires: role != Role::leader.
 void on_election_deadline(State& state, Output& out);
-/// Notes whether the other voters make the newest entry durable before this member does. The next entry is chosen when
-/// this member has that one. Requires: role == Role::leader.
+/// Notes whether the other voters make a new entry durable before this member does. One entry is compared at a time.
+/// Requires: role == Role::leader. Call it before new entries are written.
 void compare_disks(State& state);
 /// A leader steps down if it has not heard from a quorum for an election timeout, or if its disk is that far behind the
 /// other voters (decisions: Slow disks).

@@ -217,10 +217,12 @@ Status<> Raft::read_index(Instant now, std::uint64_t context, Output&) {
 
 void Raft::flush(Instant now, Output& out) {
   state_->now = now;
-  if (state_->role == Role::leader) advance_reads(*state_, out);
+  if (state_->role == Role::leader) {
+    advance_reads(*state_, out);
+    compare_disks(*state_);
+  }
   write(*state_, out);
   if (state_->role == Role::leader) {
-    compare_disks(*state_);
     send_appends(*state_, out);
     advance_handover(*state_, out);
   } else if (state_->forwarded_reads.can_ask()) {

@@ -56,8 +56,9 @@ struct Leadership {
   ReadRounds reads;
   std::optional<Handover> handover;
   LogIndex raced_index;                     ///< Compares this member's disk with the others (see compare_disks).
+  Instant raced_at;                         ///< When that entry was sent to all disks.
   Instant overtaken_at = Instant::never();  ///< When the others committed that entry without this member.
-  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover, raced_index, overtaken_at);
+  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover, raced_index, raced_at, overtaken_at);
 };
 
 struct State {

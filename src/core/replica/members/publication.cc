@@ -1,5 +1,6 @@
 #include "core/replica/members/publication.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "core/base/version.h"
@@ -59,6 +60,8 @@ void Publication::on_cluster_version(std::string version, Effects& effects) {
 
 void Publication::serve_if_ready(Effects& effects) {
   if (serves_ || !state_.is_published() || !state_.has_leader()) return;
+  // The commit index on disk lags, so the entries after it may be acknowledged writes. A leader may have replaced some.
+  if (state_.applied_index < std::min(recovered_, state_.raft.last_index())) return;
   // As a learner, it would refuse the clients that used its former self.
   if (state_.members.is_successor(state_.config.member)) return;
   serves_ = effects.serve = true;
