@@ -1,6 +1,6 @@
 // The trace on disk: files of turns that each begin with an anchor, and hard links to the log segments that they refer
 // to. The oldest file is removed when all together are too large; the last two stay. The ring takes at most half of
-// the disk that the member can spare, and at last nothing. Calls block. Nothing is synced.
+// the disk that the member can spare, and at last nothing. Calls block. A crash can lose the end.
 #ifndef METASTORE_RECORDER_RING_H_
 #define METASTORE_RECORDER_RING_H_
 

@@ -242,7 +242,7 @@ int __wrap_fsync(int descriptor) {
   return disk != nullptr && disk->has(descriptor) ? disk->sync_file(descriptor) : __real_fsync(descriptor);
 }
 
-/// The engine never writes through the map and never truncates the file.
+/// Only a checkpoint with megabytes of tombstones writes through the map and truncates the file. The rig has none.
 int __wrap_msync(void* address, std::size_t size, int flags) {
   ASSERT(Disk::current() == nullptr);
   return __real_msync(address, size, flags);
