@@ -29,29 +29,29 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(compact_records_a_step, 2'000, "records",                                                                          \
     "records that compaction looks at in one step, which keeps a step near 1 ms")                                      \
   X(log_entries_kept, 5'000, "entries", "applied entries kept in memory for slow followers")                           \
-  X(state_hash_entries, 1'000, "entries", "between two comparisons of the members' states; 0: never")                  \
-  X(mark_entries, 10'000, "entries", "between marks, which allow old segments to be removed; etcd's --snapshot-count") \
-  X(mark_bytes, 67'108'864, "bytes", "of entries between marks, so that large entries do not fill the disk")           \
+  X(state_hash_entries, 1'000, "entries", "interval of the members' state hash comparisons; 0: never")                 \
+  X(mark_entries, 10'000, "entries", "interval of snapshot marks, which free old WAL files; --snapshot-count")         \
+  X(mark_bytes, 67'108'864, "bytes", "log size between snapshot marks, so large entries do not fill the disk")         \
   X(checkpoint_bytes, 2'097'152, "bytes", "changes that start a checkpoint before its interval is over")               \
   X(checkpoint_waiting_bytes_max, 268'435'456, "bytes",                                                                \
     "changes that wait for the running checkpoint; beyond it: too many requests")                                      \
   X(value_cache_bytes, 33'554'432, "bytes",                                                                            \
-    "of large values in memory; older ones are read from disk; --value-cache-bytes")                                   \
+    "cache of large values; other large values are read from disk; --value-cache-bytes")                               \
   X(small_value_bytes, 384, "bytes", "a value up to this size stays in memory with its key; at most 1,024")            \
-  X(fetch_bytes, 1'048'576, "bytes", "of values that are read from disk in one go, unless one request needs more")     \
+  X(fetch_bytes, 1'048'576, "bytes", "values read from disk in one batch, unless one request needs more")              \
   X(held_values_bytes_max, no_bound, "bytes",                                                                          \
-    "read from disk to sort or compare by value; beyond it: too many requests")                                        \
+    "values read from disk to sort or compare by value; beyond it: too many requests")                                 \
   X(log_bytes_max, 67'108'864, "bytes", "applied entries kept in memory for slow followers")                           \
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
-  X(snapshot_window_bytes, 8'388'608, "bytes", "of a snapshot, sent to a peer and not yet written there")              \
-  X(snapshot_keys_a_step, 5'000, "keys", "looked at for snapshots in one step, which keeps a step near 1 ms")          \
-  X(backups_max, 20, "calls", "Snapshot calls under way; beyond it: too many requests")                                \
+  X(snapshot_window_bytes, 8'388'608, "bytes", "snapshot data sent to a peer and not yet written there")               \
+  X(snapshot_keys_a_step, 5'000, "keys", "keys scanned for snapshots in one step, which keeps it near 1 ms")           \
+  X(backups_max, 20, "calls", "concurrent Snapshot calls; beyond it: too many requests")                               \
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
     "rows that the engine checks, copies or exports between two checkpoints; it erases four times as much")            \
-  X(upkeep_rest_us, 4'000, "microseconds", "pause between two such slices while checkpoints are written")              \
-  X(scrub_interval_ms, 86'400'000, "milliseconds", "between two checks of the member's files for damage; 0: never")    \
-  X(retention_look_ms, 300'000, "milliseconds", "between compactions that keep a number of revisions; as in etcd")     \
-  X(promotion_lag_entries_max, 1'000, "entries", "that a learner may lack when it is promoted")                        \
+  X(upkeep_rest_us, 4'000, "microseconds", "pause between upkeep slices while checkpoints are written")                \
+  X(scrub_interval_ms, 86'400'000, "milliseconds", "interval of checks of the member's files for damage; 0: never")    \
+  X(retention_look_ms, 300'000, "milliseconds", "interval of auto-compaction in revision mode; as in etcd")            \
+  X(promotion_lag_entries_max, 1'000, "entries", "lag of a learner that may still be promoted")                        \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \
     "a member connected for this long counts when members are changed; as in etcd")                                    \
   X(append_message_bytes_max, 1'048'576, "bytes",                                                                      \
@@ -61,28 +61,28 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
     "messages that wait for this member's own disk; beyond it they are dropped")                                       \
   X(wal_segment_bytes, 67'108'864, "bytes", "one WAL file; a new one begins at a record boundary")                     \
   X(wal_files_kept, 5, "files", "WAL segments kept although a checkpoint covers them; 0: all; etcd's --max-wals")      \
-  X(wal_zeroed_entries_min, 4, "entries", "in a mean batch, for zeros to be written ahead of the log; 0: always")      \
+  X(wal_zeroed_entries_min, 4, "entries", "mean batch size from which the WAL is zeroed ahead; 0: always")             \
   X(wal_batch_bytes_max, 8'388'608, "bytes", "log writes joined into one fdatasync")                                   \
   X(engine_file_bytes_max, 549'755'813'888, "bytes", "the engine's file; beyond it the member stops and logs why")     \
   X(connection_write_bytes, 262'144, "bytes", "one write to a connection; newer data waits for no more than this")     \
-  X(turn_requests, 64, "requests", "taken from one connection in one turn of the loop; the rest waits for the next")   \
+  X(turn_requests, 64, "requests", "requests read from one connection in one turn of the event loop")                  \
   X(connection_streams_max, 4'294'967'295, "streams",                                                                  \
     "HTTP/2 streams of one connection; etcd's --max-concurrent-streams")                                               \
-  X(range_keys_a_step, 5'000, "keys", "looked at for lists in one step, which keeps a step near 1 ms")                 \
-  X(range_bytes_a_step, 1'048'576, "bytes", "of answers, made or written in one step, which keeps a step near 1 ms")   \
-  X(range_chunk_bytes, 131'072, "bytes", "one grant: a part of a long answer")                                         \
-  X(ranges_held_bytes, 67'108'864, "bytes", "requests and sorted keys of lists; beyond it: too many requests")         \
-  X(reply_bytes_max, 2'147'483'647, "bytes", "one reply; gRPC clients accept no more, and etcd sends no more")         \
+  X(range_keys_a_step, 5'000, "keys", "keys scanned for ranges in one step, which keeps it near 1 ms")                 \
+  X(range_bytes_a_step, 1'048'576, "bytes", "response data built or written in one step, to keep it near 1 ms")        \
+  X(range_chunk_bytes, 131'072, "bytes", "one chunk of a large response")                                              \
+  X(ranges_held_bytes, 67'108'864, "bytes", "requests and sorted keys of ranges; beyond it: too many requests")        \
+  X(reply_bytes_max, 2'147'483'647, "bytes", "one response; gRPC clients accept no more, and etcd sends no more")      \
   X(pinned_bytes_max, 2'147'483'648, "bytes",                                                                          \
-    "of compacted history or log kept for readers, by default the quota; beyond it the oldest ends")                   \
-  X(stream_credit_bytes, 1'048'576, "bytes", "sent on one stream and not yet taken by the client's connection")        \
+    "compacted history or log kept for readers, by default the quota; beyond it the oldest reader is canceled")        \
+  X(stream_credit_bytes, 1'048'576, "bytes", "backpressure: data of one stream that waits for its connection")         \
   X(header_bytes_max, 65'536, "bytes", "request headers of one stream or HTTP/1.1 request")                            \
   X(clients_bytes_max, no_bound, "bytes",                                                                              \
-    "of clients' requests; beyond it large ones are refused. It bounds answers too")                                   \
-  X(answers_bytes_max, 100'663'296, "bytes", "that clients have not taken; beyond it large ones wait")                 \
+    "memory for clients' requests; beyond it large ones are refused. It bounds responses too")                         \
+  X(answers_bytes_max, 100'663'296, "bytes", "backpressure: unread responses; beyond it large responses wait")         \
   X(client_stall_ms, 3'000, "milliseconds",                                                                            \
-    "without progress; then a connection is closed if others wait for its memory")                                     \
-  X(client_deadline_ms, 60'000, "milliseconds", "a half-sent request is silent; then its connection is closed")        \
+    "time without progress after which a connection is closed, if others wait for its memory")                         \
+  X(client_deadline_ms, 60'000, "milliseconds", "timeout of a stalled partial request; its connection is closed")      \
   X(stream_window_bytes, 65'535, "bytes",                                                                              \
     "HTTP/2 flow control: sent ahead on one stream; a larger request needs room")                                      \
   X(connection_window_bytes, 4'194'304, "bytes", "HTTP/2 flow control: sent ahead on one connection")                  \
@@ -90,33 +90,33 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(resets_a_second, 10'000, "resets", "streams that a client resets, sustained; beyond it: GOAWAY")                   \
   X(lease_expiries_a_step, 1'000, "leases", "revocations proposed in one step, which keeps a step near 1 ms")          \
   X(lease_checkpoint_ms, 300'000, "milliseconds",                                                                      \
-    "between notes of a lease's remaining time; 0: none, else at least 1 s")                                           \
+    "interval of lease checkpoints, which store the remaining TTL; 0: none, else at least 1 s")                        \
   X(lease_checkpoints_a_step, 1'000, "leases",                                                                         \
-    "leases noted in one step, which keeps a step near 1 ms; as many as in etcd")                                      \
+    "lease checkpoints in one step, which keeps a step near 1 ms; as many as in etcd")                                 \
   X(watchers_bytes_max, no_bound, "bytes", "keys and positions of all watchers; beyond it new watchers are canceled")  \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
   X(watch_response_bytes, 262'144, "bytes",                                                                            \
     "history read for watchers in one step; a larger revision is sent in parts")                                       \
-  X(tokens_max, 500'000, "tokens", "known to one member; beyond it the least recently used one is forgotten")          \
-  X(passwords_pending_max, 20'000, "passwords", "that wait to be hashed or checked; beyond it: too many requests")     \
+  X(tokens_max, 500'000, "tokens", "auth tokens of one member; beyond it the least recently used is dropped")          \
+  X(passwords_pending_max, 20'000, "passwords", "queue for hashing and checking; beyond it: too many requests")        \
   X(password_cache_ms, 60'000, "milliseconds", "a successful password check is remembered this long; 0: never")        \
   X(admission_bytes_max, no_bound, "bytes", "stream requests that wait for a token to be known; then: refused")        \
   X(lock_calls_bytes_max, no_bound, "bytes", "open calls of Lock and Election; beyond it: too many requests")          \
   X(streams_max, no_bound, "streams", "open streaming calls of all clients; beyond it new ones are refused")           \
   X(connections_max, 1'000'000, "connections", "client connections of one member")                                     \
   X(probe_connections_max, 200, "connections",                                                                         \
-    "for health and metrics, besides those; beyond it the oldest is closed")                                           \
+    "connections for health and metrics, besides connections_max; beyond it the oldest is closed")                     \
   X(peer_frame_bytes_max, 8'388'608, "bytes", "one message to a peer; larger if request_bytes_max requires it")        \
   X(peer_urgent_bytes_max, 4'194'304, "bytes",                                                                         \
     "small messages that wait for one peer; beyond it the newest are dropped")                                         \
   X(peer_bulk_bytes_max, 16'777'216, "bytes",                                                                          \
     "large messages that wait for one peer; beyond it the newest are dropped")                                         \
-  X(peer_bulk_bytes, 65'536, "bytes", "larger messages use a connection of their own")                                 \
+  X(peer_bulk_bytes, 65'536, "bytes", "larger messages to a peer use a separate bulk connection")                      \
   X(peer_hello_ms, 2'000, "milliseconds",                                                                              \
-    "for a peer to answer the hello, or for a new connection to send it; then: closed")                                \
+    "timeout for sending or responding to the peer handshake; then the connection is closed")                          \
   X(peer_silence_ms, 5'000, "milliseconds",                                                                            \
-    "without data from a peer, then: closed; four times that for its bulk connection")                                 \
-  X(connections_refused_max, 100, "connections", "beyond connections_max: they get an error, then they are closed")
+    "idle timeout of a connection to a peer; four times as long for its bulk connection")                              \
+  X(connections_refused_max, 100, "connections", "connections beyond connections_max that still get an error")
 
 /// Limits of released versions that no longer exist. --limits, traces and scenarios may still name them, without
 /// effect.
