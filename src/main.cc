@@ -62,7 +62,9 @@ constexpr unsigned archive_patience_seconds = 3;
 int leave(const Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
   std::fputs(exit.to_stderr.c_str(), stderr);
-  return exit.status;
+  if (exit.status != 0 || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return exit.status;
+  std::fputs("metastore: the command has finished, but cannot write to standard output\n", stderr);
+  return 1;
 }
 
 /// Ends the process once the member has drained, was removed, or cannot continue. Reports that to the init system.

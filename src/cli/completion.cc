@@ -50,6 +50,11 @@ std::string value_lines(const Program& program, const FlagRow& flag, std::string
   return lines;
 }
 
+bool can_command_follow(const Program& program, std::vector<std::string_view> words) {
+  words.emplace_back("version");
+  return !take_command(program, words).name.empty();
+}
+
 }  // namespace
 
 std::optional<std::string> completion_script(const Program& program, std::string_view shell) {
@@ -76,7 +81,7 @@ std::string completions(const Program& program, std::vector<std::string_view> wo
   const std::vector<const CommandRow*> inner = program.commands_in(command);
   if (!is_flag) {
     if (inner.empty() && !is_topic) return value_lines(program, {.placeholder = command.operands}, typed);
-    if (command.has_go_syntax && !words.empty()) return "";
+    if (command.has_go_syntax && !can_command_follow(program, words)) return "";
     for (const CommandRow* row : inner) lines += candidate_line(typed, row->last_word(), row->summary);
     return lines;
   }

@@ -17,6 +17,12 @@ bool is_help_word(std::string_view word) {
 }
 std::string in_quotes(std::string_view word) { return "\"" + to_notation(word) + "\""; }
 
+/// As in etcdctl, --help, -w and the connection flags may stand before the command. A member's flag never does.
+bool is_global(const FlagWord& flag, std::string_view word) {
+  if (flag.row == nullptr) return is_help_word(word);
+  return flag.row->prefix == "ETCDCTL_" || (flag.row->name == "write-out" && word != "-wal-dir");
+}
+
 /// "a, b or c"
 std::string alternatives(const std::vector<std::string_view>& words) {
   std::string list;
@@ -141,10 +147,17 @@ class Parser {
           1, {}, "metastore has no command " + word + "; run 'etcd " + word + "' in front of the members\n"};
     } else {
       arguments_.mistake = bad_configuration("'" + word + "' is not a valid flag");
-      const bool is_value = !arguments_.given.empty() && parse_boolean(word).has_value();
-      arguments_.mistake->to_stderr +=
-          is_value ? "A boolean flag is written --NAME=" + word + ".\n" : suggest_command(arguments_, word).line();
+      arguments_.mistake->to_stderr += advice_for_operand(word);
     }
+  }
+
+  std::string advice_for_operand(const std::string& word) const {
+    if (!arguments_.given.empty() && parse_boolean(word).has_value())
+      return "A boolean flag is written --NAME=" + word + ".\n";
+    for (const CommandRow* row : arguments_.program.commands_in(command_)) {
+      if (row->name == word) return "Write the command before its flags: 'metastore " + word + " ...'.\n";
+    }
+    return suggest_command(arguments_, word).line();
   }
 
   void read_flag(const FlagWord& flag, std::string_view word) {
@@ -212,6 +225,9 @@ class Parser {
     Suggestion suggestion(flag.name);
     for (const FlagRow* row : flags_of(command_)) suggestion.consider(row->name, "--" + std::string(row->name));
     suggestion.consider("help", "--help");
+    if (find_flag(command_, "write-out") != nullptr) {
+      for (const char* in_kubectl : {"o", "output"}) suggestion.consider(in_kubectl, "--write-out");
+    }
     if (command_.has_go_syntax)
       return refuse("flag provided but not defined: -" + to_notation(flag.name), suggestion.line());
     const bool is_misplaced = !name_.empty() && is_flag_of_any_command(flag.name);
@@ -251,12 +267,13 @@ FlagWord::FlagWord(const CommandRow& command, std::string_view word) : spelling(
 }
 
 const CommandRow& take_command(const Program& program, std::vector<std::string_view>& words) {
+  const Program server{Home::server};
   const CommandRow* command = &program.command("");
   for (std::size_t i = 0; i < words.size();) {
     if (is_flag_word(words[i])) {
-      // Scripts for etcdutl often have -w first, which is the only flag of `version`. No other flag may stand there.
-      const FlagWord flag(command->name.empty() ? program.command("version") : *command, words[i]);
-      if (command->name.empty() && (flag.row == nullptr || words[i] == "-wal-dir")) break;
+      // `undo` has all global flags.
+      const FlagWord flag(command->name.empty() ? server.command("undo") : *command, words[i]);
+      if (command->name.empty() && !is_global(flag, words[i])) break;
       i += flag.needs_next_word() ? 2 : 1;
       continue;
     }

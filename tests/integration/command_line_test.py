@@ -97,6 +97,9 @@ class Table(Shell):
             self.assertNotIn("./dev", shown)
             self.assertTrue(shown.startswith(self.shell(f"{program} help {words}").stdout), words)
 
+    def test_the_help_flag_may_stand_before_the_command(self):
+        self.assertEqual(self.shell("metastore wal dump --help").stdout, self.shell("metastore --help wal dump").stdout)
+
     def test_each_example_works_and_each_report_has_json(self):
         self.make_data()
         self.shell("metastore snapshot restore backup.db --data-dir data.restoring && mkdir data")
@@ -128,6 +131,7 @@ class Table(Shell):
                 ("metastore archive log archive --key=config/a --from=4", 0, {"revision": 4, "type": "delete"}),
                 ("metastore preflight --data-dir live", 1, {"ok": False}),
                 ("metastore undo --prefix config/", 0, {"flags": "--revision=3 --until=4", "planned": 2, "written": 0}),
+                ("metastore --endpoints $ETCDCTL_ENDPOINTS undo --prefix config/", 0, {"planned": 2}),
                 ("metastore undo --prefix config/ --revision 3 --apply", 0, {"written": 2, "unwritten": []}),
                 ("metastore explain default.metastore --watch", 0, {"facts": []}),
                 ("metastore replay default.metastore", 0, {"result": "BIT-EXACT", "member": "default"}),
@@ -143,6 +147,10 @@ class Table(Shell):
                 ("metastore swarm", 1, "'metastore-sim swarm'"),
                 ("metastore --datadir x", 2, "not defined: -datadir\nDid you mean --data-dir?"),
                 ("metastore --pre-vote false", 1, "--NAME=false"),
+                ("metastore --data-dir d snapshot restore f", 1, "command before its flags"),
+                ("metastore --apply undo", 2, "not defined: -apply"),
+                ("metastore snapshot status f -o json", 2, "did you mean --write-out?"),
+                ("metastore version >/dev/full", 1, "cannot write to standard output"),
                 ("metastore help tpo", 2, "'metastore top'"),
                 ("metastore snapshot", 2, "save, status or restore"),
                 ("metastore archive exprot a --to 1", 2, "'metastore archive export'"),
@@ -177,6 +185,7 @@ class Table(Shell):
                 ("metastore help wal ", "dump"), ("metastore --data", "--data-dir"), ("metastore --name ", ""),
                 ("metastore snapshot status f --", "--skip-hash-check --write-out --help"),
                 ("metastore top --endpoints=a:1 -w j", "json"), ("metastore --engine=", "lmdb memory"),
+                ("metastore -w json --endpoints a:1 to", "top"), ("metastore --name a to", ""),
                 ("metastore wal dump ", "files"), ("metastore --data-dir=a", "files"),
                 ("metastore completion ", "bash zsh"), ("metastore-sim --see", "--seed"),
                 ("metastore-sim swarm --profile ku", "kubernetes")):
