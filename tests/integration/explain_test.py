@@ -116,6 +116,8 @@ class OneMember(Case):
         later = facts[3]["time"][:-1] + "999Z"
         for first in facts[1]["time"], facts[1]["time"][11:-1]:
             self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[1:4])
+        for first in facts[0]["time"][11:16], "1 day ago":
+            self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[:4])
         self.assertIn(f"revision 2: put app/k=one, by ann at {writer} through m1\n",
                       run(SIMULATOR, "explain", self.trace, "--key", "app/k"))
         self.assertEqual(picked(explain(self.trace, "--lease", lease), "kind", "user"),

@@ -46,10 +46,11 @@ class Asked {
   std::string mistake() const {
     const bool asks_key = has("--key") && !has("--watch");
     const int questions = asks_key + has("--lease") + has("--watch") + has("--slower-than") + has("--elections");
+    if (has("--prefix") && !has("--key") && !has("--watch"))
+      return "--prefix goes with --key or --watch, as in --key services/ --prefix";
     if (questions != 1) return "explain takes one question: --key, --lease, --watch, --slower-than or --elections";
     if (has("--key") && !value("--watch").empty()) return "give the key after --watch or after --key, not after both";
     if (has("--key") && !keys("--key")) return "--key is empty; with --prefix, that means all keys";
-    if (has("--prefix") && !has("--key") && !has("--watch")) return "--prefix goes with --key or --watch";
     if (has("--client") && !has("--watch") && !has("--slower-than"))
       return "--client goes with --watch or --slower-than";
     if (has("--lease") && leases().empty())

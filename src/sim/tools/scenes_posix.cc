@@ -9,10 +9,14 @@ namespace {
 /// A turn that is later than this shows that the member did not run. Less is the usual noise of a busy machine.
 constexpr Duration frozen_min = Duration::milliseconds(50);
 
-/// A time of day means the one that is nearest to `near`.
+/// A time of day is in UTC, and means the one that is nearest to `near`. An age such as `10m` counts from now.
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
   if (const auto time = tools::parse_time(text)) return time;
-  const auto time = tools::parse_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"));
+  const WallTime now = tools::wall_clock();
+  if (text.find(':') == std::string::npos && text.find('-') == std::string::npos)
+    return tools::parse_typed_time(text, now);
+  const auto time =
+      tools::parse_typed_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"), now);
   if (!time) return std::nullopt;
   const Duration day = Duration::seconds(86'400);
   return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);
@@ -28,7 +32,7 @@ std::optional<explain::Window> Scenes::window(const Options& options) const {
     const auto time = parse_time_near(given->second, traces_.tracks().front().replayer->wall_now());
     if (!time) {
       std::fprintf(stderr,
-                   "%s %s is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00 or 10:00:00 (UTC)\n",
+                   "%s %s is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00, 10:00 (UTC) or 10m\n",
                    name, explain::shown(given->second).c_str());
       return std::nullopt;
     }
