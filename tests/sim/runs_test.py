@@ -1,5 +1,6 @@
 """Tests of the simulator's command line, including runs in different processes."""
 
+import os
 import pathlib
 import re
 import resource
@@ -36,6 +37,17 @@ class Runs(unittest.TestCase):
             hashes.add(line.group(2))
             self.assertIn("limit wal_segment_bytes=", result.stdout)
         self.assertEqual(len(hashes), 1)
+
+    def test_a_terminal_gets_a_summary_in_place_of_the_settings(self):
+        screen, terminal = os.openpty()
+        with subprocess.Popen([BINARY, "run", "--seed", "5", "--profile", "single"], stdout=terminal), \
+                open(screen, encoding="utf-8") as lines:
+            os.close(terminal)
+            output = ""
+            while "\nPASS " not in output:
+                output += next(lines)
+        self.assertRegex(output, r"^Seed 5, profile single: 1 member, .*\n  simulated .*\n(  injected .*\n)?"
+                                 rf"  checked +\d+ responses, .* elections?, \d+ boots?\n{PASS_LINE.pattern}\n$")
 
     def test_the_oracles_of_recordings_raise_no_false_alarm(self):
         result = run("swarm", "--seeds", "1..6", "--set", "judges_recordings=1")
