@@ -152,6 +152,8 @@ class Run {
     const auto failed = [this](const port::StorageError& error) {
       return disk_.powered() ? std::optional(error.message()) : std::nullopt;
     };
+    // A defragmentation that is under way must not bring the old rows back.
+    if (const auto begun = engine_->defragment_some(1); !begun) return failed(begun.error());
     auto staged = engine_->stage();
     if (!staged) return failed(staged.error());
     storage::EnginesMemory twin;
