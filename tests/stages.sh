@@ -4,7 +4,7 @@
 verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
-  long_runs production_bug mutants models upgrade ecosystem console crash)
+  long_runs mutants production_bug models upgrade ecosystem console crash)
 systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
@@ -205,7 +205,7 @@ stage_fresh_seeds() {
 stage_long_runs() { tests_in gcc deep; }
 stage_production_bug() {
   check 'a production bug' python3 tests/mutants/production_bug.py
-  check 'bugs without an assertion' python3 tests/mutants/silent_bugs.py
+  check 'the demo, and bugs without an assertion' python3 tests/mutants/silent_bugs.py
 }
 
 stage_mutants() {

@@ -1,5 +1,5 @@
 """A member that lacks a put which all others have is named by the alarm CORRUPT, within as many entries as lie between
-two comparisons. It needs the wrong variant CO1 of tests/mutants as its binary: `./dev mutants CO1` builds that and runs
+two comparisons. It needs the mutant CO1 of tests/mutants as its binary: `./dev mutants CO1` builds that and runs
 this. With the product as it is, it fails.
 
 Usage: corrupt.py METASTORE"""
@@ -33,7 +33,7 @@ class Corrupt(unittest.TestCase):
             leader, damaged = cluster.leader(), cluster.members[2]
             for i in range(10):
                 self.assertEqual(0, etcdctl(leader.endpoint, "put", f"k{i}", "v")[0])
-            # The wrong variant drops the one of this key where the member is called m3.
+            # The mutant drops the one of this key where the member is called m3.
             self.assertEqual(0, etcdctl(leader.endpoint, "put", "key/7", "v")[0])
             dropped_at = cluster.status(leader)["raftAppliedIndex"]
             for i in range(2 * ENTRIES):

@@ -94,7 +94,8 @@ class Run:
 
 def run(seed: int, name: str = "") -> Run:
     done = subprocess.run([FOLDER / Path(SIMULATOR).name, "run", "--seed", str(seed), "--cpu-seconds", CPU_SECONDS],
-                          capture_output=True, text=True, errors="replace", env=turned_on(name))
+                          capture_output=True, text=True, errors="replace",
+                          env=turned_on(name) | {"METASTORE_REACHED": "1"})
     last = re.search(r"^(?:PASS .* hash=(\w+)|FAIL .* oracle=.* name=(\S+)|UNDECIDED )", done.stdout, re.MULTILINE)
     if not last:
         raise RuntimeError(f"seed {seed} has no verdict:\n{done.stderr}")
@@ -125,7 +126,7 @@ def generate(count: int, number: int, only: list[str]) -> int:
     edits = collections.defaultdict(list)
     for name, mutant in mutants.items():
         edits[mutant.path].append(mutant.edit(product_sources()[mutant.path], name))
-    relink(BUILD, [SIMULATOR], {path: with_edits(product_sources()[path], edits[path]) for path in edits}, FOLDER, True)
+    relink(BUILD, [SIMULATOR], {path: with_edits(product_sources()[path], edits[path]) for path in edits}, FOLDER)
     right = {}
     totals: collections.Counter[str] = collections.Counter()
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:

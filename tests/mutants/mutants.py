@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Builds the product with wrong variants, and checks that the tests notice each. See README.md."""
+"""Builds the product with mutants, and checks that the tests notice each. See README.md."""
 
 import argparse
 import collections
 import concurrent.futures
+import functools
 import random
 import re
 import subprocess
@@ -13,17 +14,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from generated import generate
-from relink import BUILD, JOBS, SIMULATOR, relink
-from switches import can_switch, switched, turned_on
-from variants import ROOT, SCENARIOS, Variant, all_variants, changed_sources, product_sources
+from relink import BUILD, JOBS, PRODUCT, SHARED, SIMULATOR, build_mutants
+from switches import turned_on
+from variants import IN_REAL_MEMBERS, ROOT, SCENARIOS, Variant, all_variants
 
-PRODUCT = "src/metastore"
 RAFT_TEST = "src/core/raft/raft_test"
-FOLDER = ROOT / "build" / "mutants"
-SHARED = FOLDER / "written"
 SEEDS = 400
 CALM_SEEDS = 20
-# How many variants with a scenario, and how many with a story or a test, a rotation takes.
+# How many mutants with a scenario, and how many with a story or a test, a rotation takes.
 ROTATION_SCRIPTS = 3
 
 
@@ -46,6 +44,12 @@ def failures(variant: Variant, simulator: Path, seeds: range, *options: str) -> 
             yield seed, found[1]
 
 
+@functools.cache
+def passes_unchanged(seed: int, *options: str) -> bool:
+    done = subprocess.run([BUILD / SIMULATOR, "run", "--seed", str(seed), *options], capture_output=True)
+    return done.returncode == 0
+
+
 def kill_by_story(variant: Variant, raft_test: Path) -> str:
     if run(variant, raft_test, "--test-case=the stories *", METASTORE_SCRIPT=Path(variant.story).stem).returncode == 0:
         raise Survived(f"the story {variant.story} passes")
@@ -54,7 +58,7 @@ def kill_by_story(variant: Variant, raft_test: Path) -> str:
 
 def kill_by_scenario(variant: Variant, simulator: Path) -> str:
     done = run(variant, simulator, "run", "--plan", SCENARIOS / variant.scenario)
-    if done.returncode != 1 or "\nFAIL " not in done.stdout:
+    if done.returncode != 1 or not re.search(r"(?m)^FAIL ", done.stdout):
         raise Survived(f"the scenario {variant.scenario} does not fail")
     found = re.search(r"oracle=.* name=(\S+)", done.stdout)
     oracle = found[1] if found else "an answer"
@@ -69,8 +73,8 @@ def kill_by_seed(variant: Variant, simulator: Path, last: int) -> str:
     for seed, oracle in failures(variant, simulator, range(1, last + 1), *options):
         if oracle != variant.oracle:
             others[oracle] += 1
-        elif any(failures(variant, BUILD / SIMULATOR, range(seed, seed + 1), *options)):
-            raise Survived(f"seed {seed} of {variant.profile} fails without the variant, too")
+        elif not passes_unchanged(seed, *options):
+            raise Survived(f"seed {seed} of {variant.profile} fails without the mutant, too")
         else:
             return f"{oracle} at seed {seed} of {variant.profile}"
     raise Survived(f"{variant.oracle} passes seeds 1..{last} of {variant.profile}; other failures: {dict(others)}")
@@ -84,11 +88,18 @@ def kill_by_test(variant: Variant, product: Path) -> str:
     return found[1]
 
 
-def deaths(variant: Variant, folder: Path, options: argparse.Namespace) -> Iterator[str]:
-    """Everything that the variant's file names must notice it."""
-    simulator = folder / Path(SIMULATOR).name
+def kill_by_program(variant: Variant) -> str:
+    target, *words = variant.program
+    if run(variant, SHARED / Path(target).name, *words).returncode != 1:
+        raise Survived(f"{target} reports no failure")
+    return target
+
+
+def deaths(variant: Variant, options: argparse.Namespace) -> Iterator[str]:
+    """Everything that the mutant's file names must notice it."""
+    simulator = SHARED / Path(SIMULATOR).name
     if variant.story:
-        yield kill_by_story(variant, folder / Path(RAFT_TEST).name)
+        yield kill_by_story(variant, SHARED / Path(RAFT_TEST).name)
     if variant.scenario:
         yield kill_by_scenario(variant, simulator)
     if variant.needs_faults and options.calm:
@@ -97,58 +108,52 @@ def deaths(variant: Variant, folder: Path, options: argparse.Namespace) -> Itera
     if variant.profile:
         yield kill_by_seed(variant, simulator, options.seeds)
     if variant.shown_by:
-        done = run(variant, sys.executable, ROOT / variant.shown_by, folder / Path(PRODUCT).name)
+        done = run(variant, sys.executable, ROOT / variant.shown_by, SHARED / Path(PRODUCT).name)
         if done.returncode != 0:
             raise Survived(f"{variant.shown_by} does not show it:\n{done.stderr}")
         yield variant.shown_by
     if variant.test:
-        yield kill_by_test(variant, folder / Path(PRODUCT).name)
-
-
-def build(variants: list[Variant], texts: dict[Path, str], folder: Path) -> Path:
-    wanted = {SIMULATOR: True, RAFT_TEST: any(one.story for one in variants),
-              PRODUCT: any(one.shown_by or one.test for one in variants)}
-    relink(BUILD, [target for target in wanted if wanted[target]], texts, folder, folder == SHARED)
-    return folder
+        yield kill_by_test(variant, SHARED / Path(PRODUCT).name)
+    if variant.program:
+        yield kill_by_program(variant)
 
 
 def check(variants: list[Variant], options: argparse.Namespace) -> int:
     def verdict(variant: Variant) -> str:
         began = time.monotonic()
         try:
-            folder = SHARED if variant in together else build([variant], texts[variant.name], FOLDER / variant.name)
-            killers = ", ".join(deaths(variant, folder, options))
-        except (Survived, subprocess.CalledProcessError) as reason:
+            killers = ", ".join(deaths(variant, options))
+        except Survived as reason:
             return f"FAILED {variant.name}: {reason}"
         return f"PASSED {variant.name}: killed by {killers} ({time.monotonic() - began:.0f} s)"
 
-    texts = {one.name: changed_sources(one.change, product_sources()) for one in variants}
-    together = [one for one in variants if can_switch(texts[one.name], product_sources())]
-    if together:
-        build(together, switched({one.name: texts[one.name] for one in together}, product_sources()), SHARED)
+    programs = {SIMULATOR, PRODUCT, RAFT_TEST, *(one.program[0] for one in variants if one.program)}
+    # The stage after a rotation, production_bug, uses the same build.
+    extra = [] if options.rotation is None else IN_REAL_MEMBERS
+    build_mutants([one.name for one in variants] + extra, sorted(programs))
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-        for future in concurrent.futures.as_completed([pool.submit(verdict, one) for one in variants]):
-            print(future.result(), flush=True)
-            failed += future.result().startswith("FAILED")
+        for line in pool.map(verdict, variants):
+            print(line, flush=True)
+            failed += line.startswith("FAILED")
     return 1 if failed else 0
 
 
 def rotation(variants: list[Variant], turn: int) -> list[Variant]:
-    """One variant for each oracle, some with a scenario and some with a story. In time, each variant has its turn."""
+    """One mutant for each oracle, some with a scenario and some with a story. In time, each mutant has its turn."""
     groups = [([one for one in variants if one.oracle == oracle], 1)
               for oracle in sorted({one.oracle for one in variants if one.oracle})]
     groups.append(([one for one in variants if one.scenario], ROTATION_SCRIPTS))
-    groups.append(([one for one in variants if one.story or one.test], ROTATION_SCRIPTS))
+    groups.append(([one for one in variants if one.story or one.test or one.program], ROTATION_SCRIPTS))
     names = {group[(turn + i) % len(group)].name for group, count in groups for i in range(count)}
     return [one for one in variants if one.name in names]
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="NAME", help="a variant, or the part of its name before a dash")
-    parser.add_argument("--seeds", type=int, default=SEEDS, help="how many seeds a variant may survive")
-    parser.add_argument("--calm", action="store_true", help="also check that variants with needs_faults need them")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="a mutant, or the part of its name before a dash")
+    parser.add_argument("--seeds", type=int, default=SEEDS, help="how many seeds a mutant may survive")
+    parser.add_argument("--calm", action="store_true", help="also check that mutants with needs_faults need them")
     parser.add_argument("--generate", type=int, metavar="N", help="draw N mutants in place of the written ones")
     parser.add_argument("--draw", type=int, default=random.randrange(10**6), help="the number that decides which")
     parser.add_argument("--rotation", type=int, metavar="TURN", help="the sample of ./dev test --deep")
@@ -159,7 +164,7 @@ def main() -> int:
     if options.names:
         named = {name: [one for one in variants if f"{one.name}-".startswith(f"{name}-")] for name in options.names}
         if unknown := [name for name in named if not named[name]]:
-            parser.error(f"there is no variant {unknown[0]}")
+            parser.error(f"there is no mutant {unknown[0]}")
         variants = [one for group in named.values() for one in group]
     if options.rotation is not None:
         variants = rotation(variants, options.rotation)

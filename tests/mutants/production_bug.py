@@ -1,4 +1,4 @@
-"""A wrong variant dies in a real member, and its trace replays on a simulator from another compiler.
+"""A mutant crashes a real member, and its trace replays on a simulator from another compiler.
 It runs the commands of docs/internals/simulator.md. Requires: build/gcc and build/asan."""
 
 import os
@@ -7,20 +7,18 @@ import subprocess
 import sys
 import unittest
 
-from relink import relink_with
-from variants import ROOT
-
-VARIANT = "OWN23-deleted-key-stays-attached"
-PROGRAMS = {ROOT / "build/gcc": "src/metastore", ROOT / "build/asan": "src/sim/metastore-sim"}
+from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from switches import turned_on
+from variants import CRASH, IN_REAL_MEMBERS, ROOT
 
 
 class ProductionBug(unittest.TestCase):
     def test_from_the_crash_to_the_fix(self) -> None:
-        folder = ROOT / "build/mutants/production_bug"
-        for build, program in PROGRAMS.items():
-            relink_with(build, [program], [VARIANT], folder)
+        folder = ROOT / "build/mutants/asan"
+        build_mutants(IN_REAL_MEMBERS, [PRODUCT, SIMULATOR])
+        build_mutants([CRASH], [SIMULATOR], ROOT / "build/asan", folder)
         done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/internals/simulator.md"],
-                              text=True, env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
+                              text=True, env=turned_on(CRASH) | {"PATH": f"{folder}:{SHARED}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout)
         self.assertEqual(done.returncode, 0)

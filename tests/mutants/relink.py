@@ -3,6 +3,7 @@ those files are compiled, and neither the sources nor the build change."""
 
 import concurrent.futures
 import functools
+import hashlib
 import os
 import re
 import shlex
@@ -11,9 +12,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-from variants import ROOT, all_variants, changed_sources, product_sources
+from switches import can_switch, switched
+from variants import ROOT, changed_sources, product_sources, variant_named
 
 BUILD = ROOT / "build" / "gcc"
+SHARED = ROOT / "build" / "mutants" / "written"
+PRODUCT = "src/metastore"
 SIMULATOR = "src/sim/metastore-sim"
 JOBS = int(os.environ.get("JOBS") or os.cpu_count() or 1)
 BUILD_ID = "src/recorder/core_build_version.cc"
@@ -40,9 +44,8 @@ def sources_of(build: Path, target: str) -> set[Path]:
     return {path for name in _commands(build, target) for path in _files_read(build).get(name, ())}
 
 
-def _compile(build: Path, command: list[str], moved: dict[Path, Path], overlay: Path, output: Path,
-             level: str) -> None:
-    """A variant may cause warnings."""
+def _compile(build: Path, command: list[str], moved: dict[Path, Path], overlay: Path, output: Path) -> None:
+    """It optimises little, because most of the time goes into compiling. A mutant may cause warnings."""
     def in_overlay(include: re.Match[str]) -> str:
         path = Path(os.path.normpath(include[1]))
         return f'#include <{moved.get(path, path)}>'
@@ -53,16 +56,15 @@ def _compile(build: Path, command: list[str], moved: dict[Path, Path], overlay: 
     first = next(i for i, flag in enumerate(flags) if flag.startswith("-"))
     own_level = [flag for flag in flags if flag.startswith("-O")][-1]
     # Assertions name their files. Without the clone's path, all clones share the cached object.
-    subprocess.check_call([*flags[:first], f"-I{overlay / 'src'}", f"-ffile-prefix-map={ROOT}/=", *flags[first:], "-w",
-                           own_level if own_level in ("-O0", "-Og") else level, "-o", output, "-c", unit], cwd=build)
+    subprocess.check_call([*flags[:first], f"-I{overlay / 'src'}", f"-ffile-prefix-map={ROOT}/=", *flags[first:],
+                           f"-ffile-prefix-map={overlay}/=", "-w", own_level if own_level in ("-O0", "-Og") else "-O1",
+                           "-o", output, "-c", unit], cwd=build)
     print(f"compiled {output.stem}", file=sys.stderr)
 
 
-def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path, is_switched: bool = False) -> None:
-    """Leaves the programs in `folder`. It optimises little, because most of the time goes into compiling.
-    Switches change only the bodies of functions, so the simulator's own units can stay.
-    Requires: the targets are up to date."""
-    level = "-O1" if is_switched else "-Og"
+def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path) -> None:
+    """Leaves the programs in `folder`.
+    Requires: the targets are up to date. Only bodies of functions change, so the simulator's own units can stay."""
     overlay = folder / "overlay"
     shutil.rmtree(overlay, ignore_errors=True)
     moved = {path: overlay / path.relative_to(ROOT) for path in texts}
@@ -71,10 +73,10 @@ def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path
         moved[path].write_text(text, encoding="utf-8")
     stale = {name: command for target in targets for name, command in _commands(build, target).items()
              if name.endswith(".o") and not _files_read(build)[name].isdisjoint(texts)
-             and not (is_switched and name.startswith(("src/sim/", "src/explain/")))}
+             and not name.startswith(("src/sim/", "src/explain/"))}
     objects = {name: folder / Path(name).name.removeprefix("meson-generated_") for name in stale}
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-        list(pool.map(lambda name: _compile(build, stale[name], moved, overlay, objects[name], level), stale))
+        list(pool.map(lambda name: _compile(build, stale[name], moved, overlay, objects[name]), stale))
     for target in targets:
         commands = _commands(build, target)
         link = []
@@ -89,9 +91,19 @@ def relink(build: Path, targets: list[str], texts: dict[Path, str], folder: Path
         subprocess.check_call(link, cwd=build)
 
 
-def relink_with(build: Path, targets: list[str], names: list[str], folder: Path) -> None:
-    """The programs with these wrong variants. Other sources have another build id."""
-    variants = {variant.name: variant for variant in all_variants()}
-    texts = changed_sources([change for name in names for change in variants[name].change], product_sources())
-    texts[build / BUILD_ID] = re.sub(r'"\w{16}"', '"with-the-variant"', (build / BUILD_ID).read_text())
-    relink(build, targets, texts, folder)
+def build_mutants(names: list[str], targets: list[str], build: Path = BUILD, folder: Path = SHARED) -> None:
+    """Leaves the programs in `folder`, with a switch for each mutant. Programs that already have them all are kept."""
+    sources = product_sources()
+    mutants = {name: changed_sources(variant_named(name).change, sources) for name in sorted(names)}
+    wanted = {f"{name} {hashlib.sha256(repr(texts).encode()).hexdigest()}" for name, texts in mutants.items()}
+    wanted |= {f"{target} {(build / target).stat().st_mtime_ns}" for target in targets}
+    contents = folder / "contents"
+    if contents.exists() and wanted <= set(contents.read_text().splitlines()):
+        return
+    if unfit := [name for name in mutants if not can_switch(mutants[name], sources)]:
+        sys.exit(f"{unfit[0]} changes more than the bodies of functions")
+    contents.unlink(missing_ok=True)
+    # A replay must be able to tell this build from the build without mutants.
+    build_id = re.sub(r'"\w{16}"', '"with-the-mutants"', (build / BUILD_ID).read_text())
+    relink(build, targets, switched(mutants, sources) | {build / BUILD_ID: build_id}, folder)
+    contents.write_text("\n".join(sorted(wanted)))

@@ -1,27 +1,25 @@
-"""Three wrong variants that trip no assertion are built into a real member, and etcdctl meets them. The member's trace
-must name each. It also runs the commands of docs/reference/recorder.md. Requires: build/gcc."""
+"""Three mutants that trip no assertion run in a real member, and etcdctl meets them. The member's trace must name
+each. It also runs the demo, and the commands of docs/reference/recorder.md. Requires: build/gcc."""
 
 import contextlib
 import os
 import re
-import signal
 import subprocess
 import sys
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
-from relink import relink_with
-from variants import ROOT
+import demo
+from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from variants import EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
 
 sys.path.insert(0, str(ROOT / "tests/integration"))
 from http_client import wait_until
 from servers import Cluster, Server, etcdctl
 from switchboard import Switchboard
 
-# One build has all three, because each test meets only one.
-VARIANTS = ["WA17-live-watchers-get-the-last-change", "LE2-expired-before-its-time",
-            "TX10-read-before-the-log-is-applied"]
 FIXED = ROOT / "build/gcc/src/sim/metastore-sim"
 ENGINES = {engine: [f"--engine={engine}", "--trace-dir=trace"] for engine in ("lmdb", "memory")}
 
@@ -45,15 +43,12 @@ def trace_of(member: Server) -> Path:
 
 
 class SilentBugs(unittest.TestCase):
-    folder: Path
-
     @classmethod
     def setUpClass(cls) -> None:
-        cls.folder = ROOT / "build/mutants/silent_bugs"
-        relink_with(ROOT / "build/gcc", ["src/metastore", "src/sim/metastore-sim"], VARIANTS, cls.folder)
+        build_mutants(IN_REAL_MEMBERS, [PRODUCT, SIMULATOR])
 
     def check(self, trace: Path, oracle: str, words: str) -> None:
-        output = run(self.folder / "metastore-sim", "replay", trace, status=1)
+        output = run(SHARED / "metastore-sim", "replay", trace, status=1)
         self.assertRegex(output, rf"violation of {oracle} on m\d at \d+-\d+-\d+T[\d:.]+Z, event (\d+):\n  {words}.*\n"
                                  rf"  stop there: gdb .* replay \S+ --break \1\n")
         self.assertRegex(output.splitlines()[-1], rf"^VIOLATED oracle={oracle} .* name=\w+/[\w-]+$")
@@ -62,44 +57,46 @@ class SilentBugs(unittest.TestCase):
         event, = re.findall(r"(?m)^DIFFERS .* event=(\d+)", output)
         self.assertIn("PASS", run(FIXED, "fork", trace, "--at", event, "--seed", "1", "--calm", status=0))
 
-    def test_a_lost_event(self) -> None:
-        for engine, flags in ENGINES.items():
-            with self.subTest(engine), Server(str(self.folder / "metastore"), flags) as member:
-                ctl(member, "put", "a", "1")
-                ctl(member, "put", "b", "2")
-                with subprocess.Popen(["etcdctl", f"--endpoints={member.endpoint}", "watch", "a", "--rev=2"],
-                                      stdout=subprocess.PIPE, text=True) as watch:
-                    try:
-                        self.assertEqual(watch.stdout and watch.stdout.readline(), "PUT\n")
-                        self.assertEqual(ctl(member, "del", "a", "c"), "2\n")
-                    finally:
-                        watch.send_signal(signal.SIGKILL)
-                self.check(trace_of(member), "O5",
-                           r"watcher \S+ \(key a\) of \S+ misses the delete of key a at revision 4")
-                # A fork from before the loss meets the bug with its own clients. Not every seed has such a watcher.
-                fork = self.folder / "metastore-sim", "fork", Path(member.directory, "trace"), "--at", "1", "--calm"
-                runs = (subprocess.run([*fork, "--seed", str(seed)], capture_output=True, text=True, check=False)
-                        for seed in range(1, 20))
-                self.assertTrue(any(re.search(r"FAIL .* oracle=O5 .*\n.* misses", one.stdout) for one in runs))
+    def check_lost_event(self, trace: Path) -> None:
+        self.check(trace, "O5", r"watcher \S+ \(key pods/a\) of \S+ misses the delete of key pods/a at revision 4")
+        # A fork from before the loss meets the bug with its own clients. Not every seed has such a watcher.
+        fork = SHARED / "metastore-sim", "fork", trace, "--at", "1", "--calm"
+        runs = (subprocess.run([*fork, "--seed", str(seed)], capture_output=True, text=True, check=False)
+                for seed in range(1, 20))
+        self.assertTrue(any(re.search(r"FAIL .* oracle=O5 .*\n.* misses", one.stdout) for one in runs))
 
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
+    def test_the_demo(self) -> None:
+        run(ROOT / "dev", "demo", status=0)
+        self.assertIn("FAIL O5", (demo.FOLDER / "run.html").read_text())
+        self.check_lost_event(demo.FOLDER / "trace")
+
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
+    def test_a_lost_event_with_the_memory_engine(self) -> None:
+        with Server(str(SHARED / "metastore"), ENGINES["memory"]) as member:
+            demo.lose_an_event(member)
+            self.check_lost_event(trace_of(member))
+
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=EARLY_EXPIRY)
     def test_a_lease_that_ends_early(self) -> None:
         for engine, flags in ENGINES.items():
-            with self.subTest(engine), Server(str(self.folder / "metastore"), flags) as member:
+            with self.subTest(engine), Server(str(SHARED / "metastore"), flags) as member:
                 lease = ctl(member, "lease", "grant", "8").split()[1]
                 ctl(member, "put", "service", "up", "--lease", lease)
                 ctl(member, "lease", "keep-alive", "--once", lease)
                 wait_until(lambda member=member: ctl(member, "get", "service") == "")
                 self.check(trace_of(member), "O6", rf"lease {lease} of key service ends \S+ before the time")
 
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=STALE_READ)
     def test_a_stale_read(self) -> None:
         for engine, flags in ENGINES.items():
-            cluster = Cluster(str(self.folder / "metastore"), arguments=flags)
+            cluster = Cluster(str(SHARED / "metastore"), arguments=flags)
             with self.subTest(engine), Switchboard(cluster.members) as network, contextlib.ExitStack() as stack:
                 for member in cluster.members:
                     stack.push(member)
                     member.start(wait=False)
                 for member in cluster.members:
-                    # The usual check of health would be the first read that the variant does not confirm.
+                    # The usual check of health would be the first read that the mutant does not confirm.
                     member.wait_ready("/health?serializable=true")
                 follower = next(member for member in cluster.members if member is not cluster.leader())
                 others = [member for member in cluster.members if member is not follower]
@@ -112,12 +109,13 @@ class SilentBugs(unittest.TestCase):
                 traces = [trace_of(member) for member in (follower, *others)]
                 network.heal()
                 self.check(traces[0], "O3", r'"range key=k" of \S+ may be a stale read')
-                output = run(self.folder / "metastore-sim", "merge", *traces, "-o", self.folder / "page.html", status=1)
+                output = run(SHARED / "metastore-sim", "merge", *traces, "-o", SHARED / "page.html", status=1)
                 self.assertRegex(output, r'"range key=k" .* is a stale read: .* "put key=k value=new" .* revision 3')
-                self.assertIn("is a stale read", (self.folder / "page.html").read_text())
+                self.assertIn("is a stale read", (SHARED / "page.html").read_text())
 
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
     def test_from_the_complaint_to_the_fix(self) -> None:
-        output = run("env", f"PATH={self.folder}:{os.environ['PATH']}", sys.executable, ROOT / "tests/docs/blocks.py",
+        output = run("env", f"PATH={SHARED}:{os.environ['PATH']}", sys.executable, ROOT / "tests/docs/blocks.py",
                      ROOT, "docs/reference/recorder.md", status=0)
         for words in (r"misses the delete of key services/a at revision 4", r"received signal SIGTRAP",
                       r"#\d+ .*Hub::on_applied", r"(?m)^DIFFERS", r"(?m)^PASS"):

@@ -5,11 +5,12 @@ import os
 import re
 from pathlib import Path
 
-# A switch also tells once that it was reached.
+# If METASTORE_REACHED is set, a switch prints its name when it is first reached.
 _SWITCH = """#include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#define METASTORE_MUTANT(name) [] { static const bool is_on = (std::fputs("REACHED " name "\\n", stderr), \\
+#define METASTORE_MUTANT(name) [] { static const bool is_on = ( \\
+  std::getenv("METASTORE_REACHED") && std::fputs("REACHED " name "\\n", stderr), \\
   std::getenv("METASTORE_MUTANT") && !std::strcmp(std::getenv("METASTORE_MUTANT"), name)); return is_on; }()
 #line 1
 """
@@ -71,12 +72,19 @@ def can_switch(changed: dict[Path, str], sources: dict[Path, str]) -> bool:
 
 def switched(mutants: dict[str, dict[Path, str]], sources: dict[Path, str]) -> dict[Path, str]:
     """Each changed function has its body once for each mutant, and then the right one. Requires: can_switch()."""
+    def block(path: Path, start: int, body: str) -> str:
+        """Assertions and debuggers name the lines of the original file."""
+        line = sources[path].count("\n", 0, start) + 1
+        return f"{{\n#line {line}\n{body}}}"
+
     wrong: dict[Path, dict[tuple[int, int], str]] = collections.defaultdict(lambda: collections.defaultdict(str))
     for name, changed in mutants.items():
         for path, text in changed.items():
             for right, other in zip(bodies(code_of(sources[path])), bodies(code_of(text)), strict=True):
                 if sources[path][right] != text[other]:
-                    wrong[path][right.start, right.stop] += f"if ({switch(name)}) {{{text[other]}}} else "
-    return {path: with_edits(sources[path], [(slice(start, stop), f"{branches}{{{sources[path][start:stop]}}}")
-                                             for (start, stop), branches in functions.items()])
+                    branch = f"if ({switch(name)}) {block(path, right.start, text[other])} else "
+                    wrong[path][right.start, right.stop] += branch
+    return {path: with_edits(sources[path],
+                             [(slice(start, stop), branches + block(path, start, sources[path][start:stop]))
+                              for (start, stop), branches in functions.items()])
             for path, functions in wrong.items()}

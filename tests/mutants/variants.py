@@ -1,4 +1,4 @@
-"""The wrong variants of variants/, and the text of the sources with one of them. README.md describes their files."""
+"""The mutants of variants/, and the text of the sources with one of them. README.md describes their files."""
 
 import dataclasses
 import functools
@@ -10,6 +10,12 @@ ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "tests" / "mutants" / "variants"
 SCENARIOS = ROOT / "tests" / "sim" / "scenarios"
 STORIES = ROOT / "src" / "core" / "raft" / "testdata"
+# The demo, production_bug.py and silent_bugs.py run these mutants in real members.
+LOST_EVENT = "WA17-live-watchers-get-the-last-change"
+EARLY_EXPIRY = "LE2-expired-before-its-time"
+STALE_READ = "TX10-read-before-the-log-is-applied"
+CRASH = "OWN23-deleted-key-stays-attached"
+IN_REAL_MEMBERS = [LOST_EVENT, EARLY_EXPIRY, STALE_READ, CRASH]
 _COMMENT = r"//[^\n]*\n"
 
 
@@ -29,8 +35,10 @@ class Variant:
     scenario: str = ""
     shown_by: str = ""
     test: list[str] = dataclasses.field(default_factory=list)
+    program: list[str] = dataclasses.field(default_factory=list)
     oracle: str = ""
     profile: str = ""
+    etcd: int = 0
 
 
 @functools.cache
@@ -46,13 +54,17 @@ def read_variant(name: str, text: str) -> Variant:
     return dataclasses.replace(variant, oracle=oracle_names().get(variant.oracle, variant.oracle))
 
 
+def variant_named(name: str) -> Variant:
+    return read_variant(name, (FOLDER / f"{name}.toml").read_text(encoding="utf-8"))
+
+
 def all_variants() -> list[Variant]:
-    return [read_variant(path.stem, path.read_text(encoding="utf-8")) for path in sorted(FOLDER.glob("*.toml"))]
+    return [variant_named(path.stem) for path in sorted(FOLDER.glob("*.toml"))]
 
 
 @functools.cache
 def product_sources() -> dict[Path, str]:
-    """Tests, the simulator and `explain` are left out: a variant is a bug of the product."""
+    """Tests, the simulator and `explain` are left out: a mutant is a bug of the product."""
     paths = sorted(path for path in (ROOT / "src").rglob("*") if path.suffix in (".h", ".cc"))
     return {path: path.read_text(encoding="utf-8") for path in paths
             if not path.stem.endswith("_test") and {ROOT / "src/sim", ROOT / "src/explain"}.isdisjoint(path.parents)}

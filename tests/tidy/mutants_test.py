@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""The wrong variants of tests/mutants: each applies to this tree and says what it is, and each oracle has one."""
+"""The mutants of tests/mutants: each applies to this tree and says what it is, and each oracle has one."""
 
+import re
 import sys
 import unittest
 from pathlib import Path
@@ -10,6 +11,7 @@ from generated import mutants_in
 from mutants import rotation
 from switches import can_switch, switched
 from variants import (
+    ROOT,
     SCENARIOS,
     STORIES,
     DoesNotApply,
@@ -30,6 +32,7 @@ class Variants(unittest.TestCase):
             with self.subTest(variant.name):
                 changed = changed_sources(variant.change, product_sources())
                 self.assertTrue(changed)
+                self.assertTrue(can_switch(changed, product_sources()), "change only the bodies of functions")
                 for path, text in changed.items():
                     self.assertNotEqual(text.split(), product_sources()[path].split())
 
@@ -37,13 +40,19 @@ class Variants(unittest.TestCase):
         for variant in VARIANTS:
             with self.subTest(variant.name):
                 self.assertTrue(variant.fault and variant.trigger)
-                self.assertTrue(variant.story or variant.test or
+                self.assertTrue(variant.story or variant.test or variant.program or
                                 (variant.oracle and (variant.scenario or variant.profile)))
                 self.assertTrue(not variant.story or (STORIES / variant.story).is_file())
                 self.assertTrue(not variant.scenario or (SCENARIOS / variant.scenario).is_file())
 
     def test_each_names_an_oracle_of_the_table(self):
         self.assertEqual(set(), {one.oracle for one in VARIANTS} - {*oracle_names().values(), "an answer", ""})
+
+    def test_the_track_record_has_each_bug_of_etcd_with_its_mutant_and_its_oracle(self):
+        page = (ROOT / "docs/internals/track_record.md").read_text(encoding="utf-8")
+        self.assertCountEqual(re.findall(r"(?m)^\| \[(\d+)\].*/variants/(.*)\.toml\) \| `(.*?)`", page),
+                              [(str(one.etcd), one.name, one.oracle or one.story or f"{one.program[0]}.cc")
+                               for one in VARIANTS if one.etcd])
 
     def test_a_released_code_stands_for_its_name(self):
         variant = read_variant("X", 'fault = "f"\ntrigger = "t"\nchange = []\noracle = "O5"')
@@ -89,13 +98,14 @@ class Switches(unittest.TestCase):
 };
 """
 
-    def test_a_changed_function_gets_a_second_body_and_a_changed_field_needs_its_own_build(self):
+    def test_a_changed_function_gets_a_second_body_and_a_changed_field_is_refused(self):
         sources = {"a": self.TEXT}
         self.assertFalse(can_switch({"a": self.TEXT.replace("3", "4")}, sources))
         changed = {"a": self.TEXT.replace("return 2", "return 5")}
         self.assertTrue(can_switch(changed, sources))
         self.assertRegex(switched({"M": changed}, sources)["a"],
-                         r'(?s)const {if \(METASTORE_MUTANT\("M"\)\) {.*return 5;\s*} else {.*return 2;\s*}}')
+                         r'(?s)const {if \(METASTORE_MUTANT\("M"\)\) {\n#line 2\n.*return 5;\s*} '
+                         r'else {\n#line 2\n.*return 2;\s*}}')
 
     def test_generated_mutants_leave_declarations_comments_and_assertions_alone(self):
         self.assertEqual({("bound", "a <= b"), ("negate", "a < b"), ("drop", 'g("}");')},
