@@ -10,7 +10,7 @@ sim_oracles_lib = static_library('sim_oracles',
   'oracles/liveness/service.cc', 'oracles/lock/locks.cc', 'oracles/membership/changes.cc', 'oracles/models/form.cc',
   'oracles/models/model.cc', 'oracles/raft/commits.cc', 'oracles/raft/durable_logs.cc', 'oracles/raft/elections.cc',
   'oracles/raft/log_outline.cc', 'oracles/raft/logs.cc', 'oracles/raft/matches.cc', 'oracles/storage/disks.cc',
-  'oracles/watch/watches.cc',
+  'oracles/liveness/connections.cc', 'oracles/liveness/promptness.cc', 'oracles/watch/watches.cc',
   include_directories: root_inc, dependencies: seeds_dep)
 sim_oracles_dep = declare_dependency(link_with: sim_oracles_lib, dependencies: [sim_world_dep, base_dep])
 oracle_test_sources = files(
@@ -23,6 +23,7 @@ oracle_test_sources = files(
   'oracles/membership/changes_test.cc', 'oracles/models/model_test.cc', 'oracles/raft/commits_test.cc',
   'oracles/raft/elections_test.cc', 'oracles/raft/logs_test.cc', 'oracles/raft/matches_test.cc',
   'oracles/storage/disks_test.cc', 'oracles/watch/watches_test.cc',
+  'oracles/liveness/connections_test.cc', 'oracles/liveness/promptness_test.cc',
 )
 # With all parts, they are in the program of tests/sim.
 if part == 'checked'
@@ -39,7 +40,8 @@ if part != 'threads'
     'transport/http_forms.cc', 'transport/wire.cc',
     'oracles/archive/archive_disk.cc', 'oracles/archive/archives.cc', 'oracles/archive/restored_cluster.cc',
     'oracles/auth/access.cc', 'oracles/calls/refusals.cc', 'oracles/calls/whole_responses.cc',
-    'oracles/lease/lease_observer.cc', 'oracles/liveness/promptness.cc', 'oracles/liveness/service_observer.cc',
+    'oracles/lease/lease_observer.cc', 'oracles/liveness/excuses.cc', 'oracles/liveness/promptness_observer.cc',
+    'oracles/liveness/service_observer.cc', 'oracles/raft/leadership.cc',
     'oracles/lock/recipe_steps.cc', 'oracles/lock/waiters.cc', 'oracles/membership/starting_process.cc',
     'oracles/memory/memory.cc', 'oracles/models/access_model.cc', 'oracles/raft/raft_observer.cc',
     'oracles/raft/transfers.cc', 'oracles/suite/member_oracles.cc', 'oracles/suite/oracles.cc', 'oracles/suite/twin.cc',
@@ -53,7 +55,8 @@ if part != 'threads'
     'faults/deposed_leader.cc', 'faults/directory_copies.cc', 'faults/disasters.cc', 'faults/disk_losses.cc',
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
-    'run/final_phase.cc', 'run/scenario.cc', 'run/simulation.cc',
+    'faults/read_during_install.cc',
+    'run/final_phase.cc', 'run/liveness_checks.cc', 'run/scenario.cc', 'run/simulation.cc',
     'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
     override_options: 'unity_size=42')
@@ -77,4 +80,5 @@ if part != 'threads'
     dependencies: [sim_dep, playback_dep], install: true)
 endif
 # These tests need sim_dep.
-sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/suite/recording_oracles_test.cc')
+sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',
+  'oracles/suite/recording_oracles_test.cc')

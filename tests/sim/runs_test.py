@@ -132,7 +132,7 @@ class ManySeeds(unittest.TestCase):
         reached = set(re.findall(r"^ +[1-9]\d*  (.*)$", more.stdout, re.MULTILINE))
         self.assertEqual(set(), set(re.findall(r"^ +0  (.*)  <- never$", result.stdout, re.MULTILINE)) - reached)
         self.assertIn("judged: O4 replies", result.stdout)
-        self.assertIn("fault: downgrades  <- absent", result.stdout)
+        self.assertRegex(result.stdout, r"[1-9]\d*  fault: downgrades\n")
         few = run("swarm", "--seeds", "1..2")
         self.assertEqual(few.returncode, 0)
         self.assertIn("<- never", few.stdout)

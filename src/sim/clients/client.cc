@@ -134,9 +134,19 @@ void Client::begin(Request request, Duration patience) {
   stage_.oracles.on_invoked(*operation_);
   patience_ticket_ = stage_.world.after(patience + grace, finishing_);
   const std::string message = encode_request(operation_->request);
+  silence_ = {};
   operation_->request_bytes = api::open_call_bytes + message.size();
   const CallTerms terms{.patience = patience, .user = id_ <= stage_.plan.user_clients() ? id_ : 0};
   call_.emplace(*transport_, method_of(operation_->request), terms, finishing_).send(message);
+}
+
+std::uint64_t Client::asked_machine() const { return call_ && !call_->is_over() ? transport_->number() : 0; }
+
+void Client::check_promptness(const PromptnessObserver* member, Duration bound) {
+  const Instant now = stage_.world.now();
+  if (silence_.look(now, true, call_->moves(), member != nullptr ? member->call_excused_at() : now) <= bound) return;
+  stage_.oracles.defer(Violation{Oracle::prompt_responses, now,
+                                 "the replica is idle, and a client still waits: " + describe(*operation_)});
 }
 
 void Client::record(Operation& operation) {

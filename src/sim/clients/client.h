@@ -14,6 +14,8 @@
 #include "core/host/port/loop.h"
 #include "sim/clients/workload.h"
 #include "sim/history/history.h"
+#include "sim/oracles/liveness/promptness_observer.h"
+#include "sim/oracles/liveness/silence.h"
 #include "sim/oracles/suite/oracles.h"
 #include "sim/plan/action.h"
 #include "sim/plan/plan.h"
@@ -80,6 +82,10 @@ class Client {
   void report_to(LockClient& lock_client) { lock_client_ = &lock_client; }
   /// Gives up its request, and sends no more.
   void stop();
+  /// The machine that has its request; 0: none.
+  std::uint64_t asked_machine() const;
+  /// Checks that the gateway passes the request and the response on. `member`: see Machine::serving().
+  void check_promptness(const PromptnessObserver* member, Duration bound);
 
  private:
   bool is_told() const { return role_ == Role::hand || (role_ == Role::worker && stage_.plan.is_scripted); }
@@ -115,6 +121,7 @@ class Client {
   LockClient* lock_client_ = nullptr;  ///< The lock client that gets the answers, if any.
   Operation* operation_ = nullptr;
   std::optional<ClientCall> call_;
+  Silence silence_;
   /// The gap that the surveyor found last. It reads a gap only if it still exists at the next check.
   std::int64_t gap_ = 0;
   bool has_concluded_ = false;

@@ -126,7 +126,9 @@ void Probe::read() {
   has_passed_ = call_->is_over() != expected_.ends_with(" ...") &&
                 matches_pattern(answer_ + (call_->is_over() ? "" : " ..."), expected_);
   if (has_passed_ || !call_->is_over()) return;
-  has_failed_ = !is_eventual_ && answer_.find("etcdserver: too many requests") == std::string::npos &&
+  // An automatic compaction may end a backup that pins too much. The oracle calls/whole-responses checks that.
+  const bool is_given_up = method_ == kv::Method::snapshot && call_->error() == text(ErrorCode::compacted);
+  has_failed_ = !is_eventual_ && !is_given_up && answer_.find("etcdserver: too many requests") == std::string::npos &&
                 !is_about_load(call_->error().value_or(""));
   if (!has_failed_) ticket_ = transport_.world().after(transport_.plan().heartbeat_interval, sending_);
 }

@@ -147,6 +147,8 @@ void Watcher::perform(const OpenStream& open) {
   is_slow_ = false;
   is_eager_ = open.is_eager;
   fragments_.reset();
+  owed_ = quiet_ = {};
+  progress_asked_at_.reset();
   responses_ = 0;
   revision_ = 0;
   watches_asked_ = 0;
@@ -176,7 +178,8 @@ void Watcher::perform(const CancelWatch& cancel) {
                                          : watches_.empty() ? std::nullopt
                                                             : watches_.front().id;
   if (!id) return;
-  for (const Watch& watch : watches_) {
+  for (Watch& watch : watches_) {
+    watch.is_canceled = watch.is_canceled || watch.id == id;
     // By the time the request arrives, a watch that is not created yet may have this id.
     const bool may_get_it = !watch.id && watch.session->asked_id == 0 && *id >= next_id_ && *id != unused_id;
     if (may_get_it || watch.id.value_or(watch.session->asked_id) == *id) watch.session->is_cancel_asked = true;
@@ -185,7 +188,9 @@ void Watcher::perform(const CancelWatch& cancel) {
 }
 
 void Watcher::perform(const AskProgress&) {
-  if (has_stream()) call_->send(encode_progress_request());
+  if (!has_stream()) return;
+  if (!progress_asked_at_ && !watches_.empty()) progress_asked_at_ = stage_.world.now();
+  call_->send(encode_progress_request());
 }
 
 void Watcher::perform(const ReadStream& read) {
@@ -236,6 +241,53 @@ void Watcher::check_silence() {
       {Oracle::no_missed_event, stage_.world.now(), name_ + ": no progress notification for three intervals"});
 }
 
+std::uint64_t Watcher::asked_machine() const { return has_stream() ? transport_->number() : 0; }
+
+bool Watcher::is_owed(Watch& watch, const mvcc::Store& store) {
+  if (!watch.id || watch.is_canceled) return true;
+  const WatchSession& session = *watch.session;
+  const Revision from(std::max({session.next(), watch.searched_up_to + 1, store.compact_revision().value() + 1}));
+  if (from > store.current_revision()) return false;
+  bool has_event = false;
+  store.history(from, [&](mvcc::Record record) {
+    has_event =
+        session.keys.contains(record.key()) && !(record.tombstone() ? session.without_deletes : session.without_puts);
+    return !has_event;
+  });
+  if (!has_event) watch.searched_up_to = store.current_revision().value();
+  return has_event;
+}
+
+std::string_view Watcher::find_late_progress(Duration quiet, Duration bound) {
+  const Duration asked = stage_.world.now() - progress_asked_at_.value_or(stage_.world.now());
+  // A request that finds a watch behind is dropped, as in etcd. With eager progress, it is repeated with a backoff.
+  if (asked >= quiet && !stage_.plan.tuning.has_eager_progress) progress_asked_at_.reset();
+  const Duration backoff = asked < quiet ? Duration() : Duration::milliseconds(1'200);
+  if (progress_asked_at_ && std::min(asked, quiet) > bound + backoff) return "a progress request has no response";
+  const auto wants_progress = [](const Watch& watch) { return watch.session->wants_progress; };
+  const bool is_due = quiet > stage_.plan.watch_progress_interval * 3 + bound;
+  return is_due && std::ranges::any_of(watches_, wants_progress) ? "no progress notification for three intervals" : "";
+}
+
+void Watcher::check_promptness(const PromptnessObserver* member, Duration bound) {
+  const Instant now = stage_.world.now();
+  const bool may_await_leader = call_->terms().requires_leader && responses_ == 0;
+  const Instant excused_at =
+      member == nullptr || call_->is_stalled() || may_await_leader ? now : member->stream_excused_at();
+  const auto waits = [&](Watch& watch) { return is_owed(watch, member->store()); };
+  const auto has_begun = [&](const Watch& watch) {
+    return watch.session->asked_start <= member->store().current_revision().value() + 1;
+  };
+  const bool is_waiting = excused_at < now && std::ranges::any_of(watches_, waits);
+  const bool is_quiet = excused_at < now && !is_waiting && std::ranges::all_of(watches_, has_begun);
+  std::string_view late = find_late_progress(quiet_.look(now, is_quiet, call_->moves(), excused_at), bound);
+  if (owed_.look(now, is_waiting, call_->moves(), excused_at) > bound) late = "an event or a response is late";
+  if (late.empty()) return;
+  stage_.oracles.defer(
+      Violation{Oracle::prompt_responses, now,
+                name_ + " on member " + std::to_string(transport_->number()) + ": " + std::string(late)});
+}
+
 void Watcher::close() {
   call_.reset();
   for (Watch& watch : watches_) end(watch);
@@ -283,6 +335,8 @@ void Watcher::take_news() {
 void Watcher::on_message(WatchMessage message) {
   ++responses_;
   heard_at_ = stage_.world.now();
+  // A request for progress gets no response if it finds the stream without a watch.
+  if (message.watch_id == every_watch || message.is_canceled) progress_asked_at_.reset();
   // Only the response that ends a watch for a compaction has no revision.
   if (message.revision != 0 && message.revision < revision_) {
     return stage_.oracles.fail(

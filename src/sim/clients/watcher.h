@@ -48,6 +48,10 @@ class Watcher final : private port::Task {
   void stop();
   /// The workload is over, and the open watches have received everything.
   bool has_concluded() const;
+  /// The machine that has its stream; 0: none.
+  std::uint64_t asked_machine() const;
+  /// Checks that responses, events and progress come in time. `member`: see Machine::serving().
+  void check_promptness(const PromptnessObserver* member, Duration bound);
 
  private:
   bool is_own_master() const { return id_ <= stage_.plan.watchers; }
@@ -55,6 +59,8 @@ class Watcher final : private port::Task {
     WatchSession* session = nullptr;
     std::optional<std::int64_t> id;  ///< Set once it is created.
     std::int64_t told_up_to = 0;
+    std::int64_t searched_up_to = 0;  ///< It lacks no event of its member up to this revision.
+    bool is_canceled = false;
   };
 
   /// A response of which more fragments must follow, next on the stream.
@@ -74,6 +80,10 @@ class Watcher final : private port::Task {
   void act();
   /// Once the faults have ended, a watch that has caught up must get the progress that it asked for.
   void check_silence();
+  /// Whether the watch waits for a response, or for an event that is in the store of its member.
+  static bool is_owed(Watch& watch, const mvcc::Store& store);
+  /// All watches have been up to date for `quiet`. Returns which progress notification is late, or "".
+  std::string_view find_late_progress(Duration quiet, Duration bound);
   void close();
   bool has_stream() const { return call_ != nullptr && !call_->is_over(); }
   void take_news();
@@ -98,7 +108,10 @@ class Watcher final : private port::Task {
   std::optional<std::int64_t> resume_at_;
   LockClient* lock_client_ = nullptr;  ///< The lock client to notify, if this watcher belongs to one.
   std::optional<Fragments> fragments_;
-  Instant heard_at_;  ///< Of the last response.
+  Instant heard_at_;                          ///< Of the last response.
+  Silence owed_;                              ///< While a watch waits for a response or an event.
+  Silence quiet_;                             ///< While all watches are up to date.
+  std::optional<Instant> progress_asked_at_;  ///< The oldest request without a response.
   std::uint64_t responses_ = 0;
   std::int64_t revision_ = 0;        ///< The largest revision in the headers of this stream.
   std::uint64_t watches_asked_ = 0;  ///< On this stream.

@@ -27,9 +27,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.is_unhealthy_in_defragment = tuning.is_unhealthy_in_defragment;
   options.config.prefers_revocations = tuning.prefers_revocations;
   options.config.has_fast_keep_alives = tuning.has_fast_keep_alives;
-  if (start.is_older) {
-    options.config.version = published_version(plan.has_users() ? CommandLevel::auth : CommandLevel::first_release);
-  }
+  options.config.version = published_version(start.level);
   options.config.keeps_copies = true;
   options.config.is_redacted = plan.origin != nullptr && plan.origin->is_redacted;
   options.config.token_ttl = plan.token_ttl;

@@ -5,16 +5,20 @@
 #include <cstdint>
 #include <string>
 
+#include "core/replica/stored/command_level.h"
 #include "server/flags/configuration.h"
 #include "sim/plan/addresses.h"
 #include "sim/plan/plan.h"
 
 namespace metastore::sim {
 
+/// The command level of release 0.4, to which a member can go back.
+inline constexpr CommandLevel previous_release = CommandLevel::replacements;
+
 struct Start {
   std::uint64_t machine = 0;
-  bool founds = false;    ///< It is an initial member, and has no data.
-  bool is_older = false;  ///< It knows fewer commands.
+  bool founds = false;  ///< It is an initial member, and has no data.
+  CommandLevel level = CommandLevel::newest;
 };
 
 server::Configuration configuration_of(const Plan& plan, const MemberSettings& settings, const Start& start);

@@ -6,10 +6,12 @@
 namespace metastore::sim {
 
 server::Configuration Launcher::flags(const MemberSettings& settings) const {
-  const bool is_older = machine_.boots() < around_.plan.tuning.older_boots && !machine_.is_newcomer();
   const Tuning& tuning = around_.plan.tuning;
+  CommandLevel level = machine_.boots() + 1 == tuning.downgraded_boot ? previous_release : CommandLevel::newest;
+  if (machine_.boots() < tuning.older_boots && !machine_.is_newcomer())
+    level = around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release;
   server::Configuration flags = configuration_of(
-      around_.plan, settings, {number_, !machine_.is_newcomer() && (tuning.rejoins || !disks_.has_data()), is_older});
+      around_.plan, settings, {number_, !machine_.is_newcomer() && (tuning.rejoins || !disks_.has_data()), level});
   // As in a chart that was scaled up.
   if (tuning.rejoins && around_.plan.seed % 2 == 0) flags.starts_new_cluster = true;
   if (number_ == tuning.stale_flags && disks_.has_ever_run()) {

@@ -10,6 +10,7 @@
 #include "core/base/limit_line.h"
 #include "core/host/port/remedy.h"
 #include "explain/texts.h"
+#include "sim/cluster/flags.h"
 #include "sim/page/diagram.h"
 
 namespace metastore::sim {
@@ -96,12 +97,16 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
     around_.oracles.fail({Oracle::no_stale_copy, around_.world.now(), "a member starts again on an outdated copy"});
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
   if (around_.plan.tuning.trace_bytes > 0 && !idle_storage_) start_recorder(boot_name);
-  subject_.id = id();
+  // Peers would close the connection of a new member at a message of the former one.
+  if (std::exchange(subject_.id, id()) != id()) message_faults_.drop_late();
   subject_.is_on_own_disk = disks_.is_on_own_disk();
   subject_.is_corrupt = disks_.is_corrupt();
   subject_.member = member_.get();
   subject_.loop = loop_.get();
   subject_.files = &files();
+  subject_.workers = workers_.view();
+  subject_.steady_since = around_.world.now();
+  downgrades_ += options.config.version == published_version(previous_release);
   member_oracles_.on_booted(settings, boots_);
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
@@ -143,6 +148,11 @@ std::vector<std::vector<MemberId>> Machine::configurations() const {
     if (!member.is_learner) by_table.push_back(id);
   }
   return {by_log.voters, std::move(by_table)};
+}
+
+const PromptnessObserver* Machine::serving() const {
+  if (!transport_.is_open() || is_paused() || is_draining() || !replica().has_store()) return nullptr;
+  return around_.plan.uses_sockets && !is_ready() ? nullptr : &member_oracles_.promptness();
 }
 
 bool Machine::knows_all_members() const {
@@ -201,6 +211,7 @@ void Machine::resume() {
   around_.world.cancel(resumption_);
   const Duration paused = around_.world.now() - *std::exchange(paused_at_, std::nullopt);
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "the process goes on");
+  subject_.steady_since = around_.world.now();
   member_oracles_.on_resumed(paused);
   disk_oracle_.on_paused(paused);
   loop_->resume();
@@ -320,8 +331,8 @@ void Machine::on_effects(const Effects& effects) {
 
 void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
-    if (limit_of(line) == &Limits::clients_bytes_max || limit_of(line) == &Limits::memory_bytes_max)
-      transport_.expect_breaks();
+    const bool may_evict = limit_of(line) == &Limits::clients_bytes_max || limit_of(line) == &Limits::memory_bytes_max;
+    if (may_evict && !is_down() && subject_.has_small_budget()) transport_.expect_breaks();
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
     ++facts_[std::string(line.message)];
@@ -343,6 +354,7 @@ void Machine::count(Counts& counts) const {
   counts.add("fault: reads of values that fail", files().fault_counts().read_errors);
   counts.add("fault: full disks", files().fault_counts().full);
 
+  if (around_.plan.tuning.downgraded_boot > 0) counts.add("fault: downgrades", downgrades_);
   counts.add("judged: O11 boots", boots_);
 
   /// How often the member logged this message.

@@ -94,11 +94,14 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// Delays the next job of the disk, for the log or for the engine, by `stall`. Requires: !is_down().
   void stall(Duration stall, bool is_engine) { (is_engine ? workers_.engine() : workers_.log()).stall_next(stall); }
 
+  void stall_fetches(Duration stall) { workers_.stall_fetches(stall); }
   /// Suspends the process for `length`. Its clock and its operating system continue. Requires: !is_down().
   void pause(Duration length);
   /// Resumes the process if it is paused.
   void resume();
   bool is_paused() const { return paused_at_.has_value(); }
+  /// Its last boot, or the end of its last pause.
+  Instant steady_since() const { return subject_.steady_since; }
   /// Moves the wall clock forward, or back if `by` is negative.
   void jump(Duration by);
 
@@ -136,6 +139,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
 
   /// The state of its member for the service oracle, without `speaks_to`. Requires: !is_down().
   RunningMember running_member() const { return member_oracles_.running_member(); }
+  /// Null while it owes its clients nothing: it is down, paused or stopping, or does not accept them yet.
+  const PromptnessObserver* serving() const;
   /// Whether its member believes that it is connected to `peer`. Requires: !is_down().
   bool is_connected(MemberId peer) const { return member_->peer_link().is_connected(peer); }
 
@@ -235,6 +240,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   MemberOracles member_oracles_{subject_, around_.oracles};
   DiskOracle disk_oracle_;
   std::uint64_t failed_first_boots_ = 0;
+  std::uint64_t downgrades_ = 0;
   std::map<std::string, std::uint64_t, std::less<>> facts_;
   std::string encoded_;  ///< Scratch.
 };

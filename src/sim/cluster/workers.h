@@ -10,6 +10,7 @@
 
 #include "server/member.h"
 #include "sim/cluster/disks.h"
+#include "sim/oracles/subject.h"
 #include "sim/world/loop_sim.h"
 
 namespace metastore::sim {
@@ -32,6 +33,12 @@ class Workers {
   // The rest requires that the member runs.
   WorkerSim& log() { return *storage_[0]; }
   WorkerSim& engine() { return *storage_[1]; }
+  WorkerView view() const { return {storage_[0], storage_[1], storage_[2], storage_[3], crypto_}; }
+  /// The next fetch of each lane takes this much longer.
+  void stall_fetches(Duration stall) {
+    storage_[2]->stall_next(stall);
+    storage_[3]->stall_next(stall);
+  }
   void pause();
   void resume();
   /// No new stall begins. Returns when the stalls under way are over.

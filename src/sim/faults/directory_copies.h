@@ -28,6 +28,7 @@ class DirectoryCopies final : private port::Task {
   void perform(const UseCopy& use);
   /// Call it after each event. A member that has heard the original ever since the clone began must not admit it.
   void see(const Machine& machine);
+  bool runs_clone() const { return clone_ != nullptr; }
   void retire();
   /// Adds its rows.
   void count(Counts& counts) const;

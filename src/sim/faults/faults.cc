@@ -16,7 +16,8 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
       deposed_leader(stage.plan, stage.world, machines, partitions),
       copies(stage, network, machines, nemeses),
       interventions(stage, machines, nemeses),
-      disk_losses(stage, machines, nemeses, cluster_operator) {}
+      disk_losses(stage, machines, nemeses, cluster_operator),
+      read_during_install(stage, transports) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
   if (machine.settle()) {
@@ -27,7 +28,10 @@ void Faults::see(Machine& machine, std::size_t index) {
   copies.see(machine);
   if (machine.take_first_boot()) disk_losses.on_first_boot(index + 1);
   if (machine.take_offer()) sender_loss.on_offer(index + 1);
-  if (machine.take_installing()) elect_during_install.on_installing(index + 1);
+  if (machine.take_installing()) {
+    read_during_install.on_installing(machine, index + 1);
+    elect_during_install.on_installing(index + 1);
+  }
   if (machine.take_leadership()) split_brain.on_leader(index + 1);
 }
 

@@ -17,6 +17,7 @@
 #include "sim/faults/nemesis.h"
 #include "sim/faults/operator.h"
 #include "sim/faults/partitions.h"
+#include "sim/faults/read_during_install.h"
 #include "sim/faults/sender_loss.h"
 #include "sim/faults/split_brain.h"
 
@@ -46,6 +47,7 @@ struct Faults {
   DirectoryCopies copies;
   Interventions interventions;
   DiskLosses disk_losses;
+  ReadDuringInstall read_during_install;
 };
 
 }  // namespace metastore::sim

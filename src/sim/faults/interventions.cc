@@ -81,6 +81,8 @@ void Interventions::perform(const Convert& action) {
   std::map<std::size_t, FilesSim> copies;
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     if (!machines_[i]->is_admitted()) continue;
+    // The conversion applies all committed entries, and the oracles learn an entry only when a member applies it.
+    if (machines_[i]->status().commit_index > stage_.oracles.lease_log().applied) return;
     FilesSim& copy = copies.try_emplace(i, Prng(stage_.plan.seed, "converted")).first->second;
     copy.copy_from(machines_[i]->files());
     if (!convert(copy)) return;
@@ -88,6 +90,7 @@ void Interventions::perform(const Convert& action) {
   stage_.trace.add(stage_.world.now(), "operator", action_text(action));
   ++converted_;
   stage_.oracles.raft().elections.on_converted();
+  stage_.oracles.lease_log().on_converted();
   for (const auto& [i, copy] : copies) {
     machines_[i]->drop_late_messages();
     machines_[i]->kill();

@@ -22,6 +22,11 @@ bool is_segment(std::string_view path) { return path.starts_with("member/wal/") 
 
 bool is_of_engine(std::string_view path) { return path.starts_with("member/db/"); }
 
+/// A revert and a conversion keep the former files under such names.
+bool is_kept_aside(std::string_view path) {
+  return path.find(".metastore-") != std::string_view::npos || path.find(".etcd-") != std::string_view::npos;
+}
+
 bool has_sector_ending_in_zeros(std::string_view piece) {
   for (std::size_t end = sector_bytes; end <= piece.size(); end += sector_bytes) {
     if (piece[end - 1] == '\0') return true;
@@ -258,6 +263,8 @@ std::optional<Nemesis::Damage> Nemesis::misplace(const Misplaced& misplaced) {
     return std::nullopt;
   }
   if (!machine_.files().is_synced(misplaced.onto)) return std::nullopt;
+  // Older bytes in their own place are valid. That is a rollback, which DirectoryCopies injects when Raft can bear it.
+  if (is_kept_aside(misplaced.path) && misplaced.offset == misplaced.onto_offset) return std::nullopt;
   std::string piece = machine_.files().contents(misplaced.path).substr(misplaced.offset, misplaced.bytes);
   const std::string before = machine_.files().contents(misplaced.onto).substr(misplaced.onto_offset, misplaced.bytes);
   // The last sector of the source may be shorter. The rest is zeros.

@@ -16,6 +16,15 @@
 
 namespace metastore::sim {
 
+/// The worker threads of a running member.
+struct WorkerView {
+  const WorkerSim* log = nullptr;
+  const WorkerSim* engine = nullptr;
+  const WorkerSim* light_fetches = nullptr;
+  const WorkerSim* bulk_fetches = nullptr;
+  const WorkerSim* crypto = nullptr;
+};
+
 struct Subject {
   const Plan& plan;
   const World& world;
@@ -29,8 +38,15 @@ struct Subject {
   server::LocalMember* member = nullptr;
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;
+  WorkerView workers = {};
+  Instant steady_since = {};  ///< Its boot, or the end of its last pause.
 
   const Replica& replica() const { return member->replica(); }
+  /// Whether the plan has limited the memory for clients so much that they can fill it.
+  bool has_small_budget() const {
+    const Limits& limits = replica().config().limits;
+    return limits.clients_bytes_max < no_bound || limits.memory_bytes_max < no_bound;
+  }
 };
 
 /// A mark of the member's own compaction releases log segments. The mark of a snapshot does not.

@@ -19,6 +19,9 @@ namespace metastore::sim {
   X(transfer_ends, "raft/transfer-ends", "handover", \
     "A leader gives up a leadership transfer after an election timeout, and steps down when its removal is " \
     "committed.") \
+  X(no_needless_election, "raft/no-needless-election", "leadership", \
+    "A leader sends heartbeats and its followers answer them. It steps down, transfers leadership or loses a " \
+    "follower only for a cause.") \
   X(keeps_quorum, "membership/keeps-quorum", "membership", \
     "A member refuses a membership change if and only if too few voters have started or are connected.") \
   X(no_early_promotion, "membership/no-early-promotion", "promotions", \
@@ -36,8 +39,12 @@ namespace metastore::sim {
     "A healthy quorum elects a leader in bounded time, and after the faults every client is served and every " \
     "member catches up.") \
   X(prompt_responses, "liveness/prompt-responses", "prompt answers", \
-    "With a quorum connected, a member responds to puts and gets within two election timeouts, or once it has " \
-    "caught up.") \
+    "Calls, log entries, watch events and progress notifications take no longer than the plan's disks and " \
+    "networks explain.") \
+  X(stays_connected, "liveness/stays-connected", "connections", \
+    "Two running members connect in bounded time, and lose a connection only after a fault between them.") \
+  X(no_self_made_fault, "liveness/no-self-made-fault", "excuses", \
+    "A full queue, a slow disk, a snapshot, a space alarm or a removal has a cause in the plan.") \
   X(every_call_works, "liveness/every-call-works", "checkup", \
     "At the end of a run, each kind of call gets the expected response in time, also while the leader stops.") \
   X(one_reply, "calls/one-reply", "law 5", \

@@ -20,7 +20,15 @@ class Verdict {
   void take(std::optional<Violation> violation) {
     if (violation) fail(std::move(*violation));
   }
+  /// For a delay or a needless disturbance, which is often the symptom of a worse bug: a lost event is also late. The
+  /// run goes on, and the first such violation counts if no other oracle fails.
+  void defer(std::optional<Violation> violation) {
+    if (!deferred_) deferred_ = std::move(violation);
+  }
+  /// Call it at the end of the run.
+  void take_deferred() { take(std::exchange(deferred_, std::nullopt)); }
   const std::optional<Violation>& violation() const { return violation_; }
+  const std::optional<Violation>& deferred() const { return deferred_; }
 
  private:
   /// A forked member has calls from its recording, which these oracles have not seen.
@@ -31,6 +39,7 @@ class Verdict {
 
   const bool is_fork_;
   std::optional<Violation> violation_;
+  std::optional<Violation> deferred_;
 };
 
 }  // namespace metastore::sim

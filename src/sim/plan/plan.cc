@@ -345,9 +345,10 @@ void fit_timeouts(Plan& plan) {
 }
 
 /// Each sync of each member takes up to one and a half election timeouts.
-void slow_down_disks(Plan& plan, Prng& prng) {
-  // A request has 5 s besides its election timeouts, and needs several syncs.
-  plan.election_timeout = std::min(plan.election_timeout, Duration::seconds(1));
+void slow_down_disks(Plan& plan, Prng& prng, bool keeps_lease_checkpoints) {
+  // A request has 5 s besides its election timeouts, and needs several syncs. A keep-alive can need six.
+  plan.election_timeout =
+      std::min(plan.election_timeout, Duration::milliseconds(keeps_lease_checkpoints ? 700 : 1'000));
   plan.heartbeat_interval = std::min(plan.heartbeat_interval, plan.election_timeout / 5);
   WorkerLatency& disk = plan.disk;
   disk.work_max = plan.election_timeout * prng.between(80, 150) / 100;
@@ -356,7 +357,9 @@ void slow_down_disks(Plan& plan, Prng& prng) {
   plan.patience_min = plan.patience_min + disk.work_max * 4;
   plan.patience_max = plan.patience_max + disk.work_max * 4;
   // With tiny limits, each small step would need a sync of its own.
+  const std::uint64_t lease_checkpoint_ms = plan.limits.lease_checkpoint_ms;
   plan.limits = {.log_entries_kept = plan.limits.log_entries_kept, .wal_segment_bytes = 262'144};
+  if (keeps_lease_checkpoints) plan.limits.lease_checkpoint_ms = lease_checkpoint_ms;
 }
 
 /// Faults end with the requests. So they must come sooner if the clients are fast.
@@ -411,7 +414,8 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   profile.shape(plan, prng);
   if (prng.chance(1, 3)) fit_requests(plan, prng);
   if (plan.machines() > 1) fit_timeouts(plan);
-  if (profile.has_slow_disks) slow_down_disks(plan, prng);
+  if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
+    slow_down_disks(plan, prng, profile.slow_disks_percent < 100);
   fit_faults(plan);
   return plan;
 }
@@ -436,7 +440,7 @@ Plan without_faults(Plan plan) {
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
   plan.forced_clusters = plan.conversions = plan.undialable = plan.disk_losses = 0;
-  plan.writes_on = false;
+  plan.writes_on = plan.reads_during_install = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
   plan.quota_bytes = -1;

@@ -140,6 +140,7 @@ struct Plan {
   std::uint64_t conversions = 0;
   Duration hold_max;                              ///< How long a lock client holds a lock or a leadership.
   bool writes_on = false;                         ///< After the faults, writes continue until no member lags behind.
+  bool reads_during_install = false;              ///< See faults/read_during_install.h.
   bool uses_sockets = false;                      ///< Requests travel as bytes over simulated sockets.
   std::uint32_t http1_percent = 0;                ///< Those of them that use HTTP/1.1 in place of gRPC.
   std::uint64_t calls_a_connection = 1;           ///< Unary calls at once, with HTTP/2.

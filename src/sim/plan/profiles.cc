@@ -101,8 +101,6 @@ void shape_operator(Plan& plan, Prng& prng) {
   plan.think_max = std::max(plan.think_max, Duration::milliseconds(50));
   plan.forced_clusters = plan.newcomers > 0 ? prng.below(3) : 0;
   plan.conversions = prng.below(3);
-  // etcd's files do not keep the noted time of a lease.
-  if (plan.conversions > 0) plan.limits.lease_checkpoint_ms = 0;
   // These assume that the members and their directories stay.
   plan.rollbacks = plan.clones = plan.tuning.older_boots = 0;
   if (prng.chance(1, 2)) return;
@@ -128,9 +126,10 @@ void shape_small_memory(Plan& plan, Prng& prng) {
   plan.watchers = std::min<std::uint64_t>(plan.watchers, 1);
   Limits& limits = plan.limits;
   limits.memory_bytes_max = draw_scaled(prng, 100'000, 400'000);
-  for (const Limit queue : {&Limits::checkpoint_bytes, &Limits::append_window_bytes_max,
-                            &Limits::append_message_bytes_max, &Limits::log_bytes_max, &Limits::request_bytes_max,
-                            &Limits::snapshot_part_bytes, &Limits::snapshot_window_bytes})
+  for (const Limit queue :
+       {&Limits::checkpoint_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max,
+        &Limits::log_bytes_max, &Limits::request_bytes_max, &Limits::snapshot_part_bytes,
+        &Limits::snapshot_window_bytes, &Limits::range_bytes_a_step, &Limits::watch_response_bytes})
     limits.*queue = std::min(limits.*queue, limits.memory_bytes_max / 32);
   limits.peer_bulk_bytes_max = limits.peer_urgent_bytes_max = limits.memory_bytes_max / 16;
   // A full member has no cache. With one fetch for each value, no list would end in time.
@@ -150,7 +149,7 @@ void shape_rejoin(Plan& plan, Prng& prng) {
   plan.flip_percent = plan.misplaced_percent = plan.reconfigure_percent = 0;
   plan.relapses = plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
   // Each of these may keep a member waiting for ever.
-  plan.clones = plan.undialable = plan.tuning.older_boots = 0;
+  plan.clones = plan.undialable = plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
   plan.tuning.skips_reconfig_check = false;
 }
 
@@ -164,38 +163,75 @@ void shape_in_memory(Plan& plan, Prng&) {
   plan.backups = drawn.backups + 1;
 }
 
+/// Draws the features of the other profiles independently, so that they meet.
+void shape_mixed(Plan& plan, Prng& prng) {
+  if (plan.has_users()) shape_users(plan, prng);
+  if (plan.uses_sockets && prng.chance(1, 3)) shape_http(plan, prng);
+  if (prng.chance(1, 2)) {
+    shape_values_on_disk(plan, prng);
+    plan.reads_during_install = true;
+  }
+  if (prng.chance(1, 10)) {
+    shape_large_values(plan, prng);
+    // Each value must be readable.
+    plan.limits.held_values_bytes_max = Limits().held_values_bytes_max;
+    plan.limits.ranges_held_bytes = Limits().ranges_held_bytes;
+  }
+  if (prng.chance(2, 3)) {
+    add_leases(plan, prng);
+    plan.lease_clients += 1;
+    plan.ttl_seconds_max = prng.between(3, 10);
+    plan.limits.lease_checkpoint_ms = draw_scaled(prng, 500, 2'000);
+  }
+  if (prng.chance(1, 10)) shape_distant(plan, prng);
+  // Only DiskLosses knows which directories are whole, so no operator may change them.
+  if (prng.chance(2, 5)) {
+    shape_operator(plan, prng);
+  } else if (prng.chance(1, 6)) {
+    shape_rejoin(plan, prng);
+  }
+  // Constant faults of the network excuse most delays.
+  if (prng.chance(1, 2)) {
+    plan.peers.messages = {};
+    plan.peers.network.reset_chance = plan.disk.stall_chance = 0;
+  }
+}
+
 // clang-format off
 constexpr Profile all_profiles[] = {
     // name         percent  sizes          sockets users changes short log
-    {"single",         13, {1},                 10,  10,   0,   0, leave_as_drawn,
+    {"single",         10, {1},                 10,  10,   0,   0, leave_as_drawn,
      "one member"},
-    {"small_memory",    5, {1, 0, 2},            0,   0,   0, 100, shape_small_memory,
+    {"small_memory",    4, {1, 0, 2},            0,   0,   0, 100, shape_small_memory,
      "a history that fills `--memory-limit`, and snapshots that do not fit beside the store; unexplained memory, "
      "and a limit that changes a little"},
-    {"cluster",        11, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn,
+    {"cluster",         8, {0, 1, 20, 2, 3},     5,  10,   0,  33, leave_as_drawn,
      "mostly three members, up to five"},
-    {"membership",     11, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn,
+    {"membership",      9, {0, 1, 20, 2, 3},     0,  10, 100,  40, leave_as_drawn,
      "members that come and go"},
-    {"rejoin",          6, {1, 0, 6, 1, 3},     10,  10,  40,  50, shape_rejoin,
+    {"rejoin",          5, {1, 0, 6, 1, 3},     10,  10,  40,  50, shape_rejoin,
      "`--auto-rejoin`, disks that are wiped, damaged or rolled back for good, and mistakes of operators"},
-    {"users",           6, {1, 0, 1},            0, 100,  10,  33, shape_users,
+    {"users",           5, {1, 0, 1},            0, 100,  10,  33, shape_users,
      "users and roles that change, beside leases and transactions"},
-    {"large_values",   10, {3, 0, 1},           85,   0,   0,  33, shape_large_values,
+    {"large_values",    8, {3, 0, 1},           85,   0,   0,  33, shape_large_values,
      "values of up to 100 KB, against small windows and budgets"},
-    {"values_on_disk",  8, {1, 0, 3},           10,   0,  20, 100, shape_values_on_disk,
+    {"values_on_disk",  6, {1, 0, 3},           10,   0,  20, 100, shape_values_on_disk,
      "a small cache, beside snapshots, leases, compactions and backups"},
-    {"kubernetes",      6, {1, 0, 2},          100,   0,   0,  20, shape_kubernetes,
+    {"kubernetes",      5, {1, 0, 2},          100,   0,   0,  20, shape_kubernetes,
      "its requests on up to 2,000 keys, many on one connection, and the limits of production"},
-    {"distant",         4, {0, 0, 3, 0, 1},     25,   0,  33,  33, shape_distant,
+    {"distant",         3, {0, 0, 3, 0, 1},     25,   0,  33,  33, shape_distant,
      "round trips of 20 to 250 ms between members"},
-    {"http",            6, {3, 0, 1},          100,   0,   0,  33, shape_http,
+    {"http",            5, {3, 0, 1},          100,   0,   0,  33, shape_http,
      "JSON, WebSockets and `/keys/` over HTTP/1.1"},
-    {"operator",        8, {1, 0, 5},            0,   0,  70,  33, shape_operator,
+    {"operator",        7, {1, 0, 5},            0,   0,  70,  33, shape_operator,
      "forced clusters, conversions, restores and full stores"},
-    {"slow_disks",      4, {0, 1, 6, 0, 2},     10,   0,  20,  20, leave_as_drawn,
-     "syncs of 0.4 to 1.5 election timeouts on every member, and the limits of production", true},
+    {"slow_disks",      3, {0, 1, 6, 0, 2},     10,   0,  20,  20, leave_as_drawn,
+     "syncs of 0.4 to 1.5 election timeouts on every member, and the limits of production", 100},
     {"in_memory",       2, {1, 0, 1},           25,  10,   0,  50, shape_in_memory,
      "`--engine=memory`; only the network fails"},
+    {"mixed",          20, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
+     "features of the other profiles, drawn independently: users beside conversions, slow disks beside lease "
+     "checkpoints, snapshots beside reads from disk", 20},
 };
 // clang-format on
 

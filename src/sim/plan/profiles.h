@@ -24,8 +24,9 @@ struct Profile {
   std::uint32_t short_log_percent = 0;
   /// Changes the plan once everything else is drawn.
   void (*shape)(Plan&, Prng&) = nullptr;
-  std::string_view about;       ///< What its seeds have, for docs/reference/simulator_profiles.md.
-  bool has_slow_disks = false;  ///< Measured by the election timeout, so it comes after that is fitted.
+  std::string_view about;  ///< What its seeds have, for docs/reference/simulator_profiles.md.
+  /// Slow disks are measured by the election timeout, so they come after that is fitted.
+  std::uint32_t slow_disks_percent = 0;
 };
 
 std::span<const Profile> list_profiles();

@@ -48,6 +48,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("without_rejoin", "the machine that lacks `--auto-rejoin` when it has data; 0: none", tuning.without_rejoin);
   field("stale_flags", "the machine whose `--initial-cluster` later names only itself; 0: none", tuning.stale_flags);
   field("older_boots", "first boots of each initial member at an older command level", tuning.older_boots);
+  field("downgraded_boot", "the boot of each machine that has the command level of the previous release",
+        tuning.downgraded_boot);
 }
 
 template <typename AnyPlan, typename Field>
@@ -77,6 +79,8 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("clones", "second processes on a copy of a member's data", plan.clones);
   field("loses_reminders", "leaders send no reminders, like version 0.3", plan.peers.messages.loses_reminders);
   field("writes_on", "after the faults, writes continue until no member lags", plan.writes_on);
+  field("reads_during_install", "a member that installs a snapshot gets reads of values on disk",
+        plan.reads_during_install);
   field("http2", "clients send bytes over simulated sockets", plan.uses_sockets);
   field("http1_percent", "calls over sockets that use HTTP/1.1 in place of gRPC", plan.http1_percent);
   field("calls_a_connection", "concurrent unary calls on one HTTP/2 connection", plan.calls_a_connection);

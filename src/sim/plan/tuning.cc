@@ -28,6 +28,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   if (prng.chance(1, 4)) tuning.max_learners = 2;
   tuning.has_eager_progress = prng.chance(3, 4);
   tuning.archives = prng.chance(1, 5);
+  if (prng.chance(1, 8)) tuning.downgraded_boot = tuning.older_boots + 2 + prng.below(2);
   return tuning;
 }
 

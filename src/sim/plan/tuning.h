@@ -34,6 +34,7 @@ struct Tuning {
   std::uint64_t stale_flags = 0;     ///< The machine whose --initial-cluster names only itself after its first boot.
   std::uint64_t older_boots =
       0;  ///< So many first starts of each founding member are of a release with fewer commands.
+  std::uint64_t downgraded_boot = 0;  ///< This start of each machine is of the previous release. 0: none.
 };
 
 Tuning draw_tuning(std::uint64_t seed);

@@ -65,9 +65,10 @@ bool Simulation::step() {
   stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
   for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
   clients_.backup_client.on_event();
-  check_service();
+  if (auto violation = liveness_checks_.on_event()) oracles_.fail(final_phase_.with_recoverability(*violation));
   final_phase_.on_event(has_happened);
   begin_final_phase_if_due();
+  if (final_phase_.is_over()) oracles_.take_deferred();
   is_over_ = final_phase_.is_over() || oracles_.violation().has_value();
   return !is_over_;
 }
@@ -165,40 +166,6 @@ void Simulation::begin_final_phase_if_due() {
   if (plan_.tuning.rejoins && world_.now() > founded_by && std::ranges::none_of(machines_, has_run)) end_workload();
   const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
   if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
-}
-
-void Simulation::check_service() {
-  ServiceOracle& service = oracles_.service();
-  std::uint64_t message_faults = 0;
-  for (const auto& machine : machines_) {
-    const MessageFaultCounts& messages = machine->messages();
-    message_faults += messages.lost + messages.late + messages.handed_over_late;
-  }
-  if (std::exchange(message_faults_, message_faults) != message_faults) service.on_message_fault(world_.now());
-  if (std::exchange(cuts_, network_.changes()) != network_.changes()) service.on_fault(world_.now());
-  if (PromptnessOracle& promptness = oracles_.promptness(); promptness.is_due(world_.now(), service.disturbed_at())) {
-    oracles_.take(promptness.check(world_.now(), service.disturbed_at(), running_members()));
-  }
-  if (world_.now() < service.due()) return;
-  if (auto violation = service.check(world_.now(), running_members()))
-    oracles_.fail(final_phase_.with_recoverability(*violation));
-}
-
-std::vector<RunningMember> Simulation::running_members() const {
-  const auto runs = [](const Machine& machine) {
-    return machine.is_admitted() && !machine.is_down() && !machine.is_paused() && machine.disks().is_on_own_disk();
-  };
-  std::vector<RunningMember> running;
-  for (std::size_t i = 0; i < machines_.size(); ++i) {
-    if (!runs(*machines_[i])) continue;
-    RunningMember& member = running.emplace_back(machines_[i]->running_member());
-    for (std::size_t j = 0; j < machines_.size(); ++j) {
-      const bool is_open = runs(*machines_[j]) && !network_.is_cut(i + 1, j + 1);
-      if (machines_[j]->id() == member.leader && network_.is_cut(j + 1, i + 1)) member.is_connected_to_leader = false;
-      if (is_open && machines_[i]->is_connected(machines_[j]->id())) member.speaks_to.insert(machines_[j]->id());
-    }
-  }
-  return running;
 }
 
 Report Simulation::report() const {

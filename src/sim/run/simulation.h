@@ -22,6 +22,7 @@
 #include "sim/plan/action.h"
 #include "sim/plan/plan.h"
 #include "sim/run/final_phase.h"
+#include "sim/run/liveness_checks.h"
 #include "sim/transport/client_transport.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
@@ -79,6 +80,8 @@ class Simulation {
   std::deque<Action> take_actions() { return actions_.take(); }
   const std::vector<std::unique_ptr<Machine>>& machines() const { return machines_; }
   const std::optional<Violation>& violation() const { return oracles_.violation(); }
+  /// See Verdict::defer().
+  const std::optional<Violation>& deferred() const { return oracles_.deferred(); }
   const std::deque<WatchSession>& watch_sessions() const { return oracles_.watch_sessions(); }
   std::uint64_t events() const { return world_.events(); }
   std::string hash() const { return hash_.text(); }
@@ -90,9 +93,6 @@ class Simulation {
  private:
   void play_next();
   void begin_final_phase_if_due();
-  /// Checks liveness/quorum-serves during the run.
-  void check_service();
-  std::vector<RunningMember> running_members() const;
   /// Collects the rows of all parts.
   Counts count() const;
 
@@ -111,8 +111,7 @@ class Simulation {
   Faults faults_;
   Clients clients_;
   FinalPhase final_phase_{stage_, network_, transports_, machines_, faults_, clients_};
-  std::uint64_t message_faults_ = 0;  ///< The number of faults of messages between members at the last check.
-  std::uint64_t cuts_ = 0;            ///< The same for cuts and repairs of the network.
+  LivenessChecks liveness_checks_{stage_, network_, machines_, faults_, clients_};
   bool is_over_ = false;
   std::deque<Action> actions_ahead_;  ///< The remaining actions of a scenario.
   Calling<&Simulation::play_next> playing_{*this};

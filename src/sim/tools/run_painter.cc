@@ -26,6 +26,8 @@ void RunPainter::after_step(const Simulation& simulation) {
     diagram_.set_state(member, state_of(simulation, member));
   look_at_clients(simulation);
   look_at_watches(simulation);
+  if (const auto& deferred = simulation.deferred(); deferred && !std::exchange(has_told_deferred_, true))
+    diagram_.add("network", MarkKind::fault, oracle_name(deferred->oracle) + ": " + deferred->message);
   if (simulation.violation() && !std::exchange(has_told_violation_, true)) {
     diagram_.on_violation(oracle_name(simulation.violation()->oracle) + ": " + simulation.violation()->message);
   }

@@ -30,6 +30,7 @@ class RunPainter {
   std::size_t operations_seen_ = 0;
   std::map<std::size_t, std::size_t> pending_;  ///< The moments at which requests without an answer were sent.
   std::vector<std::size_t> watch_events_seen_;  ///< By session.
+  bool has_told_deferred_ = false;
   bool has_told_violation_ = false;
 };
 

@@ -9,10 +9,6 @@
 namespace metastore::sim {
 namespace {
 
-/// Features that the product does not have yet, so that no seed tests them.
-constexpr std::string_view absent[] = {
-    "fault: downgrades",
-};
 constexpr std::size_t count_width = 12;
 
 std::string row(const std::string& count, std::string_view name, std::string_view remark) {
@@ -71,9 +67,7 @@ std::string SwarmTable::hashes() const {
 std::string SwarmTable::rows() const {
   std::string text;
   for (const auto& [name, count] : counts_) text += row(std::to_string(count), name, count == 0 ? "  <- never" : "");
-  text += recoveries_.text();
-  for (const std::string_view name : absent) text += row("", name, "  <- absent");
-  return text;
+  return text + recoveries_.text();
 }
 
 void SwarmTable::add_totals(ResultLine& line, bool with_hashes) const {

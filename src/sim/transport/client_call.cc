@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/scheduler.h"
 #include "core/kv/fields.h"
 #include "sim/transport/client_transport.h"
 
@@ -41,8 +42,18 @@ void ClientCall::end_requests() {
   http2_ != nullptr ? http2_->end_requests(exchange_) : transport_.post(StreamRequestsEnded{id_});
 }
 
+std::uint64_t ClientCall::moves() const {
+  return moves_ + (http1_ != nullptr ? http1_->moves() : 0) + (http2_ != nullptr ? http2_->moves() : 0);
+}
+
+bool ClientCall::is_stalled() const {
+  // The window of a stream is never smaller than one grant.
+  return transport_.network() != nullptr ? !is_reading_ : undrained_bytes_ >= grant_bytes(transport_.plan().limits);
+}
+
 void ClientCall::read_on(bool wants_more) {
   if (is_over()) return;
+  moves_ += std::exchange(is_reading_, wants_more) != wants_more;
   exchange_.may_break = exchange_.may_break || !wants_more;
   if (http1_ != nullptr) return http1_->pause_reading(!wants_more);
   if (http2_ != nullptr) return http2_->pause_reading(!wants_more);
@@ -73,6 +84,7 @@ void ClientCall::on_reply(BytesView message) {
 }
 
 void ClientCall::on_chunk(const Chunk& chunk) {
+  ++moves_;
   if (chunk.message_bytes > 0) {
     if (!bytes_.empty()) exchange_.fault = "a message was not completed";
     message_bytes_ = chunk.message_bytes;

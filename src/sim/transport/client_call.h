@@ -41,6 +41,11 @@ class ClientCall {
   bool is_unary() const { return kv::kind(exchange_.method) == kv::Kind::unary; }
   bool is_over() const { return exchange_.is_over; }
   std::vector<std::string> take_messages() { return std::exchange(exchange_.messages, {}); }
+  /// Changes whenever the call or its connection makes progress. Requires: !is_over().
+  std::uint64_t moves() const;
+  /// Whether the member may be waiting for this client to read.
+  bool is_stalled() const;
+  const CallTerms& terms() const { return exchange_.terms; }
   /// See Exchange.
   const std::optional<std::string>& error() const { return exchange_.error; }
   const std::string& fault() const { return exchange_.fault; }
@@ -60,6 +65,8 @@ class ClientCall {
   Calling<&ClientCall::on_news> arrival_{*this};
   Exchange exchange_;
   const Instant began_;
+  std::uint64_t moves_ = 0;
+  bool is_reading_ = true;
   World::Ticket ticket_;  ///< Of a unary call: its next read, or its answer on the way.
 
   // For calls that are posted.

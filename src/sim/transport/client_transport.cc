@@ -168,7 +168,11 @@ Duration ClientTransport::draw_reading_pause(Duration longest) {
 }
 
 bool ClientTransport::may_have_broken(Instant began) const {
-  return network_ == nullptr || plan_.network.reset_chance > 0 || began - plan_.network.delay_max * 2 <= steady_since_;
+  if (network_ == nullptr) return true;
+  // A member closes a connection whose request takes too long.
+  if (static_cast<std::uint64_t>(plan_.network.delay_max.milliseconds()) >= plan_.limits.client_deadline_ms)
+    return true;
+  return began - plan_.network.delay_max * 2 <= std::max(steady_since_, network_->disturbed_at(0, number_));
 }
 
 bool ClientTransport::draws_http1(const Exchange& exchange) {

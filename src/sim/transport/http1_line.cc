@@ -88,6 +88,7 @@ void Http1Line::on_closed() {
 }
 
 void Http1Line::on_bytes(BytesView bytes) {
+  ++moves_;
   in_ += bytes;
   while (exchange_ != nullptr && (this->*read_)()) {
   }

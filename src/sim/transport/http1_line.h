@@ -24,6 +24,7 @@ class Http1Line final : private port::ConnectionUser {
   void send(Exchange& exchange, BytesView message);
   void cancel(Exchange& exchange);
   void pause_reading(bool is_paused) { connection_->pause_reading(is_paused); }
+  std::uint64_t moves() const { return moves_; }
 
  private:
   void on_bytes(BytesView bytes) override;
@@ -46,6 +47,7 @@ class Http1Line final : private port::ConnectionUser {
   Exchange* exchange_ = nullptr;
   std::uint64_t requests_ = 0;
   bool asks_keys_ = false;
+  std::uint64_t moves_ = 0;
   bool can_write_ = true;
   std::string out_;
   std::string frames_;  ///< They wait for the handshake.

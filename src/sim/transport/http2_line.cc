@@ -66,6 +66,7 @@ void Http2Line::flush() {
   std::string out;
   http2_.write_to(out, write_bytes_max, results_);
   if (out.empty()) return;
+  moves_ += out.size() >= write_bytes_max / 2;
   can_write_ = false;
   connection_->write(std::move(out));
 }
@@ -83,6 +84,7 @@ void Http2Line::report() {
 }
 
 void Http2Line::on_bytes(BytesView bytes) {
+  ++moves_;
   http2_.receive(bytes, results_);
   flush();
   report();

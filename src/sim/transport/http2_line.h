@@ -26,6 +26,8 @@ class Http2Line final : private port::ConnectionUser {
   void end_requests(Exchange& exchange);
   void cancel(Exchange& exchange);
   void pause_reading(bool is_paused) { connection_->pause_reading(is_paused); }
+  /// Rises when bytes arrive, and with each part of a long request.
+  std::uint64_t moves() const { return moves_; }
 
  private:
   void on_bytes(BytesView bytes) override;
@@ -40,6 +42,7 @@ class Http2Line final : private port::ConnectionUser {
   const std::unique_ptr<port::Connection> connection_;
   std::map<api::StreamId, Exchange*> exchanges_;
   std::vector<api::CallResult> results_;
+  std::uint64_t moves_ = 0;
   bool can_write_ = true;
 };
 

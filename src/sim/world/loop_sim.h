@@ -105,6 +105,10 @@ class WorkerSim final : public port::Worker {
     return busy_until_;
   }
   std::uint64_t stalls() const { return stalls_; }
+  /// Whether the loop has learned the end of all jobs.
+  bool is_idle() const { return waiting_.empty() && worked_.empty(); }
+  /// The last moment so far at which it was not idle.
+  Instant busy_at() const { return is_idle() ? last_report_ : world_.now(); }
   /// Pauses the thread after the call that it is executing, until resume().
   void pause() { is_paused_ = true; }
   void resume();

@@ -122,6 +122,8 @@ struct NetworkSim::Link {
   }
   void reset() {
     ++counts.resets;
+    if (const auto far_end = network.sites_.find(port); far_end != network.sites_.end())
+      network.disturb(near_site, far_end->second);
     lose_rest();
   }
   void lose_rest() {
@@ -462,7 +464,13 @@ NetworkSim::Link& NetworkSim::begin_link(Site site, int port) {
   return link;
 }
 
+Instant NetworkSim::disturbed_at(Site one, Site other) const {
+  const auto found = disturbed_at_.find(std::minmax(one, other));
+  return found == disturbed_at_.end() ? Instant() : found->second;
+}
+
 void NetworkSim::mend_all() {
+  for (const auto& [from, to] : cuts_) disturb(from, to);
   if (!cuts_.empty()) ++changes_;
   cuts_.clear();
   resume();

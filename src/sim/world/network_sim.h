@@ -7,6 +7,7 @@
 #ifndef METASTORE_SIM_WORLD_NETWORK_SIM_H_
 #define METASTORE_SIM_WORLD_NETWORK_SIM_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -67,11 +68,14 @@ class NetworkSim final : public port::Network {
   /// Nothing gets from one site to the other until mend_all().
   void cut(Site from, Site to) {
     cuts_.emplace(from, to);
+    disturb(from, to);
     ++changes_;
   }
   bool is_cut(Site from, Site to) const { return cuts_.contains({from, to}); }
   /// How often the network was cut or mended.
   std::uint64_t changes() const { return changes_; }
+  /// The last cut, repair or reset between two sites, in either direction.
+  Instant disturbed_at(Site one, Site other) const;
   void mend_all();
   /// The machine lost its power: it sends nothing more, not even the end of its connections.
   void darken(Site site) { dark_.insert(site); }
@@ -115,6 +119,7 @@ class NetworkSim final : public port::Network {
   bool is_open(Site from, Site to) const {
     return !cuts_.contains({from, to}) && !dark_.contains(from) && !dark_.contains(to);
   }
+  void disturb(Site one, Site other) { disturbed_at_[std::minmax(one, other)] = world_.now(); }
   void resume();
   void forget(std::uint64_t link);
 
@@ -128,6 +133,7 @@ class NetworkSim final : public port::Network {
   std::map<int, Site> sites_;           ///< The site that listened last, by port.
   std::set<std::pair<Site, Site>> cuts_;
   std::uint64_t changes_ = 0;
+  std::map<std::pair<Site, Site>, Instant> disturbed_at_;  ///< The lower site is first.
   std::set<Site> dark_;
   std::set<Site> frozen_;
   std::map<std::uint64_t, std::unique_ptr<Link>> links_;

@@ -61,7 +61,23 @@ void ServiceOracle::on_catching_up(Instant now) {
   if (deadline_ != Instant::never()) deadline_ = std::max(deadline_, now + terms_.catch_up());
 }
 
+void ServiceOracle::on_silence(Instant now, MemberId leader) {
+  if (now <= disturbed_at_ + terms_.recovery()) return;
+  deserted_ = leader;
+  look_at_ = now;
+}
+
+std::optional<Violation> ServiceOracle::check_silence(Instant now, const std::vector<RunningMember>& running) {
+  const std::optional<MemberId> leader = std::exchange(deserted_, std::nullopt);
+  if (!leader) return std::nullopt;
+  const View view = look(running);
+  if (view.service != Service::missing || std::ranges::count(view.quorum, *leader, &RunningMember::id) == 0)
+    return std::nullopt;
+  return Violation{Oracle::no_needless_election, now, "a leader hears no quorum, although no fault has hit one"};
+}
+
 void ServiceOracle::on_serving(Instant now) {
+  disturbed_at_ = now;
   if (deadline_ != Instant::never()) look_at_ = now;
 }
 

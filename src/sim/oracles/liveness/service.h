@@ -45,6 +45,11 @@ struct ServiceTerms {
   /// An entry is sent to a follower, or sent again with the next heartbeat, written there and acknowledged. A transfer
   /// target that then has all entries is elected.
   Duration catch_up() const { return heartbeat + way_max * 2 + disk_max + election(); }
+  /// The bound of liveness/prompt-responses: a call is forwarded behind all queued messages, confirmed or written by a
+  /// quorum, and answered. No timer is part of it. The constant covers tasks that lag.
+  Duration response() const { return queue_max + way_max * 8 + disk_max * 3 + Duration::milliseconds(10); }
+  /// After a fault, the timers that repeat lost messages have done their work within this time.
+  Duration recovery() const { return election_timeout * 2 + election(); }
 };
 
 /// The state of a running member, as the simulator sees it.
@@ -59,6 +64,13 @@ struct RunningMember {
   std::set<MemberId> speaks_to = {};  ///< Members that its messages reach.
   LogIndex applied_index = {};
   LogIndex last_index = {};
+  // For liveness/prompt-responses.
+  bool is_settled =
+      true;  ///< Its data is not in doubt, its memory is not full, and the oracles know its link's faults.
+  std::set<MemberId> followers = {};  ///< The members to which it sends its log.
+  bool probes = false;                ///< It may wait for the next heartbeat to find a follower's last entry.
+  Instant busy_at = {};               ///< See PromptnessObserver::busy_at().
+  Instant engine_busy_at = {};
 };
 
 class ServiceOracle {
@@ -89,6 +101,8 @@ class ServiceOracle {
   /// A leader that does not serve yet, or hands over, has replicated more of its log to a follower.
   void on_catching_up(Instant now);
   void on_serving(Instant now);
+  /// A leader steps down because its quorum is silent. Unless a fault explains that, members have lost the messages.
+  void on_silence(Instant now, MemberId leader);
 
   /// When to call check() next. never(): there is a leader, or none is required, until one of the events above.
   Instant due() const { return std::min(look_at_, deadline_); }
@@ -96,8 +110,8 @@ class ServiceOracle {
 
   /// The time of the last fault or delay.
   Instant disturbed_at() const { return disturbed_at_; }
-  /// Whether voters that reach each other are a quorum, and one of them serves.
-  static bool is_served(const std::vector<RunningMember>& running) { return look(running).service == Service::there; }
+  /// The part of raft/no-needless-election that needs all members. Call it before check().
+  std::optional<Violation> check_silence(Instant now, const std::vector<RunningMember>& running);
 
   /// Leaders that left and had a successor within a few heartbeats.
   std::uint64_t announced() const { return announced_; }
@@ -124,7 +138,8 @@ class ServiceOracle {
   Instant disturbed_at_;
   Instant votes_awaited_until_;
   std::optional<Instant> last_message_fault_;
-  std::optional<MemberId> leaving_;  ///< A leader that has just left.
+  std::optional<MemberId> leaving_;   ///< A leader that has just left.
+  std::optional<MemberId> deserted_;  ///< A leader that has just stepped down for silence, long after the last fault.
   bool is_announced_ = false;
   std::uint64_t announced_ = 0;
   std::uint64_t silent_ = 0;

@@ -98,6 +98,11 @@ RunningMember ServiceObserver::running_member() const {
   member.voters = raft.conf_state().voters;
   member.applied_index = subject_.replica().status().applied_index;
   member.last_index = raft.last_index();
+  const net::PeerCounts& counts = subject_.member->peer_link().counts();
+  member.is_settled = counts.connections == connections_ && counts.messages_overflowed == overflowed_ &&
+                      !subject_.replica().is_memory_full();
+  for (const raft::PeerStatus& peer : peers) member.followers.insert(peer.id);
+  member.probes = std::ranges::any_of(peers, &raft::PeerStatus::is_probed);
   return member;
 }
 

@@ -1,5 +1,6 @@
 // Tells the ServiceOracle (liveness/quorum-serves) when one member serves as leader, and what may delay the election of
-// the next leader. The oracle decides how long a quorum may be without service.
+// the next leader. The oracle decides how long a quorum may be without service. Other oracles demand a cause for each
+// of these delays: raft/no-needless-election, liveness/stays-connected and liveness/no-self-made-fault.
 #ifndef METASTORE_SIM_ORACLES_LIVENESS_SERVICE_OBSERVER_H_
 #define METASTORE_SIM_ORACLES_LIVENESS_SERVICE_OBSERVER_H_
 

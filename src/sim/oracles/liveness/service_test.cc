@@ -34,6 +34,15 @@ bool is_accused(const std::vector<RunningMember>& running) {
   return oracle.check(oracle.due(), running).has_value();
 }
 
+TEST_CASE("a connected quorum falls silent only after a fault") {
+  for (const std::int64_t fault : {0, 9'000}) {
+    ServiceOracle oracle(terms);
+    oracle.on_message_fault(at(fault));
+    oracle.on_silence(at(10'000), a);
+    CHECK(oracle.check_silence(at(10'000), members({a, b}, {a, b, c})).has_value() == (fault == 0));
+  }
+}
+
 TEST_CASE("a connected quorum must have a leader some election timeouts after the last fault") {
   ServiceOracle oracle(terms);
   CHECK(oracle.due() == Instant::never());

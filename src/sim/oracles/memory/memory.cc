@@ -102,7 +102,6 @@ void MemoryOracles::note_waits() {
   const Scheduler& scheduler = subject_.replica().calls().scheduler;
   for (const auto& [place, grant] : scheduler.queue()) {
     if (!run_.full.contains(place.first)) run_.waits.try_emplace(place.first, Wait{place.second});
-    if (!scheduler.has_credit(place.first)) promptness_.on_queued(subject_.id, grant.id);
   }
 }
 

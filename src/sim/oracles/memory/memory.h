@@ -5,14 +5,13 @@
 #include <map>
 #include <set>
 
-#include "sim/oracles/liveness/promptness.h"
 #include "sim/oracles/subject.h"
 
 namespace metastore::sim {
 
 class MemoryOracles {
  public:
-  MemoryOracles(const Subject& subject, PromptnessOracle& promptness) : subject_(subject), promptness_(promptness) {}
+  explicit MemoryOracles(const Subject& subject) : subject_(subject) {}
 
   void on_booted() { run_ = {}; }
   void on_input(const Input& input);
@@ -43,7 +42,6 @@ class MemoryOracles {
   void fail(Oracle oracle, const std::string& what) { subject_.verdict.fail({oracle, subject_.world.now(), what}); }
 
   const Subject& subject_;
-  PromptnessOracle& promptness_;
   Run run_;
   std::uint64_t contested_parts_ = 0;
   std::uint64_t full_turns_ = 0;

@@ -23,6 +23,13 @@ struct LeaseFact {
 struct LeaseLog {
   std::vector<LeaseFact> facts;
   LogIndex applied;  ///< Facts are complete up to this index, the highest that any member has applied.
+
+  /// etcd's files keep no remaining times, so a conversion gives each lease its full time again.
+  void on_converted() {
+    for (LeaseFact& fact : facts) {
+      if (fact.kind == LeaseFact::Kind::noted) fact.seconds = 0;
+    }
+  }
 };
 
 }  // namespace metastore::sim

@@ -46,6 +46,13 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   hashes_asked_.clear();
   refusals_.emplace(subject_.replica(), subject_.plan.origin != nullptr);
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
+  if (subject_.plan.origin == nullptr) {
+    leadership_.emplace(LeadershipOracle::Terms{subject_.id, settings.heartbeat_interval, settings.election_timeout,
+                                                subject_.plan.disk.work_min});
+    excuses_.emplace(subject_, oracles_.causes());
+    recovered_ = subject_.replica().raft().last_index();
+  }
+  promptness_.on_booted();
   leases_.on_booted();
   check_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
   answers_.on_booted();
@@ -68,7 +75,9 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   memory_.on_input(input);
   waiters_.on_input(input);
   handover_.on_input(input);
-  oracles_.promptness().on_input(subject_.world.now(), subject_.id, input);
+  promptness_.on_input(input);
+  if (leadership_) leadership_->on_input(input, allegiance());
+  if (excuses_) excuses_->on_input(input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
     oracles_.take(oracles_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
@@ -87,8 +96,12 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   if (const auto* connected = get_if<PeerConnected>(&input.event)) {
     changes_.on_connected(input.now, connected->peer);
   }
-  if (const auto* refused = get_if<PeerUnreachable>(&input.event)) changes_.on_disconnected(refused->peer);
-  if (const auto* lost = get_if<PeerLost>(&input.event)) changes_.on_disconnected(lost->peer);
+  const auto on_disconnected = [this](MemberId peer) {
+    changes_.on_disconnected(peer);
+    oracles_.connections().on_lost(subject_.world.now(), {subject_.id, peer});
+  };
+  if (const auto* refused = get_if<PeerUnreachable>(&input.event)) on_disconnected(refused->peer);
+  if (const auto* lost = get_if<PeerLost>(&input.event)) on_disconnected(lost->peer);
   if (const auto* opened = get_if<StreamOpened>(&input.event)) {
     const bool has_leader = subject_.replica().status().leader != MemberId();
     leaderless_.on_opened(input.now, opened->id, opened->require_leader, has_leader, opened->deadline);
@@ -118,7 +131,9 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   waiters_.on_turn(effects);
   handover_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
-  oracles_.promptness().on_turn(now, subject_.id, status.is_leader, effects);
+  promptness_.on_turn(status, effects);
+  check_causes(status, effects);
+  if (effects.serve) check_readiness(status);
   half_applied_ += replica.applier().is_half_applied();
   check_level(effects);
   raft_.on_turn(status, effects);
@@ -156,6 +171,36 @@ void MemberOracles::on_stopping(bool has_power) {
   service_.on_stopping(has_power);
   oracles_.promptness().on_stopping(subject_.id);
   recipe_steps_.on_down(subject_.world.now());
+}
+
+RunningMember MemberOracles::running_member() const {
+  RunningMember member = service_.running_member();
+  member.busy_at = promptness_.busy_at();
+  member.engine_busy_at = subject_.workers.engine->busy_at();
+  return member;
+}
+
+Allegiance MemberOracles::allegiance() const {
+  const raft::Raft& raft = subject_.replica().raft();
+  return {raft.term(), raft.leader(), raft.transferee() != MemberId(), raft.conf_state().voters};
+}
+
+void MemberOracles::check_causes(const ReplicaStatus& status, const Effects& effects) {
+  if (!leadership_) return;
+  const Instant now = subject_.world.now();
+  const auto report = [&](Oracle oracle, std::string_view wrong) {
+    if (!wrong.empty())
+      oracles_.defer(Violation{oracle, now, "member " + std::to_string(subject_.machine) + " " + std::string(wrong)});
+  };
+  report(Oracle::no_needless_election, leadership_->on_turn(effects, allegiance()));
+  report(Oracle::no_self_made_fault, excuses_->on_turn(status, effects));
+  if (leadership_->take_silence()) oracles_.service().on_silence(now, subject_.id);
+}
+
+void MemberOracles::check_readiness(const ReplicaStatus& status) {
+  if (status.applied_index >= std::min(recovered_, subject_.replica().raft().last_index())) return;
+  oracles_.fail(
+      {Oracle::no_lost_write, subject_.world.now(), "a member accepts clients before it has applied its own log"});
 }
 
 void MemberOracles::check_twin(std::string complaint) {
@@ -196,7 +241,8 @@ void MemberOracles::check_backlog(const ReplicaStatus& status, const Effects& ef
 }
 
 void MemberOracles::check_level(const Effects& effects) {
-  if (effects.log_writes.empty() || subject_.replica().config().version == published_version()) return;
+  if (effects.log_writes.empty() || subject_.plan.tuning.older_boots == 0) return;
+  if (knows(Member{.version = subject_.replica().config().version}, CommandLevel::unbounded_txns)) return;
   for (const raft::LogWrite& write : effects.log_writes) {
     for (const raft::Entry& entry : write.append) {
       const auto command = entry.type == raft::EntryType::normal ? kv::decode_command(entry.data.view()) : std::nullopt;
@@ -311,6 +357,7 @@ void MemberOracles::count(Counts& counts) const {
   twin_.count(counts);
   leases_.count(counts);
   answers_.count(counts);
+  promptness_.count(counts);
   memory_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);

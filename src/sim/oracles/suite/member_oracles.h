@@ -13,11 +13,13 @@
 #include "sim/oracles/calls/streams.h"
 #include "sim/oracles/calls/whole_responses.h"
 #include "sim/oracles/lease/lease_observer.h"
+#include "sim/oracles/liveness/promptness_observer.h"
 #include "sim/oracles/liveness/service_observer.h"
 #include "sim/oracles/lock/recipe_steps.h"
 #include "sim/oracles/lock/waiters.h"
 #include "sim/oracles/membership/changes.h"
 #include "sim/oracles/memory/memory.h"
+#include "sim/oracles/raft/leadership.h"
 #include "sim/oracles/raft/raft_observer.h"
 #include "sim/oracles/raft/transfers.h"
 #include "sim/oracles/subject.h"
@@ -38,13 +40,19 @@ class MemberOracles {
   void on_resumed(Duration paused);
   /// The member is about to go down, with or without the machine's power.
   void on_stopping(bool has_power);
-  RunningMember running_member() const { return service_.running_member(); }
+  RunningMember running_member() const;
+  const PromptnessObserver& promptness() const { return promptness_; }
   void count(Counts& counts) const;
 
  private:
   void check_twin(std::string complaint);
   /// The one clock of the run, as a recording's wall clock.
   WallTime wall_now() const { return {(subject_.world.now() - Instant()).nanoseconds()}; }
+  Allegiance allegiance() const;
+  /// Requires: the ServiceObserver has not seen this turn yet.
+  void check_causes(const ReplicaStatus& status, const Effects& effects);
+  /// The entries that the log had at the boot may be acknowledged writes, so no client must come before them.
+  void check_readiness(const ReplicaStatus& status);
   void check_replies(const Effects& effects);
   void check_backlog(const ReplicaStatus& status, const Effects& effects);
   void check_refusals(const ReplicaStatus& status, const Effects& effects);
@@ -66,13 +74,18 @@ class MemberOracles {
   LeaseObserver leases_{subject_, oracles_.lease_log(), oracles_.access()};
   ServiceObserver service_{subject_, oracles_.service(), oracles_.raft()};
   WholeResponseOracle answers_{subject_};
-  MemoryOracles memory_{subject_, oracles_.promptness()};
+  PromptnessObserver promptness_{subject_, oracles_.promptness()};
+  MemoryOracles memory_{subject_};
   WaiterOracle waiters_{subject_};
   TransferOracle handover_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
              oracles_.recordings(), subject_.machine};
   RecipeSteps recipe_steps_{subject_.history, oracles_.durability(), oracles_, subject_.machine};
   std::optional<RefusalOracle> refusals_;
+  // A forked member has neither, because its causes lie in the recording.
+  std::optional<LeadershipOracle> leadership_;
+  std::optional<ExcuseOracle> excuses_;
+  LogIndex recovered_;  ///< The end of the log at the boot.
   LeaderlessOracle leaderless_;
   ChangeOracle changes_{MemberId(), Duration()};
   StreamOracle streams_;

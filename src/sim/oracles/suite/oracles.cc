@@ -48,7 +48,7 @@ void Oracles::count(Counts& counts) const {
   counts.add("judged: O6 lists of leases", leases_.lists);
   counts.add("judged: O8 times that a quorum had a leader after a fault", service_.silent());
   for (const auto& [member, replies] : replies_) counts.add("judged: O10 and law 5 replies", replies.checked());
-  counts.add("judged: prompt answers", promptness_.answered());
+  counts.add("judged: prompt answers", promptness_.checked());
   if (plan_.lock_clients > 0) {
     counts.add("judged: locks held", locks_.claims);
     counts.add("judged: locks that passed on", locks_.passed_on);

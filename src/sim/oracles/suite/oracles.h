@@ -25,6 +25,8 @@
 #include "sim/oracles/kv/serializability.h"
 #include "sim/oracles/lease/lease_clocks.h"
 #include "sim/oracles/lease/leases.h"
+#include "sim/oracles/liveness/connections.h"
+#include "sim/oracles/liveness/excuses.h"
 #include "sim/oracles/liveness/promptness.h"
 #include "sim/oracles/liveness/service.h"
 #include "sim/oracles/lock/locks.h"
@@ -67,6 +69,21 @@ inline ServiceTerms service_terms(const Plan& plan) {
           .way_max = write + network.delay_max,
           .queue_max = write * static_cast<std::int64_t>(writes),
           .disk_max = slow_write(plan)};
+}
+
+inline ConnectionTerms connection_terms(const Plan& plan) {
+  // A handshake takes a few round trips, and a member looks at a silent connection twice a second.
+  const Duration noticed = service_terms(plan).way_max * 8 + Duration::seconds(1);
+  // A call and its handshake may time out. Then come a backoff of 1 s and a reversal, which lasts for 3 s. The fifth
+  // second covers slow clocks.
+  const Duration timeout = Duration::milliseconds(static_cast<std::int64_t>(plan.limits.peer_hello_ms));
+  return {noticed, timeout * 2 + Duration::seconds(5) + noticed * 2};
+}
+
+/// The bound of liveness/prompt-responses at a client. A gateway looks for free memory ten times a second.
+inline Duration silence_bound(const Plan& plan) {
+  return service_terms(plan).response() +
+         (plan.uses_sockets ? plan.network.delay_max * 8 + Duration::milliseconds(120) : Duration());
 }
 
 inline GatewayTerms gateway_terms(const Plan& plan) {
@@ -115,6 +132,8 @@ class Oracles : public Verdict {
   LeaseLog& lease_log() { return lease_log_; }
   ServiceOracle& service() { return service_; }
   PromptnessOracle& promptness() { return promptness_; }
+  ConnectionOracle& connections() { return connections_; }
+  SharedCauses& causes() { return causes_; }
   AccessOracle& access() { return access_; }
   /// Null unless the plan asks for these oracles.
   RecordedClusterOracle* recordings() { return plan_.tuning.checks_recordings ? &recordings_ : nullptr; }
@@ -150,6 +169,8 @@ class Oracles : public Verdict {
   const LeaseTerms lease_terms_;
   ServiceOracle service_;
   PromptnessOracle promptness_;
+  ConnectionOracle connections_{connection_terms(plan_)};
+  SharedCauses causes_;
   AccessOracle access_;
   RecordedClusterOracle recordings_;
   LeaseCounts leases_;

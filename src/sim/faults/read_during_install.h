@@ -1,0 +1,28 @@
+// A member that is about to install a snapshot gets reads of values that are only on its disk, and that disk is slow.
+// So the store is replaced while readers wait for it. This follows from the plan alone, so a scenario needs no action.
+#ifndef METASTORE_SIM_FAULTS_READ_DURING_INSTALL_H_
+#define METASTORE_SIM_FAULTS_READ_DURING_INSTALL_H_
+
+#include "sim/clients/client.h"
+#include "sim/cluster/machine.h"
+#include "sim/transport/client_transport.h"
+
+namespace metastore::sim {
+
+class ReadDuringInstall {
+ public:
+  ReadDuringInstall(const Stage& stage, ClientTransports& transports)
+      : stage_(stage), transports_(transports), prng_(stage.plan.seed, "reads during an install") {}
+
+  /// The log of the member on this machine has restarted at the mark of a snapshot.
+  void on_installing(Machine& machine, std::uint64_t number);
+
+ private:
+  const Stage& stage_;
+  ClientTransports& transports_;
+  Prng prng_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_FAULTS_READ_DURING_INSTALL_H_

@@ -1,0 +1,91 @@
+#include "sim/oracles/liveness/excuses.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/kv/cost.h"
+#include "core/kv/request.h"
+
+namespace metastore::sim {
+
+void ExcuseOracle::on_input(const Input& input) {
+  if (const auto* written = get_if<LogWritten>(&input.event)) write_done_ = written->id;
+  if (holds_alternative<Fetched>(input.event)) --fetches_;
+  const auto* request = get_if<ClientRequest>(&input.event);
+  if (request == nullptr) return;
+  if (subject_.plan.quota_bytes >= 0)
+    causes_.request_cost_max = std::max(causes_.request_cost_max, kv::cost(request->method, request->message.view()));
+  kv::MemberRemoveRequest removal;
+  if (request->method == kv::Method::member_remove && kv::read(request->message.view(), removal))
+    causes_.removals_asked.insert(removal.id);
+}
+
+std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
+  for (const std::string_view wrong : {check_workers(effects), check_queues(effects), check_snapshots(status, effects),
+                                       check_alarms(status), check_removal(effects)}) {
+    if (!wrong.empty()) return wrong;
+  }
+  return {};
+}
+
+std::string_view ExcuseOracle::check_workers(const Effects& effects) {
+  const WorkerView& workers = subject_.workers;
+  const bool is_write_left = write_done_ < write_begun_ && workers.log->is_idle();
+  const bool is_fetch_left = fetches_ > 0 && workers.light_fetches->is_idle() && workers.bulk_fetches->is_idle();
+  if (!effects.log_writes.empty()) write_begun_ = effects.log_writes.back().id;
+  fetches_ += effects.fetches.size();
+  if (is_write_left) return "waits for a log write while its disk is idle";
+  return is_fetch_left ? "waits for a value while its disk is idle" : std::string_view();
+}
+
+std::string_view ExcuseOracle::check_queues(const Effects& effects) {
+  // Late messages enter the queues between the turns.
+  const MessageFaultRates& faults = subject_.plan.peers.messages;
+  if (faults.late_permille + faults.repeated_permille > 0) return {};
+  const net::PeerLink& link = subject_.member->peer_link();
+  const Limits& limits = subject_.replica().config().limits;
+  const bool has_overflowed =
+      std::exchange(overflowed_, link.counts().messages_overflowed) < link.counts().messages_overflowed;
+  const bool had_room = queued_bytes_ <= std::min(limits.peer_urgent_bytes_max, limits.peer_bulk_bytes_max);
+  queued_bytes_ = effects.messages.empty() ? 0 : link.held_bytes();
+  for (const Envelope& envelope : effects.messages) queued_bytes_ += net::size_bytes(envelope);
+  return has_overflowed && had_room ? "drops a message although its queue has room" : std::string_view();
+}
+
+std::string_view ExcuseOracle::check_snapshots(const ReplicaStatus& status, const Effects& effects) {
+  const Replica& replica = subject_.replica();
+  const Limits& limits = replica.config().limits;
+  const LogIndex before = std::exchange(compacted_, replica.raft().compacted_index());
+  const bool has_room = limits.memory_bytes_max >= no_bound &&
+                        replica.raft().applied_bytes() + 2 * limits.request_bytes_max < limits.log_bytes_max;
+  if (before < compacted_ && compacted_ <= status.applied_index && has_room &&
+      status.applied_index < compacted_.plus(limits.log_entries_kept))
+    return "drops entries that its limits keep for slow followers";
+  for (const Envelope& envelope : effects.messages) {
+    if (!holds_alternative<raft::SnapshotOffer>(envelope.message)) continue;
+    for (const raft::PeerStatus& peer : replica.peers()) {
+      if (peer.id == envelope.to && peer.match_index >= compacted_) return "sends a snapshot although its log suffices";
+    }
+  }
+  return {};
+}
+
+std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status) {
+  const Plan& plan = subject_.plan;
+  causes_.store_bytes_max = std::max(causes_.store_bytes_max, status.size_bytes);
+  if (std::ranges::count(status.alarms, kv::AlarmType::nospace, &kv::Alarm::type) == 0) return {};
+  if (plan.limits.memory_bytes_max < no_bound) return {};
+  // A size that can shrink by itself may have had its peak within a turn.
+  const std::int64_t full_bytes = plan.tuning.heals_quota ? plan.quota_bytes / 2 : plan.quota_bytes;
+  if (plan.quota_bytes >= 0 && std::cmp_greater_equal(causes_.store_bytes_max + causes_.request_cost_max, full_bytes))
+    return {};
+  return "has a space alarm although no member has reached the quota";
+}
+
+std::string_view ExcuseOracle::check_removal(const Effects& effects) const {
+  // A replacement and a forced cluster remove members too.
+  if (!effects.leave || subject_.plan.tuning.rejoins || subject_.plan.forced_clusters > 0) return {};
+  return causes_.removals_asked.contains(subject_.id) ? "" : "leaves the cluster although no operator has removed it";
+}
+
+}  // namespace metastore::sim

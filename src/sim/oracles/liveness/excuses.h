@@ -1,0 +1,50 @@
+// The oracle liveness/no-self-made-fault. Other oracles excuse a member for a full queue, a slow disk, a snapshot, a
+// space alarm or its removal. The member reports all of these itself, so a bug could make its own excuse. This oracle
+// traces each of them to the plan: to a drawn limit, to a disk that is really at work, or to an operator's request.
+#ifndef METASTORE_SIM_ORACLES_LIVENESS_EXCUSES_H_
+#define METASTORE_SIM_ORACLES_LIVENESS_EXCUSES_H_
+
+#include <cstdint>
+#include <set>
+#include <string_view>
+
+#include "sim/oracles/subject.h"
+
+namespace metastore::sim {
+
+/// What has happened on any member, and can be a cause on all others.
+struct SharedCauses {
+  std::set<MemberId> removals_asked;
+  std::uint64_t store_bytes_max = 0;
+  std::uint64_t request_cost_max = 0;
+};
+
+/// Checks one run of a member.
+class ExcuseOracle {
+ public:
+  ExcuseOracle(const Subject& subject, SharedCauses& causes) : subject_(subject), causes_(causes) {}
+
+  void on_input(const Input& input);
+  /// Returns what is wrong, or "". So do the private functions.
+  std::string_view on_turn(const ReplicaStatus& status, const Effects& effects);
+
+ private:
+  std::string_view check_workers(const Effects& effects);
+  std::string_view check_queues(const Effects& effects);
+  std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
+  std::string_view check_alarms(const ReplicaStatus& status);
+  std::string_view check_removal(const Effects& effects) const;
+
+  const Subject& subject_;
+  SharedCauses& causes_;
+  LogWriteId write_begun_;
+  LogWriteId write_done_;
+  std::uint64_t fetches_ = 0;  ///< Under way.
+  std::uint64_t overflowed_ = 0;
+  std::uint64_t queued_bytes_ = 0;  ///< For all peers, with the messages of the last turn.
+  LogIndex compacted_ = subject_.replica().raft().compacted_index();
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_LIVENESS_EXCUSES_H_

@@ -1,0 +1,193 @@
+#include "sim/oracles/liveness/promptness_observer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/kv/request.h"
+#include "core/kv/txn.h"
+
+namespace metastore::sim {
+
+std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) const {
+  const bool may_be_held = request.caller.proven_at != 0 && request.caller.proven_at != auth::ageless;
+  switch (request.method) {
+    case kv::Method::range:
+    case kv::Method::range_stream:
+    case kv::Method::status:
+    case kv::Method::hash_kv:
+      return Need::confirmation;
+    case kv::Method::lease_time_to_live:
+    case kv::Method::lease_leases:
+      return Need::renewal;
+    case kv::Method::member_add:
+    case kv::Method::member_remove:
+    case kv::Method::member_update:
+    case kv::Method::member_promote:
+    case kv::Method::move_leader:
+    case kv::Method::defragment:
+      return std::nullopt;
+    case kv::Method::txn: {
+      const Limits& limits = subject_.replica().config().limits;
+      const Result<kv::Request> decoded = kv::decode(request.method, request.message, limits);
+      const auto* txn = decoded ? get_if<kv::TxnRequest>(&decoded.value().body()) : nullptr;
+      if (txn == nullptr || txn->compare.empty()) break;
+      // The keys of a held transaction are counted later.
+      if (may_be_held || kv::keys_to_compare(store(), *txn, limits.txn_keys_at_once) > limits.txn_keys_at_once)
+        return std::nullopt;
+      break;
+    }
+    default:
+      break;
+  }
+  // A write beyond the quota waits for an alarm.
+  return may_be_held || kv::is_auth(request.method) || subject_.plan.quota_bytes >= 0 ? Need::entries : Need::entry;
+}
+
+void PromptnessObserver::on_request(const ClientRequest& request) {
+  run_.calls.emplace(request.id, request.method);
+  const std::optional<Need> need = need_of(request);
+  if (need) promptness_.on_call(subject_.world.now(), subject_.id, request.id, *need);
+  if (need != Need::confirmation) return;
+  run_.unconfirmed.insert(request.id);
+  kv::RangeRequest range;
+  const bool is_range = request.method == kv::Method::range || request.method == kv::Method::range_stream;
+  if (!is_range || (kv::read(request.message.view(), range) && range.serializable)) run_.local.push_back(request.id);
+}
+
+void PromptnessObserver::on_input(const Input& input) {
+  const Instant now = subject_.world.now();
+  const Event& event = input.event;
+  if (const auto* request = get_if<ClientRequest>(&event)) {
+    on_request(*request);
+  } else if (const auto* opened = get_if<StreamOpened>(&event)) {
+    if (opened->method == kv::Method::lease_keep_alive) run_.keep_alives[opened->id] = 0;
+  } else if (const auto* message = get_if<StreamRequest>(&event)) {
+    const auto stream = run_.keep_alives.find(message->id);
+    if (stream != run_.keep_alives.end() && stream->second++ == 0)
+      promptness_.on_call(now, subject_.id, message->id, Need::renewal);
+  } else if (const auto* closed = get_if<StreamClosed>(&event)) {
+    forget(closed->id);
+  } else if (holds_alternative<LogWritten>(event)) {
+    promptness_.on_log_moved(now);
+  } else if (holds_alternative<ImageInstalled>(event)) {
+    run_.worked_at = now;
+    promptness_.on_installed(now, subject_.id);
+    // Only a read that waits for a value sets this floor.
+    installs_beside_reads_ += subject_.replica().holds().floor() != mvcc::unpinned;
+  }
+}
+
+void PromptnessObserver::stop_timing(RequestId id) {
+  run_.unconfirmed.erase(id);
+  promptness_.on_over(subject_.id, id);
+}
+
+void PromptnessObserver::forget(RequestId id) {
+  stop_timing(id);
+  run_.keep_alives.erase(id);
+  if (run_.calls.erase(id) > 0) run_.held_at = subject_.world.now();
+}
+
+void PromptnessObserver::on_turn(const ReplicaStatus& status, const Effects& effects) {
+  const Instant now = subject_.world.now();
+  // The oracle calls/whole-responses checks the rest of a response in parts.
+  for (const Chunk& chunk : effects.chunks) {
+    stop_timing(chunk.id);
+    const auto stream = run_.keep_alives.find(chunk.id);
+    if (stream != run_.keep_alives.end() && --stream->second > 0)
+      promptness_.on_call(now, subject_.id, chunk.id, Need::renewal);
+  }
+  for (const Reply& reply : effects.replies) forget(reply.id);
+  for (const StreamEnd& end : effects.stream_ends) forget(end.id);
+  if (effects.wake_at <= subject_.loop->now() && subject_.plan.tuning.task_lag > Duration()) run_.worked_at = now;
+  see_reads();
+  see_waits_for_clients(status);
+  see_log(status, effects);
+}
+
+void PromptnessObserver::see_reads() {
+  const Calls& calls = subject_.replica().calls();
+  if (!run_.unconfirmed.empty() && !calls.reads.has_gathered() && calls.reads.taken() == calls.reads.begun())
+    run_.local.assign(run_.unconfirmed.begin(), run_.unconfirmed.end());
+  for (const RequestId id : run_.local) {
+    if (!calls.admissions.holds(id) && run_.unconfirmed.erase(id) > 0)
+      promptness_.on_call(subject_.world.now(), subject_.id, id, Need::nothing);
+  }
+  run_.local.clear();
+}
+
+void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
+  const Replica& replica = subject_.replica();
+  const Scheduler& scheduler = replica.calls().scheduler;
+  const Memory& memory = replica.memory();
+  if (run_.is_short) run_.short_at = subject_.world.now();
+  // Without sockets, the plan itself charges the memory.
+  run_.is_short = (subject_.has_small_budget() || !subject_.plan.uses_sockets) &&
+                  (!scheduler.full().empty() || memory.charged(Use::answers) > memory.budget(Use::answers) / 4 * 3);
+  if (run_.is_short) {
+    for (const auto& [place, grant] : scheduler.queue()) {
+      if (!scheduler.has_credit(place.first)) stop_timing(grant.id);
+    }
+  }
+  const bool is_compacting = !store().is_compacted();
+  if (run_.is_short || is_compacting) {
+    for (const auto& [id, method] : run_.calls) {
+      const bool lacks_room = run_.is_short && (method == kv::Method::hash_kv ||
+                                                replica.holds().is_waiting({mvcc::Holder::Kind::answer, id.value()}));
+      if (lacks_room || (is_compacting && method == kv::Method::compact)) stop_timing(id);
+    }
+  }
+  // This alarm refuses the revocation for which the keep-alive of an expired lease waits.
+  if (std::ranges::count(status.alarms, kv::AlarmType::corrupt, &kv::Alarm::type) == 0) return;
+  for (const auto& [id, waiting] : run_.keep_alives) stop_timing(id);
+}
+
+void PromptnessObserver::see_log(const ReplicaStatus& status, const Effects& effects) {
+  const Instant now = subject_.world.now();
+  const raft::Raft& raft = subject_.replica().raft();
+  const bool has_applied = std::exchange(run_.applied, status.applied_index) != status.applied_index;
+  const bool has_committed = std::exchange(run_.committed, status.commit_index) != status.commit_index;
+  if (has_applied || has_committed || !effects.log_writes.empty()) promptness_.on_log_moved(now);
+  // The first entry of a term proves the loss of all earlier proposals.
+  if (has_applied && run_.applied_term != status.term && !is_installing()) {
+    run_.applied_term = raft.mark_at(status.applied_index).term;
+    promptness_.on_proposed_again(now, subject_.id);
+  }
+  for (const Envelope& envelope : effects.messages) {
+    const PeerMessage& message = envelope.message;
+    if (has_applied && holds_alternative<ProposalForward>(message)) promptness_.on_proposed_again(now, subject_.id);
+    if (holds_alternative<ProposalRefused>(message)) promptness_.on_refused(now, envelope.to);
+    if (holds_alternative<SnapshotPart>(message) || net::size_bytes(envelope) > subject_.plan.limits.peer_bulk_bytes)
+      promptness_.on_large_message(now);
+    const auto* reply = get_if<raft::AppendReply>(&message);
+    if (reply != nullptr && !reply->accepted) promptness_.on_rejected(now);
+  }
+}
+
+Instant PromptnessObserver::busy_at() const {
+  if (is_installing()) return subject_.world.now();
+  const WorkerView& workers = subject_.workers;
+  return std::max({subject_.steady_since, run_.worked_at, workers.light_fetches->busy_at(),
+                   workers.bulk_fetches->busy_at(), workers.crypto->busy_at()});
+}
+
+Instant PromptnessObserver::stream_excused_at() const {
+  // The gateway reads no large request while the engine is behind, or while other requests fill its budget.
+  const api::MemoryBudget& budget = subject_.member->gateway().budget();
+  const bool is_crowded =
+      subject_.has_small_budget() && (budget.room(api::Pool::reserved) == 0 || budget.waiting(api::Pool::reserved) > 0);
+  if (run_.is_short || (subject_.plan.uses_sockets && (is_crowded || subject_.replica().is_engine_behind())))
+    return subject_.world.now();
+  return std::max(busy_at(), run_.short_at);
+}
+
+Instant PromptnessObserver::call_excused_at() const {
+  return run_.calls.empty() ? std::max(run_.held_at, stream_excused_at()) : subject_.world.now();
+}
+
+void PromptnessObserver::count(Counts& counts) const {
+  if (subject_.plan.reads_during_install)
+    counts.add("mark: snapshots installed while a get waited for its value", installs_beside_reads_);
+}
+
+}  // namespace metastore::sim

@@ -1,0 +1,69 @@
+// Tells the PromptnessOracle (liveness/prompt-responses) about the calls of one member, and what each of them needs.
+// Calls that wait for another client are left out: large transactions, which take turns; changes of members and of the
+// leader; defragmentations and physical compactions, which wait for readers; and large responses without credit.
+#ifndef METASTORE_SIM_ORACLES_LIVENESS_PROMPTNESS_OBSERVER_H_
+#define METASTORE_SIM_ORACLES_LIVENESS_PROMPTNESS_OBSERVER_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/oracles/liveness/promptness.h"
+#include "sim/oracles/subject.h"
+
+namespace metastore::sim {
+
+class PromptnessObserver {
+ public:
+  PromptnessObserver(const Subject& subject, PromptnessOracle& promptness)
+      : subject_(subject), promptness_(promptness) {}
+
+  void on_booted() { run_ = {}; }
+  void on_input(const Input& input);
+  void on_turn(const ReplicaStatus& status, const Effects& effects);
+  void count(Counts& counts) const;
+
+  /// The last moment at which the member was paused, fetched a value, checked a password, installed a snapshot, or had
+  /// work left for a lagging task.
+  Instant busy_at() const;
+  /// The last moment at which it had a cause to send nothing on a stream, or for a unary call.
+  Instant stream_excused_at() const;
+  Instant call_excused_at() const;
+  const mvcc::Store& store() const { return subject_.replica().store(); }
+
+ private:
+  struct Run {
+    std::map<RequestId, kv::Method> calls;           ///< All unary ones.
+    std::set<RequestId> unconfirmed;                 ///< Reads that may still need the leader.
+    std::vector<RequestId> local;                    ///< Those of this turn that need it only to learn of a token.
+    std::map<RequestId, std::uint64_t> keep_alives;  ///< Without a response, by stream.
+    LogIndex applied;
+    LogIndex committed;
+    Term applied_term;
+    Instant worked_at;
+    Instant held_at;        ///< When `calls` last had a call.
+    Instant short_at;       ///< When is_short last held.
+    bool is_short = false;  ///< Slow clients hold the memory for responses.
+  };
+
+  void on_request(const ClientRequest& request);
+  /// None if the call may wait for another client.
+  std::optional<Need> need_of(const ClientRequest& request) const;
+  void stop_timing(RequestId id);
+  void forget(RequestId id);
+  void see_reads();
+  void see_waits_for_clients(const ReplicaStatus& status);
+  void see_log(const ReplicaStatus& status, const Effects& effects);
+  bool is_installing() const { return run_.applied < subject_.replica().raft().compacted_index(); }
+
+  const Subject& subject_;
+  PromptnessOracle& promptness_;
+  Run run_;
+  std::uint64_t installs_beside_reads_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_LIVENESS_PROMPTNESS_OBSERVER_H_
