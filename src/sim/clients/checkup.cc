@@ -170,6 +170,17 @@ std::string Checkup::find_leftover() {
 
 void Checkup::check_probes() {
   const Instant now = stage_.world.now();
+  // With a tiny log, even a healthy follower may need a snapshot, which hides the outcome of its proposals. The later
+  // lines depend on that outcome.
+  const auto is_in_doubt = [this](const Probe& probe) {
+    return probe.has_failed() && probe.answer().find(text(ErrorCode::timeout)) != std::string::npos &&
+           stage_.oracles.promptness().has_installed(member().id(), probe.sent_at());
+  };
+  if (std::ranges::any_of(probes_, is_in_doubt)) {
+    awaited_ = nullptr;
+    probes_.clear();
+    lines_.clear();
+  }
   probes_.remove_if([&](const Probe& probe) {
     const bool is_late =
         now > stepped_at_ + bound_ || (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan));

@@ -1,6 +1,6 @@
 // The oracle liveness/every-call-works: liveness at the client, for every kind of call. At the end of a run the cluster
 // is whole and its history is checked. A client then makes the calls of checkup_script.txt, over the connections that
-// the run has left. Each must get its answer in time, and there is no excuse.
+// the run has left. Each must get its answer in time, and only a drawn limit is an excuse.
 #ifndef METASTORE_SIM_CLIENTS_CHECKUP_H_
 #define METASTORE_SIM_CLIENTS_CHECKUP_H_
 

@@ -75,6 +75,8 @@ void draw_disasters(Plan& plan) {
   for (std::size_t kind = 0; kind <= static_cast<std::size_t>(Disaster::empty_disk); ++kind) {
     plan.disaster_weights[kind] = is_any && prng.chance(1, 2) ? 1 : 0;
   }
+  // Few plans keep this one, and it needs all members running.
+  plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] *= 4;
   plan.disasters_max = draw_scaled(prng, 1, 12);
   plan.disaster_interval_max = draw_scaled(prng, Duration::milliseconds(200), Duration::seconds(30));
 }

@@ -172,7 +172,12 @@ void FinalPhase::see_who_lags() {
     return applied > behind_ && applied > machine.compacted_index();
   });
   caught_up_ += before - lags_.size();
-  stage_.writes_on = !lags_.empty();
+  // An only voter waits for no network, so it can write faster than the drawn limits let any learner follow.
+  const auto is_unpaced = [](const auto& machine) {
+    return !machine->is_down() && machine->replica().progress().is_leader &&
+           machine->replica().raft().conf_state().voters.size() == 1;
+  };
+  stage_.writes_on = !lags_.empty() && std::ranges::none_of(machines_, is_unpaced);
 }
 
 void FinalPhase::flood_beside_writer() {

@@ -41,6 +41,7 @@ class PromptnessOracle {
   void on_proposed_again(Instant now, MemberId member) { members_[member].proposed_at = now; }
   /// A snapshot hides what became of the member's proposals.
   void on_installed(Instant now, MemberId member) { members_[member].installed_at = now; }
+  bool has_installed(MemberId member, Instant since) { return members_[member].installed_at >= since; }
   /// The leader has refused a proposal of the member. No entry shows the loss of that refusal, or of earlier proposals.
   void on_refused(Instant now, MemberId member) { members_[member].refused_at = now; }
   /// A large message takes a connection of its own, so messages may overtake each other.

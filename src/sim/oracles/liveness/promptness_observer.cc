@@ -3,10 +3,27 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/command.h"
 #include "core/kv/request.h"
 #include "core/kv/txn.h"
 
 namespace metastore::sim {
+
+namespace {
+
+bool writes_remaining_time(const Effects& effects, LeaseId id) {
+  const auto is_of_lease = [id](const lease::Remaining& left) { return left.id == id && left.seconds > 0; };
+  for (const raft::LogWrite& write : effects.log_writes) {
+    for (const raft::Entry& entry : write.append) {
+      const auto command = entry.type == raft::EntryType::normal ? kv::decode_command(entry.data.view()) : std::nullopt;
+      const auto* checkpoint = command ? get_if<kv::LeaseCheckpoint>(&command->body) : nullptr;
+      if (checkpoint != nullptr && std::ranges::any_of(checkpoint->leases, is_of_lease)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
 
 std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) const {
   const bool may_be_held = request.caller.proven_at != 0 && request.caller.proven_at != auth::ageless;
@@ -100,9 +117,25 @@ void PromptnessObserver::on_turn(const ReplicaStatus& status, const Effects& eff
   for (const Reply& reply : effects.replies) forget(reply.id);
   for (const StreamEnd& end : effects.stream_ends) forget(end.id);
   if (effects.wake_at <= subject_.loop->now() && subject_.plan.tuning.task_lag > Duration()) run_.worked_at = now;
+  check_overtaking(effects);
   see_reads();
   see_waits_for_clients(status);
   see_log(status, effects);
+}
+
+void PromptnessObserver::check_overtaking(const Effects& effects) {
+  const KeepAlives& keep_alives = subject_.replica().calls().keep_alives;
+  const std::set<Waiting::Key> waited = std::exchange(run_.renewable, {});
+  // The permission of a keep-alive may depend on that entry.
+  if (subject_.replica().applier().is_half_applied()) return;
+  for (const RequestId stream : keep_alives.answerable()) {
+    const KeepAlives::Asked& first = keep_alives.front(stream);
+    run_.renewable.insert(first.key);
+    if (!waited.contains(first.key) || !writes_remaining_time(effects, first.lease)) continue;
+    subject_.verdict.defer(
+        Violation{Oracle::prompt_responses, subject_.world.now(),
+                  "a checkpoint of lease " + std::to_string(first.lease.value()) + " overtakes its keep-alive"});
+  }
 }
 
 void PromptnessObserver::see_reads() {

@@ -39,6 +39,7 @@ class PromptnessObserver {
     std::set<RequestId> unconfirmed;                 ///< Reads that may still need the leader.
     std::vector<RequestId> local;                    ///< Those of this turn that need it only to learn of a token.
     std::map<RequestId, std::uint64_t> keep_alives;  ///< Without a response, by stream.
+    std::set<Waiting::Key> renewable;                ///< Confirmed keep-alives that the last turn has left waiting.
     LogIndex applied;
     LogIndex committed;
     Term applied_term;
@@ -53,6 +54,9 @@ class PromptnessObserver {
   std::optional<Need> need_of(const ClientRequest& request) const;
   void stop_timing(RequestId id);
   void forget(RequestId id);
+  /// A keep-alive may wait for the lease checkpoint under way, but not for a later one. On slow disks, it would time
+  /// out before the bound shows that.
+  void check_overtaking(const Effects& effects);
   void see_reads();
   void see_waits_for_clients(const ReplicaStatus& status);
   void see_log(const ReplicaStatus& status, const Effects& effects);

@@ -30,6 +30,13 @@ std::size_t count(const std::vector<MemberSeen>& members, Condition&& condition)
   }));
 }
 
+/// One of two voters could start again after a wipe, so the other one must stay in every quorum.
+bool is_one_of_two_unknown(const std::vector<MemberSeen>& members, MemberId removed) {
+  return count(members, [](const MemberSeen&) { return true; }) == 2 &&
+         count(members, [removed](const MemberSeen& member) { return !member.has_data_id && member.id != removed; }) >
+             0;
+}
+
 }  // namespace
 
 bool ChangeOracle::is_there(Instant now, MemberId member) const {
@@ -48,7 +55,7 @@ void ChangeOracle::on_addition(Instant now, std::uint64_t turn, RequestId id, bo
   if (!is_learner && started < quorum_of(voters + 1) && !(voters == 1 && started == 1)) {
     due = ChangeAnswer::not_enough_started;
   }
-  asked_[id] = {turn, due};
+  asked_[id] = {turn, due, !is_learner && is_one_of_two_unknown(members, MemberId())};
 }
 
 void ChangeOracle::on_removal(Instant now, std::uint64_t turn, RequestId id, MemberId target,
@@ -67,7 +74,7 @@ void ChangeOracle::on_removal(Instant now, std::uint64_t turn, RequestId id, Mem
   const bool is_missed = is_known && !named->is_learner && (target == self_ || connected_.contains(target));
   if (is_missed && there < quorum_of(voters) + 1) due = ChangeAnswer::unhealthy;
   if (!(is_known && named->is_learner) && started < quorum_of(voters)) due = ChangeAnswer::not_enough_started;
-  asked_[id] = {turn, due};
+  asked_[id] = {turn, due, is_known && !named->is_learner && is_one_of_two_unknown(members, target)};
 }
 
 std::optional<Violation> ChangeOracle::on_answered(Instant now, std::uint64_t turn, RequestId id, ChangeAnswer answer) {
@@ -75,7 +82,8 @@ std::optional<Violation> ChangeOracle::on_answered(Instant now, std::uint64_t tu
   // The leader may refuse the change later by a newer table. A change that was refused for another reason was not made.
   if (asked.empty() || answer == ChangeAnswer::otherwise) return std::nullopt;
   const ChangeAnswer due = asked.mapped().due;
-  if (asked.mapped().turn != turn && answer == ChangeAnswer::not_enough_started) return std::nullopt;
+  const bool may_be_of_leader = asked.mapped().turn != turn || asked.mapped().needs_both_voters;
+  if (may_be_of_leader && answer == ChangeAnswer::not_enough_started) return std::nullopt;
   ++checked_;
   if (answer == due) return std::nullopt;
   return Violation{

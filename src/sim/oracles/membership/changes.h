@@ -22,6 +22,7 @@ struct MemberSeen {
   MemberId id;
   bool is_learner = false;
   bool has_started = false;
+  bool has_data_id = true;
 };
 
 /// Checks one run of one member. Times are read from the member's clock; turns are numbered.
@@ -46,6 +47,7 @@ class ChangeOracle {
   struct Asked {
     std::uint64_t turn = 0;
     ChangeAnswer due = ChangeAnswer::done;
+    bool needs_both_voters = false;  ///< Only the leader refuses for that.
   };
 
   bool is_there(Instant now, MemberId member) const;

@@ -47,6 +47,14 @@ TEST_CASE("a member may be added if and only if a quorum of the larger cluster i
   CHECK(four.oracle.checked() == 6);
 }
 
+TEST_CASE("the leader may keep both of two voters while one has no data id") {
+  Cluster two(2, 0, 2);
+  CHECK_FALSE(two.accepts_removal(ChangeAnswer::not_enough_started, 2));
+  two.members[0].has_data_id = false;
+  CHECK(two.accepts_removal(ChangeAnswer::not_enough_started, 2));
+  CHECK_FALSE(two.accepts_removal(ChangeAnswer::not_enough_started, 1));
+}
+
 TEST_CASE("a voter may be added if a quorum of the larger cluster has started; an only voter may always get a second") {
   Cluster three(2, 1, 3);
   CHECK(three.accepts_addition(ChangeAnswer::not_enough_started));

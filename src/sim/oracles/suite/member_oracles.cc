@@ -291,7 +291,7 @@ void MemberOracles::hear_of_change(const ClientRequest& request, Instant now) {
   if (subject_.plan.tuning.skips_reconfig_check) return;
   std::vector<MemberSeen> seen;
   for (const auto& [id, member] : subject_.replica().members().all())
-    seen.push_back({id, member.is_learner, !member.name.empty()});
+    seen.push_back({id, member.is_learner, !member.name.empty(), member.data_id.is_known()});
   kv::MemberAddRequest addition;
   kv::MemberRemoveRequest removal;
   if (request.method == kv::Method::member_add && kv::read(request.message.view(), addition)) {
