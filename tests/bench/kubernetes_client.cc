@@ -300,7 +300,8 @@ class Load {
     if (revision <= compacted_) return;
     compacted_ = revision;
     ++open_;
-    link(0, nodes).ask("/etcdserverpb.KV/Compact", number_field(1, revision), {});
+    // The next compaction waits for this one. etcd may reorder the two, and would then refuse the older.
+    link(0, nodes).ask("/etcdserverpb.KV/Compact", number_field(1, revision), {.revision_min = revision});
   }
 
   /// Waits for at most `wait_ms`; -1: until something comes.

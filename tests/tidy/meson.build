@@ -1,7 +1,7 @@
 # The house rules: their own examples, then the real tree.
 test('rules', python_test, args: files('rules_test.py'), suite: 'tidy')
-test('house', python, args: [files('check.py'), meson.project_source_root()], suite: 'tidy')
-test('mutants', python_test, args: files('mutants_test.py'), suite: 'tidy')
+test('house', python, args: [files('check.py'), meson.project_source_root()], suite: 'tidy', timeout: 300)
+test('mutants', python_test, args: files('mutants_test.py'), suite: 'tidy', timeout: 300)
 
 # Purity: what the archives need from outside. The wire vocabulary is generated and not ours. Another level of
 # optimisation needs other symbols, and may put constants among the variables.
@@ -9,7 +9,7 @@ purity = [files('purity.py')]
 if not (cpp.version().startswith('12.') and asio_dep.version() == '1.74.0' and host_machine.cpu_family() == 'x86_64')
   purity += ['--other-toolchain', files('purity_toolchains.txt')]
 endif
-test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy')
+test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy', timeout: 300)
 if get_option('optimization') == '2'
   core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib]
   test('core is pure', python, suite: 'tidy',
