@@ -220,7 +220,7 @@ class Limited(unittest.TestCase):
         self.assertEqual(self.server.start(wait=False).process.wait(60), 1)
         self.assertIn("the store does not fit into 32 MiB", self.server.log())
         self.server.arguments[-1] = "--memory-limit=72MiB"
-        self.server.start()
+        self.server.start(wait=False).wait_ready("/health?exclude=NOSPACE")
         self.assertIn("too many requests", etcdctl(self.server.endpoint, "del", "--prefix", "/")[2])
         self.assertEqual(etcdctl(self.server.endpoint, "del", "--prefix", "/registry/things/0")[0], 0)
 
