@@ -26,6 +26,11 @@ void DurableLogs::on_entry(MemberId member, LogWriteId write, LogIndex index, Te
 
 void DurableLogs::on_mark(MemberId member, LogWriteId write, LogIndex index, Term term) {
   Disk& disk = disks_[member];
+  // Until this write is durable, the disk has the other entry that the snapshot replaces.
+  if (disk.log.term_at(index).value_or(term) != term) {
+    disk.durable = std::min(disk.durable, index.previous());
+    for (Write& earlier : disk.writes) earlier.last = std::min(earlier.last, index.previous());
+  }
   disk.log.begin_at(index, term);
   disk.marked = index;
   disk.writes.push_back({write, index});
