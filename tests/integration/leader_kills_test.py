@@ -134,6 +134,9 @@ class LeaderKills(unittest.TestCase):
                 member.kill()
                 member.start()
                 self.assertEqual(0, etcdctl(member.endpoint, "put", "published", "v")[0])
+                # It also waits until its whole log is committed, which this leader never tells an older copy. So the
+                # copy needs a checkpoint at the end of its log, and a defragmentation begins with one.
+                self.assertEqual(0, etcdctl(member.endpoint, "defrag")[0])
                 roll_back(member)
                 member.start(wait=False)
                 member.wait_ready("/health?serializable=true")
