@@ -22,7 +22,7 @@ constexpr std::pair<std::string_view, int (*)(const Options&)> simulator_command
 int leave(const cli::Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
   std::fputs(exit.to_stderr.c_str(), stderr);
-  return exit.status;
+  return finish_output(exit.status);
 }
 
 int run_program(const std::vector<std::string_view>& words) {
@@ -39,7 +39,7 @@ int run_program(const std::vector<std::string_view>& words) {
   if (options.writes_json && !separate_results())
     return leave({2, {}, "metastore-sim: cannot write to standard output\n"});
   for (const auto& [name, run] : simulator_commands) {
-    if (name == arguments.value().command->name) return run(options);
+    if (name == arguments.value().command->name) return finish_output(run(options));
   }
   UNREACHABLE();
 }

@@ -23,6 +23,14 @@ inline void print_result(const std::string& lines) {
   std::fflush(result_stream);
 }
 
+/// Flushes all output, and returns the exit status. A command whose output is lost has not succeeded.
+inline int finish_output(int status) {
+  std::fflush(nullptr);
+  if (status != 0 || std::ferror(result_stream) == 0) return status;
+  std::fputs("metastore-sim: the command has finished, but cannot write to standard output\n", stderr);
+  return 2;
+}
+
 }  // namespace metastore::sim
 
 #endif  // METASTORE_SIM_TOOLS_RESULTS_POSIX_H_

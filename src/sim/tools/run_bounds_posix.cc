@@ -76,9 +76,7 @@ int run_bounded(const Options& options, int (*command)(const Options&)) {
   const pid_t child = fork_child();
   if (child == 0) {
     bound_run(options.cpu_time_max);
-    const int status = command(options);
-    std::fflush(nullptr);
-    ::_exit(status);
+    ::_exit(finish_output(command(options)));
   }
   int status = 0;
   ::waitpid(child, &status, 0);
