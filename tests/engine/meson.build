@@ -1,7 +1,8 @@
 # The real LMDB under power cuts. It is linked statically, because otherwise its system calls cannot be replaced.
 lmdb_static = cpp.find_library('lmdb', static: true)
 wraps = []
-foreach call : ['open', 'close', 'close_range', 'pwrite', 'write', 'writev', 'fdatasync', 'fsync', 'msync', 'ftruncate']
+foreach call : ['open', 'open64', 'close', 'close_range', 'pwrite', 'write', 'writev', 'fdatasync', 'fsync', 'mmap',
+                'msync', 'munmap', 'stat64', 'truncate64']
   wraps += '-Wl,--wrap=' + call
 endforeach
 power_cuts = executable('power_cuts', 'power_cuts.cc', 'power_rig.cc',

@@ -2,6 +2,7 @@
 // disk operation, recovers the engine and compares it with the engine in memory. Every acknowledged checkpoint must be
 // there, the last one completely or not at all, and nothing else. Sometimes a second engine replaces the first one, as
 // a snapshot does, or a defragmentation runs between checkpoints. The first large record takes the file to format 2.
+// Each checkpoint with a tombstone is written through a memory map.
 // `power_cuts SEEDS` prints what was done. `power_cuts SEEDS lying-disk` must find violations.
 #include <array>
 #include <chrono>
@@ -71,6 +72,7 @@ Checkpoint draw(Prng& prng, std::uint64_t& records) {
     rows.put(Table::records, key_of(records), BytesView(prng.chance(1, 2) ? "\0" : "?", 1), record.view());
     if (prng.chance(1, 2)) rows.erase(Table::records, key_of(1 + prng.below(records)));
   }
+  if (prng.chance(1, 4)) rows.put(Table::records, key_of(++records), "\1", "a tombstone");
   for (std::uint64_t count = prng.below(4); count > 0; --count) {
     const Table table = storage::tables[prng.below(storage::tables.size())];
     const std::string key = key_of(prng.below(1000));
@@ -97,8 +99,9 @@ class Run {
   /// Returns why the engine has a wrong state, or nothing. The engine stays open if the power stayed on.
   std::optional<std::string> boot(bool is_forked) {
     engine_.reset();
-    storage::EnginesLmdb engines(disk_, std::string(Disk::root),
-                                 {.file_bytes_max = 64 << 20, .checks_in_child = is_forked || lies_});
+    storage::EnginesLmdb engines(
+        disk_, std::string(Disk::root),
+        {.file_bytes_max = 64 << 20, .checks_in_child = is_forked || lies_, .mapped_tombstone_bytes = 1});
     auto opened = engines.open();
     if (!opened) return disk_.powered() ? std::optional(opened.error().message()) : std::nullopt;
     const port::StorageResult<Contents> found = contents_of(*opened.value());

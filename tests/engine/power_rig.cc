@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -22,7 +23,10 @@ ssize_t __real_writev(int descriptor, const iovec* parts, int count);
 int __real_fdatasync(int descriptor);
 int __real_fsync(int descriptor);
 int __real_msync(void* address, std::size_t size, int flags);
-int __real_ftruncate(int descriptor, off_t size);
+void* __real_mmap(void* address, std::size_t size, int protection, int flags, int descriptor, off_t offset);
+int __real_munmap(void* address, std::size_t size);
+int __real_stat64(const char* path, struct stat64* status);
+int __real_truncate64(const char* path, off_t size);
 }
 
 namespace metastore::rig {
@@ -32,6 +36,8 @@ namespace {
 constexpr std::uint64_t sector = 512;
 
 port::StorageError off() { return {"the power is gone"}; }
+
+std::size_t size_of(int descriptor) { return static_cast<std::size_t>(::lseek(descriptor, 0, SEEK_END)); }
 
 }  // namespace
 
@@ -65,6 +71,11 @@ void Disk::put(std::string& bytes, const Write& write) {
   bytes.replace(write.offset, write.bytes.size(), write.bytes);
 }
 
+std::string Disk::real_path(std::string_view path) const {
+  const auto found = names_.find(path.substr(root.size() + 1));
+  return found == names_.end() ? "" : "/proc/self/fd/" + std::to_string(found->second->seen);
+}
+
 int Disk::open_file(std::string_view path, int flags) {
   const std::string name(path.substr(root.size() + 1));
   auto found = names_.find(name);
@@ -76,8 +87,7 @@ int Disk::open_file(std::string_view path, int flags) {
     ASSERT(image->seen >= 0);
     found = names_.emplace(name, std::move(image)).first;
   }
-  const std::string seen = "/proc/self/fd/" + std::to_string(found->second->seen);
-  const int descriptor = __real_open(seen.c_str(), O_RDWR | O_CLOEXEC);
+  const int descriptor = __real_open(real_path(path).c_str(), O_RDWR | O_CLOEXEC);
   ASSERT(descriptor >= 0);
   open_[descriptor] = {found->second, (flags & O_DSYNC) != 0};
   return descriptor;
@@ -103,10 +113,50 @@ int Disk::sync_file(int descriptor) {
   Image& image = *open_.at(descriptor).image;
   for (const Write& write : image.pending) put(image.durable, write);
   image.pending.clear();
+  image.durable.resize(size_of(image.seen));
   return 0;
 }
 
-/// Each sector written since the last sync survives or not. The probability differs between crashes.
+int Disk::truncate_file(std::string_view path, std::uint64_t size) {
+  if (!begin(cut_file)) return errno = EIO, -1;
+  return __real_truncate64(real_path(path).c_str(), static_cast<off_t>(size));
+}
+
+void Disk::on_mapped(int descriptor, BytesView bytes) {
+  ASSERT(mapped_ == nullptr);
+  mapped_ = open_.at(descriptor).image;
+  map_ = bytes;
+}
+
+void Disk::find_mapped_writes() {
+  if (!powered_) return;
+  static const std::string zeros(4096, '\0');
+  const BytesView durable = mapped_->durable;
+  mapped_->pending.clear();
+  for (std::size_t offset = 0; offset < map_.size(); offset += zeros.size()) {
+    const BytesView page = map_.substr(offset, zeros.size());
+    if (page != (offset < durable.size() ? durable.substr(offset, zeros.size()) : zeros))
+      mapped_->pending.push_back({offset, std::string(page)});
+  }
+}
+
+int Disk::sync_map(BytesView part) {
+  ASSERT(mapped_ != nullptr);
+  find_mapped_writes();
+  if (!begin(sync_pages)) return errno = EIO, -1;
+  if (lies_) return 0;
+  put(mapped_->durable, {static_cast<std::uint64_t>(part.data() - map_.data()), std::string(part)});
+  return 0;
+}
+
+void Disk::before_unmap(const void* address) {
+  if (mapped_ == nullptr || address != map_.data()) return;
+  find_mapped_writes();
+  mapped_.reset();
+}
+
+/// Each sector written since the last sync survives or not, and so does the file's new size. The probability differs
+/// between crashes.
 void Disk::rebuild(Image& image) {
   const std::uint64_t kept_of_four = prng_.below(5);
   for (const Write& write : image.pending) {
@@ -120,7 +170,8 @@ void Disk::rebuild(Image& image) {
     }
   }
   image.pending.clear();
-  if (image.seen >= 0) __real_close(image.seen);
+  if (prng_.below(4) < kept_of_four) image.durable.resize(size_of(image.seen));
+  __real_close(image.seen);
   image.seen = ::memfd_create("power-rig", MFD_CLOEXEC);
   ASSERT(image.seen >= 0);
   const std::string& bytes = image.durable;
@@ -195,6 +246,9 @@ int __wrap_open(const char* path, int flags, ...) {
   return disk != nullptr && disk->has(path) ? disk->open_file(path, flags) : __real_open(path, flags, mode);
 }
 
+/// LMDB calls open, and the engine open64.
+[[gnu::alias("__wrap_open")]] int __wrap_open64(const char* path, int flags, ...);
+
 int __wrap_close(int descriptor) {
   Disk* const disk = Disk::current();
   if (disk != nullptr && disk->has(descriptor)) disk->close_file(descriptor);
@@ -242,15 +296,36 @@ int __wrap_fsync(int descriptor) {
   return disk != nullptr && disk->has(descriptor) ? disk->sync_file(descriptor) : __real_fsync(descriptor);
 }
 
-/// Only a checkpoint with megabytes of tombstones writes through the map and truncates the file. The rig has none.
-int __wrap_msync(void* address, std::size_t size, int flags) {
-  ASSERT(Disk::current() == nullptr);
-  return __real_msync(address, size, flags);
+void* __wrap_mmap(void* address, std::size_t size, int protection, int flags, int descriptor, off_t offset) {
+  void* const map = __real_mmap(address, size, protection, flags, descriptor, offset);
+  Disk* const disk = Disk::current();
+  if (disk != nullptr && disk->has(descriptor) && (protection & PROT_WRITE) != 0) {
+    ASSERT(map != MAP_FAILED && offset == 0);
+    disk->on_mapped(descriptor, {static_cast<const char*>(map), size});
+  }
+  return map;
 }
 
-int __wrap_ftruncate(int descriptor, off_t size) {
-  ASSERT(Disk::current() == nullptr || !Disk::current()->has(descriptor));
-  return __real_ftruncate(descriptor, size);
+int __wrap_msync(void* address, std::size_t size, int flags) {
+  Disk* const disk = Disk::current();
+  if (disk == nullptr || (flags & MS_SYNC) == 0) return __real_msync(address, size, flags);
+  return disk->sync_map({static_cast<const char*>(address), size});
+}
+
+int __wrap_munmap(void* address, std::size_t size) {
+  if (Disk* const disk = Disk::current()) disk->before_unmap(address);
+  return __real_munmap(address, size);
+}
+
+int __wrap_stat64(const char* path, struct stat64* status) {
+  const Disk* const disk = Disk::current();
+  return __real_stat64(disk != nullptr && disk->has(path) ? disk->real_path(path).c_str() : path, status);
+}
+
+int __wrap_truncate64(const char* path, off_t size) {
+  Disk* const disk = Disk::current();
+  if (disk == nullptr || !disk->has(path)) return __real_truncate64(path, size);
+  return disk->truncate_file(path, static_cast<std::uint64_t>(size));
 }
 
 }  // extern "C"

@@ -1,6 +1,6 @@
 // A disk in memory for the real LMDB. LMDB's system calls are linked to this rig (-Wl,--wrap). For each file, the rig
 // keeps the contents that the process sees in a memfd, so that it can be mapped, and separately what is durable and
-// what is not yet synced.
+// what is not yet synced. It finds writes to a memory map by comparison, when the map is synced or removed.
 // The power fails at a chosen operation. From then on nothing reaches the disk and every call fails. Then each file is
 // rebuilt from its durable contents and a random selection of its unsynced sectors. There can be one rig per process.
 #ifndef METASTORE_TESTS_ENGINE_POWER_RIG_H_
@@ -19,9 +19,19 @@
 
 namespace metastore::rig {
 
-enum Operation : std::uint8_t { write_page, write_meta, sync_data, create_file, rename_file, sync_names, operations };
-inline constexpr std::array<std::string_view, operations> operation_names = {"write",  "write_meta", "fdatasync",
-                                                                             "create", "rename",     "sync_directory"};
+enum Operation : std::uint8_t {
+  write_page,
+  write_meta,
+  sync_data,
+  sync_pages,
+  create_file,
+  cut_file,
+  rename_file,
+  sync_names,
+  operations
+};
+inline constexpr std::array<std::string_view, operations> operation_names = {
+    "write", "write_meta", "fdatasync", "msync", "create", "truncate", "rename", "sync_directory"};
 
 /// The only instance is reached through Disk::current(), because the system calls have no other way to find it.
 class Disk final : public port::Files {
@@ -39,7 +49,7 @@ class Disk final : public port::Files {
   Operation last() const { return last_; }
   /// Starts the machine again. Requires: no file is open.
   void power_on();
-  /// From now on fdatasync returns at once without syncing, and O_DSYNC has no effect.
+  /// From now on fdatasync and msync return at once without syncing, and O_DSYNC has no effect.
   void lie() { lies_ = true; }
 
   // The system calls. Paths are absolute. A descriptor belongs to the rig if the rig has returned it.
@@ -49,6 +59,13 @@ class Disk final : public port::Files {
   long write_file(int descriptor, BytesView bytes, std::uint64_t offset);
   int sync_file(int descriptor);
   void close_file(int descriptor) { open_.erase(descriptor); }
+  int truncate_file(std::string_view path, std::uint64_t size);
+  /// A real path to the contents that the process sees. Empty if there is no such file.
+  std::string real_path(std::string_view path) const;
+  /// There is at most one writable map. It begins at the start of its file.
+  void on_mapped(int descriptor, BytesView bytes);
+  int sync_map(BytesView part);
+  void before_unmap(const void* address);
 
   // The parts of port::Files that the engine needs. There is one directory.
   port::StorageResult<std::unique_ptr<port::File>> open(std::string_view path, port::OpenMode mode) override;
@@ -80,6 +97,8 @@ class Disk final : public port::Files {
   /// Counts an operation. Returns false if the power is off or fails at this operation.
   bool begin(Operation operation);
   static void put(std::string& bytes, const Write& write);
+  /// Makes the pages of the map that differ from the disk the file's pending writes.
+  void find_mapped_writes();
   void rebuild(Image& image);
 
   static Disk* current_;
@@ -92,6 +111,8 @@ class Disk final : public port::Files {
   Names names_;
   Names durable_names_;
   std::map<int, Open> open_;
+  std::shared_ptr<Image> mapped_;
+  BytesView map_;
 };
 
 }  // namespace metastore::rig

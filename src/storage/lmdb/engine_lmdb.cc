@@ -43,8 +43,7 @@ std::uint64_t size_of(const std::string& path) {
 }
 
 /// Whether the rows have the tombstones of a very large delete. All other checkpoints are bounded by back-pressure.
-bool has_many_tombstones(BytesView rows) {
-  constexpr std::uint64_t many_bytes = 2 << 20;
+bool has_many_tombstones(BytesView rows, std::uint64_t many_bytes) {
   if (rows.size() < many_bytes) return false;
   std::uint64_t bytes = 0;
   for (RowReader reader(rows); const std::optional<Row> row = reader.next();) {
@@ -192,7 +191,7 @@ class EngineLmdb final : public port::Engine {
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
     const StorageResult<bool> is_written =
-        has_many_tombstones(checkpoint.rows.view()) ? write_mapped(checkpoint) : false;
+        has_many_tombstones(checkpoint.rows.view(), options_.mapped_tombstone_bytes) ? write_mapped(checkpoint) : false;
     if (!is_written) return is_written.error();
     if (!is_written.value()) {
       const StorageResult<std::size_t> written = write(checkpoint.rows.view(), checkpoint.messages, UINT64_MAX);

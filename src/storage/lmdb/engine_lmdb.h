@@ -1,5 +1,5 @@
 // port::Engine on LMDB, with one LMDB table for each of our tables, in member/db/data.mdb of the data directory. A
-// checkpoint is one transaction with LMDB's default flags. New records have rising keys, so they are appended. The file
+// checkpoint is one transaction with LMDB's default syncs. New records have rising keys, so they are appended. The file
 // is open for writing only during a call, so that neither its mapped pages nor LMDB's buffers stay in memory
 // (decisions: LMDB for checkpoints).
 #ifndef METASTORE_STORAGE_LMDB_ENGINE_LMDB_H_
@@ -22,6 +22,8 @@ struct EngineOptions {
   bool checks_in_child = true;
   bool syncs = true;  ///< False: checkpoints are not durable (--unsafe-no-fsync).
   bool is_read_only = false;
+  /// A checkpoint with this many bytes of tombstones is written through a memory map. Only tests lower it.
+  std::uint64_t mapped_tombstone_bytes = 2 << 20;
 };
 
 class EnginesLmdb final : public port::Engines {
