@@ -141,6 +141,7 @@ class Parser {
 
   void read_operand(const std::string& word) {
     if (!command_.has_go_syntax) {
+      if (word == "-") arguments_.refuse("'-' does not stand for standard input or output here; give a path");
       arguments_.operands.push_back(word);
     } else if (arguments_.given.empty() && (word == "gateway" || word == "grpc-proxy")) {
       arguments_.mistake = {

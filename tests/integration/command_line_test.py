@@ -159,6 +159,7 @@ class Table(Shell):
                 ("metastore archive exprot a --to 1", 2, "'metastore archive export'"),
                 ("metastore archive export a b", 2, "needs --to"),
                 ("metastore snapshot save f", 2, "etcdctl snapshot save"),
+                ("metastore snapshot save - --data-dir d", 2, "'-' does not stand for standard input or output"),
                 ("metastore wal dump", 2, "exactly one argument (DIR)"),
                 ("metastore wal dump -- --help", 1, "--help"),
                 ("metastore undo --aply", 2, "did you mean --apply?"),
