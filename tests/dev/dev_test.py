@@ -227,6 +227,7 @@ class Dev(unittest.TestCase):
             return set(re.findall(r"^  ([a-z]+)", output, re.MULTILINE))
 
         self.assertEqual(named("help"), {"run", "cluster", "sim", "verify", "test"})
+        self.assertEqual(named("help", "hunt"), {"hunt"})
         with open(os.path.join(ROOT, "dev"), encoding="utf-8") as file:
             self.assertLessEqual(set(re.findall(r"^command_(\w+)\(", file.read(), re.MULTILINE)), named("help", "all"))
 
