@@ -199,9 +199,9 @@ TEST_CASE("an invalid scenario is refused with the place of the error") {
   CHECK(story.execute({"cluster", "members=3"}, "") == "ok\n");
   CHECK(story.execute({"kill", "member=4"}, "") == "wrong: no such member or client\n");
   CHECK(story.execute({"kill", "member=x"}, "") == "wrong: no such member or client\n");
-  CHECK(story.execute({"kill", "members=1"}, "") == "wrong: it makes no sense, beginning with members=1\n");
+  CHECK(story.execute({"kill", "members=1"}, "") == "wrong: it is not a valid action; check the word members=1\n");
   CHECK(story.execute({"schedule"}, "1s kill\n0s kill\n") == "wrong: 0s kill: it comes before the line above\n");
-  CHECK(story.execute({"schedule"}, "1s walk\n") == "wrong: 1s walk: it makes no sense\n");
+  CHECK(story.execute({"schedule"}, "1s walk far\n") == "wrong: 1s walk far: it is not a valid action\n");
 }
 
 }  // namespace

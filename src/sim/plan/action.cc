@@ -310,8 +310,8 @@ std::optional<ActionKind> parse_action(const std::vector<std::string>& words, st
     action = parse_with(verb, reader);
   }
   if (action && !reader.is_wrong() && reader.is_empty()) return action;
-  reason = "it makes no sense";
-  if (!reader.is_empty()) reason += ", beginning with " + quoted_word(reader.peek());
+  reason = "it is not a valid action";
+  if (action && !reader.is_empty()) reason += "; check the word " + quoted_word(reader.peek());
   return std::nullopt;
 }
 
