@@ -511,6 +511,8 @@ class ThreeMembers(unittest.TestCase):
             # Before the members have applied each other's data ids.
             run(SIMULATOR, "fork", trace, "--at", "28", "--seed", "2")
         self.assertIn("[0.500000s] nemesis > kills the member", run(*fork, "--faults", faults, "--print"))
+        faults.write_text("".join(f"1ms kill member={number}\n" for number in (1, 2, 3)))
+        self.assertIn("PASS", run(*fork, "--faults", faults))
         faults.write_text("1s kill member=4\n")
         run(*fork, "--faults", faults, status=2)
 

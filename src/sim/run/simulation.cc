@@ -17,6 +17,8 @@ constexpr std::uint64_t bytes_an_event = 600;
 
 /// With --auto-rejoin, founders wait until all answer at once. Frequent faults can prevent that for ever.
 constexpr Instant founded_by = Instant() + Duration::seconds(120);
+/// A fork's given faults may leave no member to serve the workload. It ends this long after the last of them.
+constexpr Duration workload_after_actions = Duration::seconds(60);
 
 Duration request_timeout(const Plan& plan) {
   Config config;
@@ -151,6 +153,7 @@ void Simulation::play_next() {
     const Action action = std::move(actions_ahead_.front());
     actions_ahead_.pop_front();
     perform(action.kind);
+    if (plan_.origin != nullptr && has_played()) workload_deadline_ = world_.now() + workload_after_actions;
   }
   if (!actions_ahead_.empty()) world_.at(actions_ahead_.front().at, playing_);
 }
@@ -164,6 +167,7 @@ void Simulation::conclude() {
 void Simulation::begin_final_phase_if_due() {
   const auto has_run = [](const auto& machine) { return machine->disks().has_run(); };
   if (plan_.tuning.rejoins && world_.now() > founded_by && std::ranges::none_of(machines_, has_run)) end_workload();
+  if (world_.now() >= workload_deadline_) end_workload();
   const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
   if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
 }

@@ -116,6 +116,7 @@ class Simulation {
   std::deque<Action> actions_ahead_;  ///< The remaining actions of a scenario.
   Calling<&Simulation::play_next> playing_{*this};
   bool is_end_wanted_ = false;
+  Instant workload_deadline_ = Instant::never();
 };
 
 }  // namespace metastore::sim
