@@ -22,7 +22,7 @@ std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner
   const std::uint64_t last = index.value() - 1;
   if (match >= last / 10 * 9) return std::nullopt;
   return Violation{Oracle::no_early_promotion, now,
-                   "the learner " + std::to_string(learner.value()) + " is promoted, of whom the leader knows only " +
+                   "learner " + std::to_string(learner.value()) + " is promoted although it has acknowledged only " +
                        std::to_string(match) + " of " + std::to_string(last) + " entries"};
 }
 

@@ -28,7 +28,7 @@ TEST_CASE("a learner that lacks more than a tenth of the log is not promoted") {
   CHECK(oracle.on_promotion(at(1), learner, LogIndex(21))->oracle == Oracle::no_early_promotion);
   CHECK(!oracle.on_peer(at(1), Term(1), learner, LogIndex(17)));
   CHECK(oracle.on_promotion(at(1), learner, LogIndex(21))->message ==
-        "the learner 2 is promoted, of whom the leader knows only 17 of 20 entries");
+        "learner 2 is promoted although it has acknowledged only 17 of 20 entries");
   CHECK(!oracle.on_peer(at(2), Term(1), learner, LogIndex(18)));
   CHECK(!oracle.on_promotion(at(2), learner, LogIndex(21)));
 }
