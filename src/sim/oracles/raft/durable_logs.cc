@@ -5,6 +5,11 @@
 
 namespace metastore::sim {
 
+void DurableLogs::Disk::replace_from(LogIndex first) {
+  durable = std::min(durable, first.previous());
+  for (Write& earlier : writes) earlier.last = std::min(earlier.last, first.previous());
+}
+
 void DurableLogs::on_boot(MemberId member, LogIndex marked, Term term) {
   disks_[member] = {.log = LogOutline(marked, term), .marked = marked, .durable = marked, .writes = {}};
 }
@@ -18,8 +23,7 @@ void DurableLogs::on_found(MemberId member, LogIndex index, Term term) {
 void DurableLogs::on_entry(MemberId member, LogWriteId write, LogIndex index, Term term) {
   Disk& disk = disks_[member];
   disk.log.put(index, term);
-  if (disk.durable >= index) disk.durable = index.previous();
-  for (Write& earlier : disk.writes) earlier.last = std::min(earlier.last, index.previous());
+  disk.replace_from(index);
   if (disk.writes.empty() || disk.writes.back().id != write) disk.writes.push_back({write, index});
   disk.writes.back().last = index;
 }
@@ -27,10 +31,7 @@ void DurableLogs::on_entry(MemberId member, LogWriteId write, LogIndex index, Te
 void DurableLogs::on_mark(MemberId member, LogWriteId write, LogIndex index, Term term) {
   Disk& disk = disks_[member];
   // Until this write is durable, the disk has the other entry that the snapshot replaces.
-  if (disk.log.term_at(index).value_or(term) != term) {
-    disk.durable = std::min(disk.durable, index.previous());
-    for (Write& earlier : disk.writes) earlier.last = std::min(earlier.last, index.previous());
-  }
+  if (disk.log.term_at(index).value_or(term) != term) disk.replace_from(index);
   disk.log.begin_at(index, term);
   disk.marked = index;
   disk.writes.push_back({write, index});

@@ -54,6 +54,9 @@ class DurableLogs {
     LogIndex marked;
     LogIndex durable;
     std::deque<Write> writes;  ///< Writes that are not durable yet.
+
+    /// A new write replaces the entries from `first` on, so no earlier write makes them durable.
+    void replace_from(LogIndex first);
   };
 
   static bool holds(const Disk& disk, LogIndex index, Term term);
