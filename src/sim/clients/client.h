@@ -40,7 +40,8 @@ struct Stage {
   TraceLog& trace;
   ActionLog& actions;
   std::uint64_t operations_left = 0;
-  std::uint64_t work = 0;  ///< See Plan::work_max.
+  std::uint64_t work = 0;               ///< See Plan::work_max.
+  std::uint64_t revisions_watched = 0;  ///< How often an event has moved a watch to a later revision.
   /// The workload has ended. The surveyor now reads what is still unknown, and the newest revision.
   bool is_final = false;
   Instant final_since = {};

@@ -400,6 +400,7 @@ void Watcher::on_message(WatchMessage message) {
   for (WatchEvent& event : message.events) {
     event.response = whole.response;
     event.newest_compaction = stage_.history.newest_compaction();
+    stage_.revisions_watched += event.kv->mod_revision >= session.next();
     session.events.push_back(event);
   }
 }

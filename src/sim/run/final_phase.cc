@@ -190,9 +190,8 @@ void FinalPhase::flood_beside_writer() {
 std::uint64_t FinalPhase::count_progress() {
   // Writes without an acknowledgment give the surveyor ever more to read. Its replies are no progress then.
   const bool is_more_written = clients_.writer.written() == 0 || stage_.writes_on;
-  std::uint64_t answers = stage_.history.surveys().size() + clients_.auditor.audited();
   // Megabytes of events may need longer than the bound on a slow network.
-  for (const WatchSession& session : stage_.oracles.watch_sessions()) answers += session.events.size();
+  const std::uint64_t answers = stage_.history.surveys().size() + clients_.auditor.audited() + stage_.revisions_watched;
   const std::uint64_t before = std::exchange(answers_, answers);
   if (!is_more_written) progress_ += answers - before;
   return progress_ + caught_up_;
