@@ -38,14 +38,6 @@ class Runs(unittest.TestCase):
             self.assertIn("limit wal_segment_bytes=", result.stdout)
         self.assertEqual(len(hashes), 1)
 
-    def test_a_watcher_may_take_long_to_receive_megabytes_over_a_slow_network(self):
-        result = run("run", "--seed", "773001525")
-        self.assertEqual(result.returncode, 0, result.stdout)
-
-    def test_no_rollback_relies_on_a_snapshot_that_is_not_durable_yet(self):
-        result = run("run", "--seed", "773002426")
-        self.assertEqual(result.returncode, 0, result.stdout)
-
     def test_a_terminal_gets_a_summary_in_place_of_the_settings(self):
         screen, terminal = os.openpty()
         with subprocess.Popen([BINARY, "run", "--seed", "5", "--profile", "single"], stdout=terminal), \

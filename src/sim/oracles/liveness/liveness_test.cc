@@ -127,6 +127,17 @@ TEST_CASE("DurableLogs counts nothing that a crash may have destroyed, until rec
   CHECK(durable_logs.verdict({two}, {{two}}).ends_with("durable at 2 (log 5 to 5)"));
 }
 
+TEST_CASE("DurableLogs counts a snapshot that replaces a longer log only once its own write is durable") {
+  DurableLogs durable_logs;
+  write(durable_logs, one, 2);
+  durable_logs.on_mark(one, LogWriteId(4), LogIndex(2), Term(2));
+  CHECK_FALSE(durable_logs.holds(one, LogIndex(2), Term(2)));
+  durable_logs.on_written(one, LogWriteId(3));
+  CHECK_FALSE(durable_logs.holds(one, LogIndex(2), Term(2)));
+  durable_logs.on_written(one, LogWriteId(4));
+  CHECK(durable_logs.holds(one, LogIndex(2), Term(2)));
+}
+
 TEST_CASE("the members that may stay broken are drawn, and leave a majority in every configuration") {
   Prng prng(1, "quorum");
   const std::vector<std::optional<MemberId>> members = {one, std::nullopt, two, three, MemberId(4), MemberId(5)};
