@@ -86,10 +86,12 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
   switch (error) {
     case ErrorCode::too_many_requests:
       return is_overloaded_;
-    case ErrorCode::no_space:
-      return std::max(alarmed_at_, tight_at_) >= call.since ||
-             (config.quota_bytes >= 0 &&
-              std::cmp_greater_equal(size_max_ + kv::cost(call.method, call.request.view()), config.quota_bytes));
+    case ErrorCode::no_space: {
+      // A request that adds nothing must work, or no client could free space.
+      const std::uint64_t cost = kv::cost(call.method, call.request.view());
+      return cost > 0 && (std::max(alarmed_at_, tight_at_) >= call.since ||
+                          (config.quota_bytes >= 0 && std::cmp_greater_equal(size_max_ + cost, config.quota_bytes)));
+    }
     case ErrorCode::corrupt:
       return alarmed_at_ >= call.since;
     case ErrorCode::stopped:
