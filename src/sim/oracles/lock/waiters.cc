@@ -3,6 +3,7 @@
 #include <string>
 
 #include "api/locks/lock_service.h"
+#include "core/watch/request.h"
 
 namespace metastore::sim {
 namespace {
@@ -16,10 +17,13 @@ constexpr std::uint64_t steps_while_free_max = 10;
 void WaiterOracle::on_booted() {
   is_backed_up_ = false;
   waiters_.clear();
+  watches_.clear();
+  unattended_.clear();
 }
 
 void WaiterOracle::on_resumed() {
   for (Waiter& waiter : waiters_) waiter.free_since.reset();
+  for (auto& [key, since] : unattended_) since = subject_.world.now();
 }
 
 void WaiterOracle::find_waiters() {
@@ -37,12 +41,34 @@ void WaiterOracle::find_waiters() {
 }
 
 void WaiterOracle::on_input(const Input& input) {
-  const auto* request = get_if<ClientRequest>(&input.event);
-  if (request == nullptr || request->id < api::first_recipe_step) return;
+  if (const auto* request = get_if<StreamRequest>(&input.event)) on_watch_request(*request);
+  if (const auto* closed = get_if<StreamClosed>(&input.event)) on_watch_ended(closed->id);
+  if (const auto* request = get_if<ClientRequest>(&input.event)) on_step(*request);
+}
+
+void WaiterOracle::on_watch_request(const StreamRequest& request) {
+  if (request.id < api::first_recipe_step) return;
+  const auto [stream, is_first] = watches_.try_emplace(request.id);
+  if (is_first) return;
+  const watch::Request decoded = watch::decode(request.message.view()).value();
+  stream->second = get_as<watch::CreateRequest>(decoded).key;
+}
+
+void WaiterOracle::on_watch_ended(RequestId stream) {
+  const auto ended = watches_.extract(stream);
+  if (ended && !ended.mapped().empty()) unattended_.emplace(ended.mapped(), subject_.world.now());
+}
+
+void WaiterOracle::on_step(const ClientRequest& request) {
+  if (request.id < api::first_recipe_step) return;
+  const auto names = [&](BytesView key) { return request.message.view().find(key) != BytesView::npos; };
+  // A call that has granted its own lease revokes it instead.
+  std::erase_if(unattended_,
+                [&](const auto& left) { return names(left.first) || request.method == kv::Method::lease_revoke; });
   find_waiters();
   for (Waiter& waiter : waiters_) {
-    if (request->message.view().find(waiter.call->own.key) == BytesView::npos) continue;
-    waiter.steps.insert(request->id);
+    if (!names(waiter.call->own.key)) continue;
+    waiter.steps.insert(request.id);
     waiter.steps_while_free += waiter.free_since.has_value();
   }
 }
@@ -61,6 +87,11 @@ void WaiterOracle::on_turn(const Effects& effects) {
   const bool is_backed_up = subject_.replica().calls().scheduler.is_short_of_memory();
   if (std::exchange(is_backed_up_, is_backed_up) != is_backed_up) on_resumed();
   const Instant now = subject_.world.now();
+  for (const StreamEnd& end : effects.stream_ends) on_watch_ended(end.id);
+  for (const auto& [key, since] : unattended_) {
+    if (now - since > wake_time_max)
+      subject_.verdict.fail({Oracle::one_holder, now, "the call of " + key + " stops waiting, but leaves its key"});
+  }
   find_waiters();
   for (Waiter& waiter : waiters_) {
     const bool is_excused = !waiter.steps.empty() || is_backed_up_;

@@ -1,13 +1,17 @@
 // A part of the oracle lock/one-holder: a waiter gets a free lock. Once its member has applied that the waiter's key is
 // the oldest one, the call ends within a second and a few requests. Time does not count while one of the call's
 // requests waits for the cluster, while answers back up, or while the member is paused.
+//
+// A waiter that gives up must try to remove its key, or the key would get the lock and block all others.
 #ifndef METASTORE_SIM_ORACLES_LOCK_WAITERS_H_
 #define METASTORE_SIM_ORACLES_LOCK_WAITERS_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "core/replica/boundary/effects.h"
@@ -36,10 +40,17 @@ class WaiterOracle {
 
   void find_waiters();
   bool is_free(const LockCall& call) const;
+  void on_watch_request(const StreamRequest& request);
+  void on_watch_ended(RequestId stream);
+  void on_step(const ClientRequest& request);
 
   const Subject& subject_;
   std::size_t calls_seen_ = 0;
   std::vector<Waiter> waiters_;
+  /// The watch streams of the services, each with its waiter's key. That is the second key that it watches.
+  std::map<RequestId, std::string> watches_;
+  /// Keys whose waiters have stopped watching, and since when. A look at the queue or a clean-up must follow.
+  std::map<std::string, Instant> unattended_;
   bool is_backed_up_ = false;
   std::uint64_t served_ = 0;
 };
