@@ -73,8 +73,13 @@ void AccessOracle::begin(View& view, Call& call, Instant now, BytesView message,
     const auto shares_it = [&](const auto& other) { return &other.second != &call && other.second.caller == caller; };
     const bool has_expired = use != view.tokens.end() && now > use->second.latest + token_ttl_ &&
                              std::ranges::none_of(view.calls, shares_it);
-    // The token proves its user at some revision from the member's current one on.
-    if (user && !has_expired) call.principals = {{*user, model_at(applied).revision()}, {*user, auth::ageless}};
+    if (user && !has_expired) {
+      call.principals = {{*user, auth::ageless}};
+      // The token proves its user at some revision from the member's current one on. But a change of another user must
+      // not fail the calls that the leader serves for a follower.
+      if (call.method != kv::Method::lease_keep_alive && call.method != kv::Method::lease_time_to_live)
+        call.principals.push_back({*user, model_at(applied).revision()});
+    }
   } else if (caller.kind != CallerKind::bad_token && now < caller.expires_at) {
     call.principals = {{std::string(caller.name.view()), caller.proven_at}};
   }
