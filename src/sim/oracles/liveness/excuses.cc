@@ -10,7 +10,10 @@ namespace metastore::sim {
 
 void ExcuseOracle::on_input(const Input& input) {
   if (const auto* written = get_if<LogWritten>(&input.event)) write_done_ = written->id;
-  if (holds_alternative<Fetched>(input.event)) --fetches_;
+  if (const auto* fetched = get_if<Fetched>(&input.event)) {
+    --fetches_;
+    light_fetches_.erase(fetched->id);
+  }
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request == nullptr) return;
   if (subject_.plan.quota_bytes >= 0)
@@ -21,8 +24,9 @@ void ExcuseOracle::on_input(const Input& input) {
 }
 
 std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
-  for (const std::string_view wrong : {check_workers(effects), check_queues(effects), check_snapshots(status, effects),
-                                       check_alarms(status), check_removal(effects)}) {
+  for (const std::string_view wrong :
+       {check_workers(effects), check_fetches(status, effects), check_queues(effects), check_snapshots(status, effects),
+        check_alarms(status), check_removal(effects)}) {
     if (!wrong.empty()) return wrong;
   }
   return {};
@@ -36,6 +40,24 @@ std::string_view ExcuseOracle::check_workers(const Effects& effects) {
   fetches_ += effects.fetches.size();
   if (is_write_left) return "waits for a log write while its disk is idle";
   return is_fetch_left ? "waits for a value while its disk is idle" : std::string_view();
+}
+
+std::string_view ExcuseOracle::check_fetches(const ReplicaStatus& status, const Effects& effects) {
+  for (const mvcc::Fetch& fetch : effects.fetches) {
+    if (!fetch.is_bulk) light_fetches_.insert(fetch.id);
+  }
+  const Replica& replica = subject_.replica();
+  const bool awaits_snapshot = !replica.has_store() || status.applied_index < replica.raft().compacted_index();
+  if (effects.wake_at <= subject_.loop->now() || awaits_snapshot || effects.lost_record) return {};
+  const bool does_log_need_value =
+      replica.holds().is_waiting({mvcc::Holder::Kind::entry}) || replica.calls().watches.awaits_values();
+  if (status.applied_index < status.commit_index && (!does_log_need_value || light_fetches_.empty()))
+    return "leaves a committed entry waiting although it fetches no value for it";
+  // Only a read that waits for a value sets this floor.
+  const bool does_read_need_value = replica.holds().floor() != mvcc::unpinned;
+  if (replica.calls().reads.has_ready() || (does_read_need_value && light_fetches_.empty()))
+    return "leaves a read waiting although it fetches no value for it";
+  return {};
 }
 
 std::string_view ExcuseOracle::check_queues(const Effects& effects) {

@@ -30,6 +30,8 @@ class ExcuseOracle {
 
  private:
   std::string_view check_workers(const Effects& effects);
+  /// A fetch excuses only what needs its values. Entries and gets never wait for the bulk fetches of lists.
+  std::string_view check_fetches(const ReplicaStatus& status, const Effects& effects);
   std::string_view check_queues(const Effects& effects);
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
   std::string_view check_alarms(const ReplicaStatus& status);
@@ -39,7 +41,8 @@ class ExcuseOracle {
   SharedCauses& causes_;
   LogWriteId write_begun_;
   LogWriteId write_done_;
-  std::uint64_t fetches_ = 0;  ///< Under way.
+  std::uint64_t fetches_ = 0;              ///< Under way.
+  std::set<std::uint64_t> light_fetches_;  ///< Their ids, without the bulk fetches.
   std::uint64_t overflowed_ = 0;
   std::uint64_t queued_bytes_ = 0;  ///< For all peers, with the messages of the last turn.
   LogIndex compacted_ = subject_.replica().raft().compacted_index();
