@@ -14,6 +14,8 @@ void ExcuseOracle::on_input(const Input& input) {
     --fetches_;
     light_fetches_.erase(fetched->id);
   }
+  const auto* envelope = get_if<Envelope>(&input.event);
+  if (envelope != nullptr && holds_alternative<raft::SnapshotOffer>(envelope->message)) offer_ = *envelope;
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request == nullptr) return;
   if (subject_.plan.quota_bytes >= 0)
@@ -26,7 +28,7 @@ void ExcuseOracle::on_input(const Input& input) {
 std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   for (const std::string_view wrong :
        {check_workers(effects), check_fetches(status, effects), check_queues(effects), check_snapshots(status, effects),
-        check_alarms(status), check_removal(effects)}) {
+        check_offer(status, effects), check_alarms(status), check_removal(effects)}) {
     if (!wrong.empty()) return wrong;
   }
   return {};
@@ -90,6 +92,17 @@ std::string_view ExcuseOracle::check_snapshots(const ReplicaStatus& status, cons
     }
   }
   return {};
+}
+
+std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Effects& effects) const {
+  if (!offer_) return {};
+  const auto& offer = get_as<raft::SnapshotOffer>(offer_->message);
+  if (offer.term < status.term || offer.mark.index <= status.commit_index) return {};
+  const auto refuses = [&](const Envelope& envelope) {
+    const auto* reply = get_if<raft::SnapshotReply>(&envelope.message);
+    return reply != nullptr && !reply->wanted && envelope.to == offer_->from && reply->image == offer.image;
+  };
+  return std::ranges::any_of(effects.messages, refuses) ? "refuses a snapshot that it needs" : std::string_view();
 }
 
 std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status) {

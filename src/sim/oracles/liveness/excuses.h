@@ -5,6 +5,7 @@
 #define METASTORE_SIM_ORACLES_LIVENESS_EXCUSES_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string_view>
 
@@ -34,6 +35,8 @@ class ExcuseOracle {
   std::string_view check_fetches(const ReplicaStatus& status, const Effects& effects);
   std::string_view check_queues(const Effects& effects);
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
+  /// No fault damages a message, so a member may refuse only an outdated snapshot.
+  std::string_view check_offer(const ReplicaStatus& status, const Effects& effects) const;
   std::string_view check_alarms(const ReplicaStatus& status);
   std::string_view check_removal(const Effects& effects) const;
 
@@ -45,6 +48,7 @@ class ExcuseOracle {
   std::set<std::uint64_t> light_fetches_;  ///< Their ids, without the bulk fetches.
   std::uint64_t overflowed_ = 0;
   std::uint64_t queued_bytes_ = 0;  ///< For all peers, with the messages of the last turn.
+  std::optional<Envelope> offer_;   ///< The last offer of a snapshot to this member.
   LogIndex compacted_ = subject_.replica().raft().compacted_index();
 };
 
