@@ -692,7 +692,8 @@ void Replica::change_members(Instant now, const ClientRequest& client, const kv:
 }
 
 void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effects) {
-  if (is_stopping_ && stream.method != kv::Method::snapshot) {
+  // A stopping member may still lead. It then expires leases, so it must serve the keep-alives that its peers forward.
+  if (is_stopping_ && stream.method != kv::Method::snapshot && !LeaderCalls::is_from_peer(stream.id)) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
   }
   if (state_.is_learner() && stream.method != kv::Method::snapshot) {
