@@ -107,6 +107,11 @@ class Runs(unittest.TestCase):
         last = int(re.search(r" range=1\.\.(\d+) failed=0 ", result.stdout)[1])
         self.assertIn(str(last), under_way)
 
+    def test_lock_clients_can_be_added_to_a_run_without_leases(self):
+        result = run("run", "--seed", "1", "--profile", "single", "--calm",
+                     "--set", "contenders=2", "--set", "ttl_seconds_max=0")
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
     def test_help_goes_to_standard_output(self):
         for words in ([], ["run"], ["swarm"], ["shrink"], ["report"], ["compare"], ["swarm", "--seeds", "1..2"]):
             result = run(*words, "--help")

@@ -247,7 +247,7 @@ void LockClient::begin() {
   }
   if (session_ == 0) {
     const std::int64_t id = first_session * static_cast<std::int64_t>(id_) + ++sessions_;
-    return ask(Grant{id, prng_.between(std::int64_t{1}, stage_.plan.ttl_seconds_max)}, Step::granting);
+    return ask(Grant{id, prng_.between(1, std::max<std::int64_t>(1, stage_.plan.ttl_seconds_max))}, Step::granting);
   }
   if (prng_.chance(1, 2)) {
     using enum CallLockService::Kind;

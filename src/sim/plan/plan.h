@@ -138,7 +138,7 @@ struct Plan {
   std::uint64_t disk_losses = 0;               ///< Disks that are wiped or damaged for good. Needs tuning.rejoins.
   std::uint64_t forced_clusters = 0;
   std::uint64_t conversions = 0;
-  Duration hold_max;                              ///< How long a lock client holds a lock or a leadership.
+  Duration hold_max = Duration::seconds(1);       ///< How long a lock client holds a lock or a leadership.
   bool writes_on = false;                         ///< After the faults, writes continue until no member lags behind.
   bool reads_during_install = false;              ///< See faults/read_during_install.h.
   bool uses_sockets = false;                      ///< Requests travel as bytes over simulated sockets.
