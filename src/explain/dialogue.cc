@@ -27,7 +27,7 @@ WatchReport WatchReport::of(BytesView message) {
 
 bool Dialogue::Call::is_lock_step() const { return id >= api::first_recipe_step; }
 
-void Dialogue::on_anchor(Replica& replica, const Stamp& at) {
+void Dialogue::on_anchor(Replica& replica, const TracePoint& at) {
   forget_turn();
   calls_.clear();
   proposed_.clear();
@@ -48,7 +48,7 @@ void Dialogue::on_anchor(Replica& replica, const Stamp& at) {
       [&](const watch::Watcher& watcher) { adopt(replica, watcher, Line::Kind::watching, at); });
 }
 
-void Dialogue::adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const Stamp& at) {
+void Dialogue::adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const TracePoint& at) {
   Open& stream = calls_.at(watcher.stream);
   Watch& watch = stream.watches[watcher.id];
   if (watch.number == 0) watch = {.number = ++watches_, .id = watcher.id, .asked = at};
@@ -60,7 +60,7 @@ void Dialogue::adopt(const Replica& replica, const watch::Watcher& watcher, Line
   lines_.push_back({.kind = kind, .at = at, .call = &stream.call, .watch = &watch});
 }
 
-void Dialogue::resume(const Replica& replica, Open& stream, const Stamp& at) {
+void Dialogue::resume(const Replica& replica, Open& stream, const TracePoint& at) {
   const watch::Hub& hub = replica.calls().watches;
   stream.call.was_sending = false;
   // The queued responses may have been for former watchers with the ids of today's.
@@ -76,10 +76,10 @@ void Dialogue::resume(const Replica& replica, Open& stream, const Stamp& at) {
 }
 
 void Dialogue::on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects,
-                       const Stamp& first) {
+                       const TracePoint& first) {
   forget_turn();
-  Stamp at = first;
-  std::vector<std::pair<RequestId, Stamp>> closed;
+  TracePoint at = first;
+  std::vector<std::pair<RequestId, TracePoint>> closed;
   for (const Input& input : inputs) {
     on_input(replica, input.event, at);
     if (const auto* close = get_if<StreamClosed>(&input.event)) closed.emplace_back(close->id, at);
@@ -146,7 +146,7 @@ std::string_view Dialogue::user_of(const Replica& replica, const auth::Caller& c
   return is_token ? replica.applier().tokens().user_of(caller.name.view()) : caller.name.view();
 }
 
-void Dialogue::on_input(const Replica& replica, const Event& event, const Stamp& at) {
+void Dialogue::on_input(const Replica& replica, const Event& event, const TracePoint& at) {
   if (const auto* request = get_if<ClientRequest>(&event)) {
     const Open& open = begin(replica, {request->id, request->method, at, request->caller, "", request->message});
     lines_.push_back({Line::Kind::asked, at, &open.call, request->message});
@@ -161,7 +161,7 @@ void Dialogue::on_input(const Replica& replica, const Event& event, const Stamp&
   }
 }
 
-const Dialogue::Watch* Dialogue::on_watch_request(Open& stream, BytesView message, const Stamp& at) {
+const Dialogue::Watch* Dialogue::on_watch_request(Open& stream, BytesView message, const TracePoint& at) {
   const std::optional<watch::Request> request = watch::decode(message);
   if (!request) return nullptr;
   if (const auto* create = get_if<watch::CreateRequest>(&*request))
@@ -173,7 +173,7 @@ const Dialogue::Watch* Dialogue::on_watch_request(Open& stream, BytesView messag
   return &found->second;
 }
 
-void Dialogue::on_chunk(Open& open, const Chunk& chunk, const Stamp& at) {
+void Dialogue::on_chunk(Open& open, const Chunk& chunk, const TracePoint& at) {
   // The message began before the anchor.
   if (chunk.message_bytes == 0 && open.missing_bytes == 0) return;
   if (!open.call.answer_began) open.call.answer_began = at;

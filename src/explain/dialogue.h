@@ -17,7 +17,7 @@
 namespace metastore::explain {
 
 /// A place in a recording.
-struct Stamp {
+struct TracePoint {
   WallTime wall;
   Instant now;              ///< The member's steady clock. It compares only within one run.
   std::uint64_t event = 0;  ///< For --break.
@@ -47,7 +47,7 @@ class Dialogue {
   struct Call {
     RequestId id;
     kv::Method method = kv::Method::range;
-    Stamp began;
+    TracePoint began;
     auth::Caller caller;    ///< With the client's address, if the recording has it.
     std::string user = {};  ///< Also that of a simple token. Empty if there is none, or the member does not know it.
     Bytes request = {};     ///< Of a unary call.
@@ -55,7 +55,7 @@ class Dialogue {
     /// Its watchers had responses queued at the anchor. Those precede their first_revision, and the rest of a message
     /// that had begun is not reported. This ends with the lines `resumed`.
     bool was_sending = false;
-    std::optional<Stamp> answer_began = {};  ///< The turn of the first bytes of its answer.
+    std::optional<TracePoint> answer_began = {};  ///< The turn of the first bytes of its answer.
 
     bool is_stream() const { return kv::kind(method) == kv::Kind::stream; }
     /// The Lock or Election service makes it for a client.
@@ -66,7 +66,7 @@ class Dialogue {
     std::uint64_t number = 0;  ///< From 1 on, through all anchors.
     std::int64_t id = -1;      ///< On its stream. -1 until it is created.
     watch::CreateRequest request;
-    Stamp asked;
+    TracePoint asked;
     /// The first revision that it must get. For an older one: the first that it had not been sent at the anchor.
     std::int64_t first_revision = 0;
     bool is_older = false;  ///< It existed at the anchor.
@@ -86,7 +86,7 @@ class Dialogue {
       left,       ///< The client closes a stream, or leaves during a large answer.
     };
     Kind kind = Kind::asked;
-    Stamp at;  ///< The event is that of the input, or the last one of the turn for an effect.
+    TracePoint at;  ///< The event is that of the input, or the last one of the turn for an effect.
     const Call* call = nullptr;
     Bytes message = {};
     std::optional<ErrorCode> error = {};
@@ -103,9 +103,9 @@ class Dialogue {
   static std::string_view user_of(const Replica& replica, const auth::Caller& caller);
 
   /// Begins again with this replica, and makes it keep its trail. Unary calls that are under way are not reported.
-  void on_anchor(Replica& replica, const Stamp& at);
+  void on_anchor(Replica& replica, const TracePoint& at);
   /// After the whole turn was stepped. `first` is the stamp of its first input.
-  void on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, const Stamp& first);
+  void on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, const TracePoint& first);
 
   /// Of the last anchor or turn: first what clients asked, then what they got, then the calls that they closed. All
   /// pointers stay valid until the next anchor or turn.
@@ -125,13 +125,13 @@ class Dialogue {
 
   void forget_turn();
   /// Takes the watcher as the replica has it, and adds a line of this kind.
-  void adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const Stamp& at);
-  void resume(const Replica& replica, Open& stream, const Stamp& at);
+  void adopt(const Replica& replica, const watch::Watcher& watcher, Line::Kind kind, const TracePoint& at);
+  void resume(const Replica& replica, Open& stream, const TracePoint& at);
   Open* find(RequestId id);
   Open& begin(const Replica& replica, Call call);
-  void on_input(const Replica& replica, const Event& event, const Stamp& at);
-  const Watch* on_watch_request(Open& stream, BytesView message, const Stamp& at);
-  void on_chunk(Open& open, const Chunk& chunk, const Stamp& at);
+  void on_input(const Replica& replica, const Event& event, const TracePoint& at);
+  const Watch* on_watch_request(Open& stream, BytesView message, const TracePoint& at);
+  void on_chunk(Open& open, const Chunk& chunk, const TracePoint& at);
   const Watch* on_watch_response(Open& stream, BytesView message);
   void end(Open& open, Line line);
   void follow(const Trail& trail);

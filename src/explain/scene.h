@@ -34,7 +34,7 @@ struct Scene {
   std::uint64_t trace = 0;  ///< From 1 on.
   MemberId member;
   std::string name;  ///< The member's, safe to print.
-  Stamp at;
+  TracePoint at;
   /// Not at an end.
   const Replica* replica = nullptr;
   const Dialogue* dialogue = nullptr;

@@ -104,7 +104,7 @@ TEST_CASE("a failing run is minimized: what it needs stays, in order") {
   }
   ScriptRunner runner;
   REQUIRE(runner.first_failing({run}));
-  const ShrinkableRun small = Shrinker(run, runner).shrink();
+  const ShrinkableRun small = RunShrinker(run, runner).shrink();
   CHECK(small.events() == 2);
   CHECK(small.faults() == 1);
   CHECK(small.settings == std::vector<std::string>{"keys=3"});
@@ -146,7 +146,7 @@ TEST_CASE("the revisions in a run are lowered when earlier writes are removed") 
   const ShrinkableRun run{.settings = {}, .actions = actions_of(lines), .seed = 1};
   RevisionRunner runner;
   REQUIRE(runner.first_failing({run}));
-  const ShrinkableRun small = Shrinker(run, runner).shrink();
+  const ShrinkableRun small = RunShrinker(run, runner).shrink();
   REQUIRE(small.actions.size() == 2);
   CHECK(get_as<Get>(get_as<Ask>(small.actions[1].kind).request).revision == 2);
 }

@@ -18,7 +18,7 @@ Disks::Disks(const Surroundings& surroundings, std::uint64_t number, const std::
       disk_(std::make_unique<Disk>(Prng(surroundings.plan.seed, "disk " + std::to_string(number)),
                                    surroundings.plan.crash_weights)),
       id_(member_id(number)) {
-  const Origin* const origin = around_.plan.origin;
+  const ForkOrigin* const origin = around_.plan.origin;
   if (origin == nullptr) return;
   id_ = origin->members[number - 1];
   origin->write_disk(number, disk_->files, disk_->engines);

@@ -36,7 +36,7 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
       is_admitted_(number <= surroundings.plan.members),
       is_newcomer_(!is_admitted_),
       disk_oracle_(surroundings.plan.disk.report_max) {
-  const Origin* const origin = around_.plan.origin;
+  const ForkOrigin* const origin = around_.plan.origin;
   if (origin == nullptr) return;
   for (std::size_t i = 0; i < origin->members.size(); ++i)
     message_faults_.redirect(origin->members[i], peer_url_of(i + 1));
@@ -59,7 +59,7 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
                                     around_.plan.clock_pace_ppm);
   loop_->jump(jumped_);
   loop_->lag_by(around_.plan.tuning.task_lag);
-  Origin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
+  ForkOrigin* const origin = number_ == 1 && boots_ == 1 ? around_.plan.origin : nullptr;
   if (origin != nullptr) loop_->start_at(origin->now);
   std::optional<server::StoragePorts> storage;
   auto& place = around_.plan.is_in_memory ? idle_storage_ : storage;

@@ -15,7 +15,7 @@ struct Finding {
   std::string text;
   RequestId call = {};  ///< The request or stream that it concerns; 0 for none.
   std::int64_t watch_id = -1;
-  explain::Stamp at = {};  ///< The end of the turn.
+  explain::TracePoint at = {};  ///< The end of the turn.
 };
 
 }  // namespace metastore::sim

@@ -32,7 +32,7 @@ std::vector<MemberId> members_of(const Replica& replica) {
   return members;
 }
 
-Plan Origin::plan(std::uint64_t seed, bool has_faults) {
+Plan ForkOrigin::plan(std::uint64_t seed, bool has_faults) {
   const Plan drawn = draw_plan(seed, members.size(), "cluster");
   Plan forked = without_faults(drawn);
   if (has_faults) {
@@ -55,7 +55,7 @@ Plan Origin::plan(std::uint64_t seed, bool has_faults) {
   return forked;
 }
 
-void Origin::write_disk(std::uint64_t number, port::Files& files, port::Engines& engines) const {
+void ForkOrigin::write_disk(std::uint64_t number, port::Files& files, port::Engines& engines) const {
   const raft::Raft& raft = replica->raft();
   const Config& config = replica->config();
   const MemberId id = members[number - 1];

@@ -12,7 +12,7 @@
 
 namespace metastore::sim {
 
-struct Origin {
+struct ForkOrigin {
   /// The plan of the seed, with the recorded members and their settings. Its clients use only keys of their own.
   Plan plan(std::uint64_t seed, bool has_faults);
   /// Requires: `replica` has not been taken yet.

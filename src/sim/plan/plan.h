@@ -101,7 +101,7 @@ struct PeerFaults {
   Duration cut_max;
 };
 
-struct Origin;
+struct ForkOrigin;
 
 struct Plan {
   std::uint64_t seed = 0;
@@ -206,7 +206,7 @@ struct Plan {
   /// boot, and so on. Not drawn.
   std::vector<std::uint64_t> crash_operations;
 
-  Origin* origin = nullptr;  ///< In a fork of a recording. Not drawn.
+  ForkOrigin* origin = nullptr;  ///< In a fork of a recording. Not drawn.
 
   /// Includes the clients of lock clients and of leader transfers, which have the last numbers.
   std::uint64_t all_clients() const { return clients + lock_clients + (leader_transfers > 0 ? 1 : 0); }

@@ -228,11 +228,11 @@ Duration FinalPhase::final_bound() const {
   return stage_.history.leases().empty() ? bound : bound + stage_.silence;
 }
 
-std::optional<Recovery> FinalPhase::recovery() const {
+std::optional<RecoveryTime> FinalPhase::recovery() const {
   const std::optional<Duration> time = liveness_.recovery();
   if (!time) return std::nullopt;
   const bool is_by_quorum = std::any_of(rest_counts_.begin(), rest_counts_.end(), [](auto count) { return count > 0; });
-  return Recovery{*time, stage_.plan.election_timeout, is_by_quorum};
+  return RecoveryTime{*time, stage_.plan.election_timeout, is_by_quorum};
 }
 
 void FinalPhase::count(Counts& counts) const {

@@ -20,7 +20,7 @@
 namespace metastore::sim {
 
 /// How soon a request was answered after the faults had ended.
-struct Recovery {
+struct RecoveryTime {
   Duration time;
   Duration election_timeout;
   bool is_by_quorum = false;  ///< The other members stayed broken.
@@ -44,7 +44,7 @@ class FinalPhase {
   bool is_over() const { return is_over_; }
   /// Adds to a violation of liveness whether the disks would have allowed a recovery.
   Violation with_recoverability(Violation violation) const;
-  std::optional<Recovery> recovery() const;
+  std::optional<RecoveryTime> recovery() const;
   const Checkup& checkup() const { return checkup_; }
   /// Adds the rows of runs with several machines.
   void count(Counts& counts) const;

@@ -44,7 +44,7 @@ struct Report {
   std::string hash;
   std::uint64_t file_operations = 0;
   Counts counts;
-  std::optional<Recovery> recovery;
+  std::optional<RecoveryTime> recovery;
 };
 
 class Simulation {

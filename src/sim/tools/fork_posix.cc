@@ -17,7 +17,7 @@ int refuse_fork(const std::string& why) {
   return 2;
 }
 
-std::optional<Origin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
+std::optional<ForkOrigin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
   recorder::Playback& playback = replayer.playback();
   for (Replayer::Found found = replayer.next(); found != Replayer::Found::end; found = replayer.next()) {
     if (found != Replayer::Found::turn) continue;
@@ -31,8 +31,8 @@ std::optional<Origin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
     const bool is_reached = replayer.event() >= stop.event || replayer.is_past_time(stop);
     if (!is_reached || replica.members().find(replica.config().member) == nullptr) continue;
     if (auto owed = replica.change_host()) {
-      return Origin{std::move(playback.replica()), *std::move(owed), playback.now(), members_of(replica),
-                    replica.config().is_redacted};
+      return ForkOrigin{std::move(playback.replica()), *std::move(owed), playback.now(), members_of(replica),
+                        replica.config().is_redacted};
     }
   }
   return std::nullopt;
@@ -61,7 +61,7 @@ int run_fork(const Options& options) {
   auto replayer = stop && faults ? Replayer::open(options.traces[0], {}, stdout) : nullptr;
   if (replayer == nullptr) return 2;
   replayer->check_with(cluster);
-  std::optional<Origin> origin = replay_to_origin(*replayer, *stop);
+  std::optional<ForkOrigin> origin = replay_to_origin(*replayer, *stop);
   if (replayer->finding()) {
     print_result(replayer->with_place(replayer->verdict()).render(options));
     return 1;

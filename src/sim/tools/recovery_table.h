@@ -21,7 +21,7 @@ class RecoveryTable {
     return static_cast<std::size_t>(report.recovery->is_by_quorum ? Column::quorum_heals : Column::all_heal);
   }
   /// In thousandths of an election timeout.
-  static std::uint64_t timeouts_permille(const Recovery& recovery) {
+  static std::uint64_t timeouts_permille(const RecoveryTime& recovery) {
     return static_cast<std::uint64_t>(recovery.time.nanoseconds() / (recovery.election_timeout / 1'000).nanoseconds());
   }
 

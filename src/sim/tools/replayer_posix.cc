@@ -67,11 +67,11 @@ void Replayer::check_with(RecordedClusterOracle& cluster, std::uint64_t source) 
 void Replayer::begin_checking() {
   if (cluster_ == nullptr || finding_) return;
   if (oracles_) checked_ = checked_ + oracles_->checked();
-  oracles_.emplace(*playback_->replica(), dialogue_, explain::Stamp{wall_now(), playback_->now(), playback_->events()},
-                   *cluster_, source_);
+  oracles_.emplace(*playback_->replica(), dialogue_,
+                   explain::TracePoint{wall_now(), playback_->now(), playback_->events()}, *cluster_, source_);
 }
 
-void Replayer::check(const Effects& effects, const explain::Stamp& first) {
+void Replayer::check(const Effects& effects, const explain::TracePoint& first) {
   if (!oracles_ || finding_) return;
   finding_ = oracles_->on_turn(playback_->turn().inputs, effects, first);
   if (!finding_) return;
@@ -115,7 +115,7 @@ Effects Replayer::step(std::uint64_t last_event) {
     replica.step(input, effects);
   }
   ++turns_;
-  const explain::Stamp first{wall_now(), playback_->now(), playback_->first_event()};
+  const explain::TracePoint first{wall_now(), playback_->now(), playback_->first_event()};
   dialogue_.on_turn(replica, turn.inputs, effects, first);
   differs_ = turn.is_finished && recorder::digest_of(effects) != turn.digest;
   if (differs_) {

@@ -76,7 +76,7 @@ class Replayer {
   Duration elapsed() const;
   void say_anchor();
   void begin_checking();
-  void check(const Effects& effects, const explain::Stamp& first);
+  void check(const Effects& effects, const explain::TracePoint& first);
   void print(std::string_view lines) const;
 
   std::unique_ptr<recorder::Playback> playback_;

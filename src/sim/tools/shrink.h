@@ -24,9 +24,9 @@ namespace metastore::sim {
 /// the index of a run that fails in the same way. Once `bool is_late()` returns true, nothing more is tried. `void
 /// tell(const ShrinkableRun&)` is called with each new smallest run.
 template <typename Runner>
-class Shrinker {
+class RunShrinker {
  public:
-  Shrinker(ShrinkableRun run, Runner& runner) : best_(std::move(run)), runner_(runner) {}
+  RunShrinker(ShrinkableRun run, Runner& runner) : best_(std::move(run)), runner_(runner) {}
 
   /// Requires: the run fails. The returned run fails too.
   ShrinkableRun shrink() {

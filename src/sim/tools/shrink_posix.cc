@@ -210,7 +210,7 @@ int shrink_run(const Options& options) {
     std::fprintf(stderr, "the run no longer fails once it is written down\n");
     return 1;
   }
-  const ShrinkableRun small = Shrinker(whole, runner).shrink();
+  const ShrinkableRun small = RunShrinker(whole, runner).shrink();
   const std::string about =
       "Minimized from " + origin + ", which failed by " + runner.failure().name() + ":\n" + runner.failure().message;
   const std::string& path = options.output_path;

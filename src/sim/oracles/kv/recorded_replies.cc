@@ -46,7 +46,7 @@ std::vector<std::int64_t> revisions_read(const Request& request, const Response&
 }  // namespace
 
 std::string check_access(const ExpectedState& expected_state, const Replica& replica,
-                         const explain::Dialogue::Call& call, BytesView request, const explain::Stamp& asked,
+                         const explain::Dialogue::Call& call, BytesView request, const explain::TracePoint& asked,
                          bool is_denied) {
   using enum auth::Caller::Kind;
   const auth::Caller& caller = call.caller;
@@ -66,7 +66,7 @@ std::string check_access(const ExpectedState& expected_state, const Replica& rep
 }
 
 void RecordedReplyOracle::on_inputs(const Replica& replica, std::span<const Input> inputs,
-                                    const explain::Stamp& first) {
+                                    const explain::TracePoint& first) {
   const bool is_alone = replica.raft().conf_state().voters.size() == 1;
   const bool needs_no_message = std::exchange(was_alone_, is_alone) || is_alone;
   for (std::size_t i = 0; i < inputs.size(); ++i) {

@@ -17,7 +17,7 @@ class RecordedReplyOracle {
       : expected_state_(expected_state), cluster_(cluster), source_(source) {}
 
   /// These two come before the expected state follows the turn.
-  void on_inputs(const Replica& replica, std::span<const Input> inputs, const explain::Stamp& first);
+  void on_inputs(const Replica& replica, std::span<const Input> inputs, const explain::TracePoint& first);
   void on_asked(const Replica& replica, const explain::Dialogue::Line& line);
   void on_applied(RequestId id, ExpectedState::Result result);
   std::optional<Finding> on_answered(const Replica& replica, const explain::Dialogue::Line& line);
@@ -54,7 +54,7 @@ class RecordedReplyOracle {
 /// What is wrong if the member serves the call, or denies it for lack of a permission; "" if nothing is. `asked`: the
 /// event of its request.
 std::string check_access(const ExpectedState& expected_state, const Replica& replica,
-                         const explain::Dialogue::Call& call, BytesView request, const explain::Stamp& asked,
+                         const explain::Dialogue::Call& call, BytesView request, const explain::TracePoint& asked,
                          bool is_denied);
 
 }  // namespace metastore::sim

@@ -54,7 +54,7 @@ std::string change_text(const Model::Change& change) {
          " at revision " + std::to_string(change.kv.mod_revision);
 }
 
-void ExpectedState::adopt(const Replica& replica, const explain::Stamp& at) {
+void ExpectedState::adopt(const Replica& replica, const explain::TracePoint& at) {
   const mvcc::Store& store = replica.store();
   compacted_ = adopted_compaction_ = store.compact_revision().value();
   // What the commands of this turn have changed, before and behind a snapshot. A compaction may have taken the records.
@@ -113,7 +113,8 @@ Ruling ExpectedState::rule(const Principal& principal, kv::Method method, BytesV
   return access_.rule(principal, wish, lease::Lessor());
 }
 
-std::optional<Finding> ExpectedState::follow(const Trail::Command& command, const explain::Stamp& at, Result& result) {
+std::optional<Finding> ExpectedState::follow(const Trail::Command& command, const explain::TracePoint& at,
+                                             Result& result) {
   const LogIndex index = command.entry.index;
   const std::optional<LoggedRequest> logged = logged_request(command.entry.data.view());
   std::vector<Model::Change> made;

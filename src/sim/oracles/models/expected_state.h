@@ -32,10 +32,10 @@ class ExpectedState {
   };
 
   /// Takes the member's state as true: at an anchor, or after a turn with a snapshot.
-  void adopt(const Replica& replica, const explain::Stamp& at);
+  void adopt(const Replica& replica, const explain::TracePoint& at);
   /// Whether the models can execute the command. Otherwise the turn must end in adopt().
   static bool can_follow(const Trail::Command& command);
-  std::optional<Finding> follow(const Trail::Command& command, const explain::Stamp& at, Result& result);
+  std::optional<Finding> follow(const Trail::Command& command, const explain::TracePoint& at, Result& result);
   /// After the commands of a turn.
   std::optional<Finding> compare(const Replica& replica) const;
 

@@ -6,31 +6,31 @@
 
 namespace metastore::sim {
 
-RecordingOracles::RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::Stamp& at,
-                                   RecordedClusterOracle& cluster, std::uint64_t source)
+RecordingOracles::RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue,
+                                   const explain::TracePoint& at, RecordedClusterOracle& cluster, std::uint64_t source)
     : replica_(replica), dialogue_(dialogue), cluster_(cluster), source_(source) {
   adopt(at);
   watches_.emplace(expected_state_);
   for (const explain::Dialogue::Line& line : dialogue_.lines()) on_line(line);
 }
 
-void RecordingOracles::adopt(const explain::Stamp& at) {
+void RecordingOracles::adopt(const explain::TracePoint& at) {
   expected_state_.adopt(replica_, at);
   replies_.forget_calls();
   countdown_.emplace(expected_state_.lease_log(), replica_.config()).on_anchor(replica_, at.now);
 }
 
 std::optional<Finding> RecordingOracles::on_turn(std::span<const Input> inputs, const Effects& effects,
-                                                 const explain::Stamp& first) {
+                                                 const explain::TracePoint& first) {
   replies_.on_inputs(replica_, inputs, first);
-  const explain::Stamp last{first.wall, first.now, first.event + inputs.size() - 1};
+  const explain::TracePoint last{first.wall, first.now, first.event + inputs.size() - 1};
   std::optional<Finding> finding = check(inputs, effects, last);
   if (finding) finding->at = last;
   return finding;
 }
 
 std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, const Effects& effects,
-                                               const explain::Stamp& last) {
+                                               const explain::TracePoint& last) {
   const ReplicaStatus status = replica_.status();
   for (const explain::Dialogue::Line& line : dialogue_.lines()) {
     if (line.kind == explain::Dialogue::Line::Kind::asked && !line.call->is_stream()) replies_.on_asked(replica_, line);
@@ -82,7 +82,7 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
   return Finding{Oracle::one_reply, "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
 }
 
-std::optional<Finding> RecordingOracles::follow_log(const explain::Stamp& last) {
+std::optional<Finding> RecordingOracles::follow_log(const explain::TracePoint& last) {
   for (const explain::Dialogue::Applied& applied : dialogue_.applied()) {
     ++entries_;
     ExpectedState::Result result;

@@ -24,22 +24,23 @@ class RecordingOracles {
 
   /// `source` numbers the recordings of `cluster` from 1 on. Requires, here and for each turn: the dialogue has
   /// just seen it.
-  RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::Stamp& at,
+  RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::TracePoint& at,
                    RecordedClusterOracle& cluster, std::uint64_t source);
   RecordingOracles(const RecordingOracles&) = delete;
   RecordingOracles& operator=(const RecordingOracles&) = delete;
 
   /// After the whole turn was stepped. `first` is the stamp of its first input. No call may follow a finding.
-  std::optional<Finding> on_turn(std::span<const Input> inputs, const Effects& effects, const explain::Stamp& first);
+  std::optional<Finding> on_turn(std::span<const Input> inputs, const Effects& effects,
+                                 const explain::TracePoint& first);
   Checked checked() const { return {entries_, replies_.checked(), watches_->checked()}; }
 
  private:
-  void adopt(const explain::Stamp& at);
-  std::optional<Finding> check(std::span<const Input> inputs, const Effects& effects, const explain::Stamp& last);
+  void adopt(const explain::TracePoint& at);
+  std::optional<Finding> check(std::span<const Input> inputs, const Effects& effects, const explain::TracePoint& last);
   /// Each call with a deadline, and each put, ends in time. Each refusal has a cause.
   std::optional<Finding> check_calls(std::span<const Input> inputs, const ReplicaStatus& status,
                                      const Effects& effects);
-  std::optional<Finding> follow_log(const explain::Stamp& last);
+  std::optional<Finding> follow_log(const explain::TracePoint& last);
   std::optional<Finding> on_line(const explain::Dialogue::Line& line);
 
   const Replica& replica_;

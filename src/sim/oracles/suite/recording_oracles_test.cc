@@ -31,7 +31,7 @@ struct Recorded {
     recovered.log.entries = bootstrap_entries({{.id = id, .name = "m", .peer_urls = {"http://p"}}});
     return recovered;
   }
-  explain::Stamp stamp(std::uint64_t event) const { return {{(now - Instant()).nanoseconds()}, now, event}; }
+  explain::TracePoint stamp(std::uint64_t event) const { return {{(now - Instant()).nanoseconds()}, now, event}; }
   void anchor() {
     dialogue.on_anchor(replica, stamp(events));
     oracles.emplace(replica, dialogue, stamp(events), cluster, source);
@@ -50,7 +50,8 @@ struct Recorded {
       if (effects.checkpoint) waiting.emplace_back(CheckpointWritten{effects.checkpoint->applied_index});
       if (!replica.trail().applied.empty()) applied = replica.trail().applied.back();
       if (lie != nullptr) lie(inputs, effects);
-      const explain::Stamp first{stamp(0).wall, inputs.front().now, std::exchange(events, events + inputs.size()) + 1};
+      const explain::TracePoint first{stamp(0).wall, inputs.front().now,
+                                      std::exchange(events, events + inputs.size()) + 1};
       dialogue.on_turn(replica, inputs, effects, first);
       if (awaits_snapshot && replica.store().compact_revision() <= Revision()) continue;
       if (std::exchange(awaits_snapshot, false)) inputs.front().event = ImageInstalled{};

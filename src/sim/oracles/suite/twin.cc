@@ -6,7 +6,7 @@
 
 namespace metastore::sim {
 
-std::string Twin::on_boot(const Replica& original, const explain::Stamp& at) {
+std::string Twin::on_boot(const Replica& original, const explain::TracePoint& at) {
   end_checking();
   replica_.reset();
   loads_at_ = turns_ + prng_.below(200 + turns_ / 4);
@@ -30,7 +30,7 @@ std::string Twin::on_input(const Input& input, BytesView encoded) {
 
 std::string Twin::on_effects(const Effects& effects, const Replica& original, WallTime wall) {
   const std::vector<Input> inputs = std::exchange(inputs_, {});
-  const explain::Stamp first{wall, inputs.empty() ? Instant() : inputs.front().now, events_ + 1};
+  const explain::TracePoint first{wall, inputs.empty() ? Instant() : inputs.front().now, events_ + 1};
   events_ += inputs.size();
   if (replica_ != nullptr) {
     ++compared_;
@@ -47,7 +47,7 @@ std::string Twin::on_effects(const Effects& effects, const Replica& original, Wa
   return is_due && original.can_be_saved() ? load(original, {wall, first.now, events_}) : "";
 }
 
-std::string Twin::load(const Replica& original, const explain::Stamp& at) {
+std::string Twin::load(const Replica& original, const explain::TracePoint& at) {
   end_checking();
   ++loads_;
   // Ever more rarely, because a load takes longer as the state grows.

@@ -22,14 +22,14 @@ class Twin {
       : prng_(prng), is_loaded_(is_loaded), cluster_(cluster), source_(source) {}
 
   /// These return what is wrong, or "".
-  std::string on_boot(const Replica& original, const explain::Stamp& at);
+  std::string on_boot(const Replica& original, const explain::TracePoint& at);
   std::string on_input(const Input& input, BytesView encoded);
   std::string on_effects(const Effects& effects, const Replica& original, WallTime wall);
   const std::optional<Finding>& finding() const { return finding_; }
   void count(Counts& counts) const;
 
  private:
-  std::string load(const Replica& original, const explain::Stamp& at);
+  std::string load(const Replica& original, const explain::TracePoint& at);
   void end_checking();
 
   Prng prng_;
