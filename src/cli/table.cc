@@ -222,7 +222,7 @@ constexpr FlagRow merge[] = {from_time, to_time, until, print, no_oracles, page,
 constexpr FlagRow fork[] = {
     {text, "at", "WHEN", "", "An event or a time, as for 'replay --until'."},
     {decimal, "seed", "N", "", "The seed that draws the clients and the faults."},
-    {text, "faults", "FILE", "", "Inject these faults instead: lines such as '1.5s kill member=2' and '3s boot member=2'."},
+    {text, "faults", "FILE", "", "Inject these faults instead: lines like '1s kill member=2' and '3s boot member=2'."},
     {boolean, "calm", "", "", "Inject no faults."},
     print, output("", "Write a page that shows the fork, as 'report' does."), results};
 
