@@ -40,6 +40,8 @@ Archiver::Archiver(const Replica& replica, const Options& options, bool is_force
       broken_since_(ports.loop.now()) {}
 
 bool Archiver::may_begin() const {
+  // Until its baseline, a converted state may differ from the peers' states, and from this member's earlier files.
+  if (replica_.members().is_provisional()) return false;
   const Member* self = replica_.members().find(replica_.config().member);
   return self != nullptr && self->data_id == replica_.config().data_id && replica_.progress().applied >= begins_at_;
 }

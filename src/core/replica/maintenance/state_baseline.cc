@@ -41,8 +41,8 @@ void StateBaseline::run(Instant now, Effects& effects) {
   is_too_large_ = rows.size() > state_.config.limits.peer_frame_bytes_max / 2;
   if (is_too_large_) {
     return effects.log_lines.push_back({LogLevel::warn,
-                                        "converted members compare no hashes: users, roles and leases exceed half of "
-                                        "the limit peer_frame_bytes_max",
+                                        "converted members compare no hashes and write no archive: users, roles and "
+                                        "leases exceed half of the limit peer_frame_bytes_max",
                                         {{"bytes", std::uint64_t{rows.size()}}}});
   }
   state_.propose_as_leader(now,
