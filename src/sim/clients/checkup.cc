@@ -109,6 +109,11 @@ bool Checkup::applies(std::string_view section) {
   }
   // A leader gives a handover only one election timeout.
   if (machines_.size() > 1 && plan.has_slow_disks()) return false;
+  // A drawn limit on the log can make a healthy member need a snapshot. The bound of a handover has no time for that.
+  if (std::ranges::any_of(machines_[leader_ - 1]->replica().raft().peers(), [this](const raft::PeerStatus& peer) {
+        return peer.is_snapshotted && (peer.id == member().id() || peer.id == machines_[successor_ - 1]->id());
+      }))
+    return false;
   if (section == "[move]") return successor_ != leader_;
   ASSERT(section == "[stop]");
   const auto is_voter = [](const auto& machine) { return !machine->is_down() && !machine->status().is_learner; };
