@@ -31,6 +31,6 @@ if part == 'all' or part == 'checked'
   test('net', executable('net_test', worker_test_source,
     'loop_test.cc', 'names_test.cc', 'network_test.cc', 'peer/peer_acceptor_test.cc', 'peer/peer_frame_test.cc',
     'peer/peer_inquiry_test.cc', 'peer/peer_link_asio_test.cc', 'peer/peer_link_test.cc',
-    'peer/peer_reversal_test.cc', 'tls/tls_network_test.cc',
+    'peer/peer_reversal_test.cc', 'peer/waiting_port_test.cc', 'tls/tls_network_test.cc',
     dependencies: [peer_dep, net_dep, tls_dep, sim_world_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif
