@@ -142,6 +142,7 @@ class Bench:
         self.rows = []
         self.encrypted = {}  # The endpoints of servers that are called with TLS.
         self.rejected = []
+        self.groups: set[str] = set()  # Those that --only can choose.
         self.sync_times = []
 
     def await_quiet(self):
@@ -293,6 +294,7 @@ class Bench:
         self.add(load + ": CPU", found["cpu_us"], "µs", cpu, smaller_is_better=True, note=note)
 
     def wanted(self, name):
+        self.groups.add(name)
         return self.settings.only in name
 
     def in_turns(self, sides: Iterable[str], measure: Callable[[str], Any], rounds: int = 0) -> dict[str, list[Any]]:
@@ -490,6 +492,8 @@ def main():
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()
         bench.run()
+    if settings.only and not bench.rows:
+        raise SystemExit(f"bench: --only={settings.only} matches none of: {'; '.join(sorted(bench.groups))}")
     syncs = sorted(bench.sync_times)
     if syncs:
         print(f"a sync of 16 KiB when a round began: {syncs[len(syncs) // 2]:.0f} µs in the median, "
