@@ -177,9 +177,12 @@ void Checkup::check_probes() {
   const Instant now = stage_.world.now();
   // With a tiny log, even a healthy follower may need a snapshot, which hides the outcome of its proposals. The later
   // lines depend on that outcome.
-  const auto is_in_doubt = [this](const Probe& probe) {
+  const auto spans_snapshot = [this](const Probe& probe) {
+    return stage_.oracles.promptness().has_installed(member().id(), probe.sent_at());
+  };
+  const auto is_in_doubt = [&](const Probe& probe) {
     return probe.has_failed() && probe.answer().find(text(ErrorCode::timeout)) != std::string::npos &&
-           stage_.oracles.promptness().has_installed(member().id(), probe.sent_at());
+           spans_snapshot(probe);
   };
   if (std::ranges::any_of(probes_, is_in_doubt)) {
     awaited_ = nullptr;
@@ -188,7 +191,8 @@ void Checkup::check_probes() {
   }
   probes_.remove_if([&](const Probe& probe) {
     const bool is_late =
-        now > stepped_at_ + bound_ || (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan));
+        now > stepped_at_ + bound_ ||
+        (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan) && !spans_snapshot(probe));
     if (probe.has_failed() || is_late) {
       constexpr std::size_t shown = 600;
       fail(probe.line().substr(0, shown) + "; after " + std::to_string((now - probe.sent_at()).milliseconds()) +
