@@ -97,7 +97,7 @@ class Disk final : public port::Files {
   /// Counts an operation. Returns false if the power is off or fails at this operation.
   bool begin(Operation operation);
   static void put(std::string& bytes, const Write& write);
-  /// Makes the pages of the map that differ from the disk the file's pending writes.
+  /// Compares the map with the disk. Each page that differs becomes a pending write.
   void find_mapped_writes();
   void rebuild(Image& image);
 

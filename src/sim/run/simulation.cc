@@ -17,7 +17,7 @@ constexpr std::uint64_t bytes_an_event = 600;
 
 /// With --auto-rejoin, founders wait until all answer at once. Frequent faults can prevent that for ever.
 constexpr Instant founded_by = Instant() + Duration::seconds(120);
-/// A fork's given faults may leave no member to serve the workload. It ends this long after the last of them.
+/// The fault file of a fork may leave no member running. So the workload ends this long after the file's last action.
 constexpr Duration workload_after_actions = Duration::seconds(60);
 
 Duration request_timeout(const Plan& plan) {
