@@ -70,6 +70,7 @@ void Playback::find_more() {
 }
 
 Playback::Found Playback::next() {
+  if (std::exchange(is_skipping_, false)) skip_rest_of_file();
   find_more();
   if (turns_.empty()) {
     const Found found = findings_.front().first;
@@ -89,6 +90,19 @@ Effects Playback::step() {
   Effects effects;
   for (const Input& input : turn_.inputs) replica_->step(input, effects);
   return effects;
+}
+
+void Playback::skip_rest_of_file() {
+  const std::uint64_t last_event = events_;
+  while (true) {
+    for (const Turn& turn : std::exchange(turns_, {})) events_ += turn.inputs.size();
+    if (!file_) break;
+    read_block();
+  }
+  std::erase_if(findings_, [](const auto& finding) { return finding.first == Found::note; });
+  give_up(Found::skipped, "the " + std::to_string(events_ - last_event) + " events of " + file_name() +
+                              " after event " + std::to_string(last_event) + ": this build has other effects there" +
+                              other_build(head_));
 }
 
 void Playback::read_block() {

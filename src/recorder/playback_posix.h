@@ -33,6 +33,10 @@ class Playback {
   Found next();
   /// Steps the whole turn.
   Effects step();
+  /// For a turn that had other effects than the recorded ones. The later inputs of its file do not fit this replica,
+  /// so next() reports them as skipped. They keep their numbers.
+  void skip_to_next_anchor() { is_skipping_ = true; }
+  bool is_skipping() const { return is_skipping_; }
 
   const std::string& text() const { return text_; }
   /// Valid after the first anchor, until next() finds the next one.
@@ -56,6 +60,7 @@ class Playback {
   void find_more();
   /// Of the file that was opened last.
   std::string file_name() const { return numbered_name(numbers_[opened_ - 1], turns_suffix); }
+  void skip_rest_of_file();
   void read_block();
   void open_file();
   void load(const TraceHead& head, const Block& anchor);
@@ -84,6 +89,7 @@ class Playback {
   std::uint64_t events_ = 0;
   std::uint64_t run_turns_ = 0;
   bool is_running_ = false;
+  bool is_skipping_ = false;
   bool ends_with_note_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 
 #include "core/base/crc32c.h"
 #include "core/base/field_codec.h"
@@ -29,6 +30,8 @@ class Redactor {
 
   Printed run(const std::string& from) {
     if (const auto status = pass(from); !status) return status.error();
+    if (needed_build_)
+      return StorageError{"the trace does not replay with this build", "use the build " + *needed_build_};
     redaction_.decide();
     if (const auto status = pass(from); !status) return status.error();
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
@@ -58,14 +61,18 @@ class Redactor {
   }
 
   StorageStatus learn(Found found, recorder::Playback& playback) {
+    if (found == Found::anchor) needed_build_.reset();
     if (found == Found::damage || found == Found::skipped)
       std::fprintf(stderr, "left out: %s\n", playback.text().c_str());
     if (found == Found::turn && playback.turn().is_finished) {
       const Effects effects = playback.step();
-      if (recorder::digest_of(effects) != playback.turn().digest) {
-        return StorageError{"the trace does not replay with this build", "use the build " + playback.head().build};
+      if (recorder::digest_of(effects) == playback.turn().digest) {
+        outlines_.push_back(outline_of(effects, *playback.replica()));
+      } else {
+        needed_build_ = playback.head().build;
+        differing_events_.insert(playback.first_event());
+        playback.skip_to_next_anchor();
       }
-      outlines_.push_back(outline_of(effects, *playback.replica()));
     }
     if (playback.replica() == nullptr) return Done{};
     if (const auto& own = playback.replica()->compared_hash()) redaction_.learn_own_hash(own->hash);
@@ -73,6 +80,10 @@ class Redactor {
   }
 
   StorageStatus write(Found found, recorder::Playback& playback) {
+    if (found == Found::turn && differing_events_.contains(playback.first_event())) {
+      playback.skip_to_next_anchor();
+      return Done{};
+    }
     if (found == Found::turn && !playback.turn().is_finished) writer_.add_unfinished_turn(playback.turn().inputs, 0);
     if (found == Found::turn && playback.turn().is_finished) {
       const Effects effects = playback.step();
@@ -119,6 +130,8 @@ class Redactor {
   recorder::BlockWriter writer_;
   recorder::FileWriter file_;
   std::vector<std::uint32_t> outlines_;
+  std::set<std::uint64_t> differing_events_;  ///< The first event of each turn that does not replay.
+  std::optional<std::string> needed_build_;   ///< Set if the turns after the latest anchor do not replay.
   std::size_t turns_ = 0;
   std::uint64_t files_ = 0;
 };

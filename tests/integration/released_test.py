@@ -151,6 +151,21 @@ class Released(unittest.TestCase):
                 member.terminate()
             self.assertLess(before, set(os.listdir(ring)))
 
+        def test_the_trace_after_an_upgrade_is_read(self):
+            def output(*words):
+                return subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+
+            with self.member("clean") as member:
+                self.ask(member, "put", "after/upgrade", "1")
+                member.terminate()
+            trace, redacted = member.data_directory, os.path.join(self.folder, "redacted")
+            self.assertIn("Replay it with", output(METASTORE, "trace", "redact", trace, redacted))
+            for path in trace, redacted:
+                for words in ("replay", "--print"), ("explain", "--key=after/upgrade"):
+                    text = output(SIMULATOR, *words, path)
+                    self.assertIn("put after/upgrade", text)
+                    self.assertEqual("DIFFERS" in text, "this build has other effects there" in text)
+
     if RELEASE not in ("655dd7b", "7a16fd9"):
         def test_a_converted_member_goes_back_and_is_converted_again(self):
             for _ in range(2):

@@ -171,9 +171,10 @@ int explain_traces(const Options& options) {
   int status = 0;
   for (const SideBySide::Track& track : traces->tracks()) {
     if (track.replayer->is_exact()) continue;
-    std::fprintf(stderr, "%s: %s, so the answer may lack something. `replay` says more; the build %s recorded it\n",
-                 options.traces[track.number - 1].c_str(), track.replayer->verdict().text.c_str(),
-                 explain::visible(track.replayer->playback().head().build).c_str());
+    std::fprintf(stderr, "%s: %s, so the answer may lack something\n", options.traces[track.number - 1].c_str(),
+                 track.replayer->verdict().text.c_str());
+    for (const std::string& omission : track.replayer->omissions())
+      std::fprintf(stderr, "  left out: %s\n", explain::visible(omission).c_str());
     status = 1;
   }
   return status;

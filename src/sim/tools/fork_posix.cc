@@ -20,6 +20,7 @@ int refuse_fork(const std::string& why) {
 std::optional<ForkOrigin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
   recorder::Playback& playback = replayer.playback();
   for (Replayer::Found found = replayer.next(); found != Replayer::Found::end; found = replayer.next()) {
+    if (found == Replayer::Found::anchor && replayer.has_skipped(stop)) break;
     if (found != Replayer::Found::turn) continue;
     // Only a fixed build completes the turn in which the member failed.
     const bool is_named =
@@ -63,7 +64,7 @@ int run_fork(const Options& options) {
   replayer->check_with(cluster);
   std::optional<ForkOrigin> origin = replay_to_origin(*replayer, *stop);
   if (replayer->finding()) {
-    print_result(replayer->with_place(replayer->verdict()).render(options));
+    print_result(replayer->placed_verdict().render(options));
     return 1;
   }
   if (!origin && replayer->differs())

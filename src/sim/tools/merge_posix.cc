@@ -45,7 +45,7 @@ int merge_traces(const Options& options) {
   bool is_exact = true;
   for (const SideBySide::Track& track : traces->tracks()) {
     track.replayer->say_checked();
-    ResultLine line = track.replayer->with_place(track.replayer->verdict());
+    ResultLine line = track.replayer->placed_verdict();
     line = track.replayer->with_name(line.word("clock", "+" + seconds_text(Instant() + track.replayer->shift())));
     verdicts += line.text + "\n";
     results += line.render(options);

@@ -58,7 +58,7 @@ int replay_trace(const Options& options) {
   bool is_reached = false;
   while (!is_reached) {
     const Replayer::Found found = replayer->next();
-    if (found == Replayer::Found::end) break;
+    if (found == Replayer::Found::end || (found == Replayer::Found::anchor && replayer->has_skipped(*stop))) break;
     if (found == Replayer::Found::anchor) std::signal(SIGABRT, on_replayed_assertion);
     if (found != Replayer::Found::turn) continue;
     if (!replayer->is_past_time(*stop)) replayer->step(stop->event);
@@ -68,7 +68,7 @@ int replay_trace(const Options& options) {
   const bool is_missed = !is_reached && !options.stop_at.empty();
   if (is_missed) replayer->say("the replay ends before --until " + options.stop_at);
   replayer->say_checked();
-  replayer->say_result(replayer->with_name(replayer->with_place(replayer->verdict())));
+  replayer->say_result(replayer->with_name(replayer->placed_verdict()));
   return !replayer->has_begun() ? 2 : replayer->is_exact() && !is_missed ? 0 : 1;
 }
 

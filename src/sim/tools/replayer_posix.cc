@@ -41,7 +41,7 @@ std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options&
 }
 
 Replayer::Found Replayer::next() {
-  const Found found = differs_ ? Found::end : playback_->next();
+  const Found found = playback_->next();
   if (found == Found::anchor) {
     say_anchor();
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
@@ -49,6 +49,7 @@ Replayer::Found Replayer::next() {
   }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
+  if (found == Found::skipped || found == Found::damage) omissions_.push_back(playback_->text());
   if (found == Found::skipped) say("skipped " + playback_->text());
   if (found == Found::damage) {
     ++damages_;
@@ -117,14 +118,17 @@ Effects Replayer::step(std::uint64_t last_event) {
   ++turns_;
   const explain::TracePoint first{wall_now(), playback_->now(), playback_->first_event()};
   dialogue_.on_turn(replica, turn.inputs, effects, first);
-  differs_ = turn.is_finished && recorder::digest_of(effects) != turn.digest;
-  if (differs_) {
+  const bool turn_differs = turn.is_finished && recorder::digest_of(effects) != turn.digest;
+  const bool is_first_difference = turn_differs && !differs();
+  if (turn_differs) playback_->skip_to_next_anchor();
+  if (is_first_difference) {
+    difference_ = here();
     say("turn " + std::to_string(turns_) + " is the first whose effects differ from the recorded ones. Here it was:");
     std::uint64_t number = playback_->first_event();
     for (const Input& input : turn.inputs)
       print("event " + std::to_string(number++) + ": " + explain::input_text(input, replica));
   }
-  if (prints || differs_) print(explain::effects_text(effects, dialogue_));
+  if (prints || is_first_difference) print(explain::effects_text(effects, dialogue_));
   if (!turn.is_finished) say("the member failed in turn " + std::to_string(turns_) + ", and this build completes it");
   check(effects, first);
   return effects;
@@ -137,12 +141,16 @@ Duration Replayer::elapsed() const {
 ResultLine Replayer::verdict() const {
   if (finding_)
     return ResultLine("VIOLATED").word("oracle", oracle_code(finding_->oracle)).detail("message", finding_->text, "");
-  return ResultLine(differs_ ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR");
+  return ResultLine(differs() ? "DIFFERS" : damages_ > 0 ? "DAMAGED" : has_begun() ? "BIT-EXACT" : "NO-ANCHOR");
 }
 
-ResultLine Replayer::with_place(ResultLine line) const {
-  line.word("member", playback_->head().name).count("turns", turns_).count("event", event_);
-  return line.word("at", seconds_text(Instant() + std::max(elapsed(), Duration())));
+ResultLine Replayer::placed_verdict() const {
+  return with_place(verdict(), finding_ ? here() : difference_.value_or(here()));
+}
+
+ResultLine Replayer::with_place(ResultLine line, const Place& place) const {
+  line.word("member", playback_->head().name).count("turns", place.turns).count("event", place.event);
+  return line.word("at", seconds_text(Instant() + std::max(place.elapsed, Duration())));
 }
 
 void Replayer::say_result(const ResultLine& line) const {

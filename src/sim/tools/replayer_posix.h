@@ -38,7 +38,7 @@ class Replayer {
   /// Says what the oracles have checked, if they found nothing.
   void say_checked() const;
 
-  /// After a difference, the trace ends.
+  /// After a difference, the trace continues at its next anchor.
   Found next();
   /// Steps the turn that next() has found, up to `last_event`.
   Effects step(std::uint64_t last_event = UINT64_MAX);
@@ -56,13 +56,21 @@ class Replayer {
     return elapsed() > stop.elapsed || playback_->wall_now() > stop.wall_time;
   }
   bool has_begun() const { return began_.has_value(); }
-  bool differs() const { return differs_; }
+  bool differs() const { return difference_.has_value(); }
+  /// At an anchor: whether `stop` lies in the turns that were skipped after a difference.
+  bool has_skipped(const StopAt& stop) const {
+    return differs() && (playback_->events() >= stop.event || is_past_time(stop));
+  }
+  /// What was skipped or damaged so far, and why.
+  const std::vector<std::string>& omissions() const { return omissions_; }
   /// Whether all is as recorded, and right.
-  bool is_exact() const { return !differs_ && damages_ == 0 && has_begun() && !finding_; }
+  bool is_exact() const { return !differs() && damages_ == 0 && has_begun() && !finding_; }
   /// "BIT-EXACT", or what is wrong.
   ResultLine verdict() const;
+  /// The verdict with its place: the first difference for DIFFERS, and otherwise the last turn.
+  ResultLine placed_verdict() const;
   /// Adds the fields of place().
-  ResultLine with_place(ResultLine line) const;
+  ResultLine with_place(ResultLine line) const { return with_place(std::move(line), here()); }
   /// Adds the last field, such as "name=watch/no-missed-event", if there is a finding.
   ResultLine with_name(ResultLine line) const {
     return finding_ ? line.word("name", oracle_name(finding_->oracle)) : line;
@@ -73,6 +81,14 @@ class Replayer {
   void say(const std::string& line) const;
 
  private:
+  struct Place {
+    std::uint64_t turns = 0;
+    std::uint64_t event = 0;
+    Duration elapsed;
+  };
+
+  Place here() const { return {turns_, event_, elapsed()}; }
+  ResultLine with_place(ResultLine line, const Place& place) const;
   Duration elapsed() const;
   void say_anchor();
   void begin_checking();
@@ -94,7 +110,8 @@ class Replayer {
   std::uint64_t event_ = 0;
   std::uint64_t turns_ = 0;
   std::uint64_t damages_ = 0;
-  bool differs_ = false;
+  std::optional<Place> difference_;  ///< The first one.
+  std::vector<std::string> omissions_;
 };
 
 }  // namespace metastore::sim

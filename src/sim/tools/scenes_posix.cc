@@ -90,7 +90,7 @@ void Scenes::take(SideBySide::Track& track) {
     run.wake_at = Instant::never();
   } else {
     effects_ = replayer.step();
-    if (replayer.differs()) return end_run(run, explain::Scene::Ending::differs, "replays with other effects");
+    if (playback.is_skipping()) return end_run(run, explain::Scene::Ending::differs, "replays with other effects");
     scene.inputs = playback.turn().inputs;
     scene.effects = &effects_;
     const Instant due = std::max(std::exchange(run.wake_at, effects_.wake_at), run.last.at.now);
