@@ -111,7 +111,7 @@ JsonFields Author::fields() const {
 std::string end_of_watch(const Dialogue::Line& line, const WatchReport& report) {
   if (line.kind == Dialogue::Line::Kind::unwatched)
     return line.error ? "the member ends its stream: " + std::string(text(*line.error))
-                      : "its client closes the stream";
+                      : "its client or the gateway closes the stream";
   if (!report.is_canceled) return "";
   if (report.compact_revision > 0)
     return "its next events are lost to the compaction at revision " + std::to_string(report.compact_revision);

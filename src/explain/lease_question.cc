@@ -106,8 +106,8 @@ void LeaseQuestion::on_keep_alive(const Scene& scene, const Dialogue::Line& line
          JsonFields().client(call.user, call.caller)});
   };
   if (line.kind == ended || line.kind == left) {
-    const std::string why =
-        line.error ? "the member ends the stream: " + std::string(text(*line.error)) : "the client closes the stream";
+    const std::string why = line.error ? "the member ends the stream: " + std::string(text(*line.error))
+                                       : "the client or the gateway closes the stream";
     const auto series = series_.find(id);
     if (series != series_.end() && series->second.stream == call.id)
       series->second.ending = "; " + span_text(scene.at.wall - series->second.last) + " later " + why;

@@ -24,7 +24,7 @@ constexpr StageNames stage_names[] = {{"queue", "", "apply"},
                                       {"apply", "", "apply"},
                                       {"answer", "", "apply"},
                                       {"answer", " for Defragment", "disk"},
-                                      {"answer", " for its client", "client"},
+                                      {"answer", " for its client, the network or the gateway", "client"},
                                       {"answer", " for the password", "password"}};
 
 /// The sum of the stages that have this name.
@@ -116,7 +116,7 @@ void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
   for (const Input& input : scene.inputs) {
     const auto* canceled = get_if<RequestCanceled>(&input.event);
     Wait* const wait = canceled != nullptr ? recording.find(canceled->id) : nullptr;
-    if (wait != nullptr) finish(scene, recording, *wait, "its client left");
+    if (wait != nullptr) finish(scene, recording, *wait, "its client or the gateway canceled it");
   }
   follow_reads(scene, recording);
   follow_log(scene, recording);
@@ -126,7 +126,7 @@ void SlowQuestion::see_turn(const Scene& scene, Recording& recording) {
     if (wait == nullptr) continue;
     wait->call.user = line.call->user;
     const std::string outcome = line.error ? "error: " + std::string(text(*line.error)) : "ok";
-    finish(scene, recording, *wait, line.kind == left ? "its client left" : outcome);
+    finish(scene, recording, *wait, line.kind == left ? "its client or the gateway canceled it" : outcome);
   }
 }
 

@@ -118,10 +118,11 @@ bool WatchQuestion::look_for_lag(const Scene& scene, RequestId id, Stream& strea
     if (!watcher.lags_since) watcher.lags_since = scene.at.wall;
     watcher.is_blocked = is_full;
     std::string why = "it reads older revisions";
-    if (state->state == watch::WatcherState::blocked)
-      why = "the member holds too many answers that clients have not taken";
+    if (state->state == watch::WatcherState::blocked) why = "the member holds too many unsent responses";
     if (hub.has_outbox(id)) why = "its stream is sending a large revision";
-    if (is_full) why = "its client has not taken " + count_text(undrained_bytes, "byte");
+    if (is_full)
+      why = count_text(undrained_bytes, "byte") +
+            " are unsent (not seen: whether the client, the network or the gateway stalls)";
     add_detail(watcher, {scene.at.wall, scene.name, "lagging",
                          "lags at revision " + std::to_string(state->next.value()) + " of " +
                              std::to_string(scene.replica->store().current_revision().value()) + ": " + why,

@@ -162,7 +162,7 @@ class OneMember(Case):
         for words in [address], ["--client", address], ["--key", "k"]:
             self.assertEqual(explain(self.trace, "--watch", *words), [watcher])
         self.assertEqual(sum(detail.get("events", 0) for detail in watcher["details"]), events)
-        self.assertTrue(any("its client has not taken" in detail["text"] for detail in watcher["details"]))
+        self.assertTrue(any("are unsent (not seen: " in detail["text"] for detail in watcher["details"]))
         self.assertIn(f"compaction at revision {revision}", watcher["details"][-1]["reason"])
         self.assertEqual([fact["details"][0]["kind"] for fact in explain(self.trace, "--key", "k")],
                          ["sent"] * events + ["not_sent"] * (10 - events))

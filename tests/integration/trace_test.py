@@ -487,7 +487,7 @@ class ThreeMembers(unittest.TestCase):
 
     def test_the_merged_page_shows_the_election(self):
         page = self.folder / "page.html"
-        run(SIMULATOR, "merge", *self.traces, "-o", page)
+        self.assertNotIn("not compared", run(SIMULATOR, "merge", *self.traces, "-o", page))
         data = json.loads(re.findall(r"const data = (.*?);\n</script>", page.read_text(), re.S)[0])
         landmarks = [data["happenings"][number] for number in data["landmarks"]]
         self.assertIn(self.election, [(data["lanes"][one[1]], one[3]) for one in landmarks])
@@ -501,6 +501,8 @@ class ThreeMembers(unittest.TestCase):
             self.assertNotIn(SECRET.encode(), contents(redacted))
             self.assertEqual(last_event(replay(redacted)), last_event(replay(trace)))
             self.assertEqual(*({key: len(value) for key, value in keys_in(one).items()} for one in (trace, redacted)))
+        merged = run(SIMULATOR, "merge", *self.folder.glob("redacted?"), "-o", self.folder / "redacted.html")
+        self.assertEqual(len(self.traces), merged.count("was not compared"))
 
     def test_a_fork_goes_on_with_drawn_or_given_faults(self):
         faults = self.folder / "faults"

@@ -123,7 +123,8 @@ void Painter::draw_requests(const explain::Scene& scene, Recording& recording) {
     } else if (line.kind == ended || line.kind == left) {
       while (recording.requests.contains(call.id))
         answer(scene, call.id,
-               line.error ? explain::response_text(line, explain::brief) : "no answer: its client has left");
+               line.error ? explain::response_text(line, explain::brief)
+                          : "no answer: its client or the gateway canceled it");
     }
   }
   const std::string shared = request_lane(scene.trace, 0);

@@ -42,18 +42,26 @@ int merge_traces(const Options& options) {
   }
   std::string verdicts;
   std::string results;
+  std::string passed = "BIT-EXACT";
   bool is_exact = true;
   for (const SideBySide::Track& track : traces->tracks()) {
     track.replayer->say_checked();
     ResultLine line = track.replayer->placed_verdict();
     line = track.replayer->with_name(line.word("clock", "+" + seconds_text(Instant() + track.replayer->shift())));
+    if (const std::string why = track.replayer->why_not_compared(); !why.empty() && traces->tracks().size() > 1) {
+      const std::string note = "the state of " + explain::shown(track.replayer->playback().head().name) +
+                               " was not compared with the other members: " + why;
+      track.replayer->say(note);
+      verdicts += note + "\n";
+      line.word("state", "not-compared");
+      passed = "BIT-EXACT, but some states were not compared";
+    }
     verdicts += line.text + "\n";
     results += line.render(options);
     is_exact = is_exact && track.replayer->is_exact();
   }
   const std::string& path = options.output_path;
-  if (!write_text_file(path, report_page(diagram, title, is_exact ? "BIT-EXACT" : "FAIL: " + verdicts, verdicts)))
-    return 2;
+  if (!write_text_file(path, report_page(diagram, title, is_exact ? passed : "FAIL: " + verdicts, verdicts))) return 2;
   print_result(results +
                ResultLine("REPORT").word("to", path).count("moments", diagram.moments().size()).render(options));
   return is_exact ? 0 : 1;

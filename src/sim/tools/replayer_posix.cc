@@ -90,6 +90,13 @@ void Replayer::say_checked() const {
       " replies=" + std::to_string(checked.replies) + " watch_events=" + std::to_string(checked.events));
 }
 
+std::string Replayer::why_not_compared() const {
+  if (cluster_ == nullptr) return "the oracles are off";
+  if (cluster_->is_compared(source_)) return "";
+  if (playback_->replica()->config().is_redacted) return "its trace is redacted, so only revisions can be compared";
+  return "no other unredacted trace shows its cluster at the same log index";
+}
+
 void Replayer::say_anchor() {
   const recorder::TraceHead& head = playback_->head();
   if (!began_) began_ = head.wall_now;

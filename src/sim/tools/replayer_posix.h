@@ -37,6 +37,8 @@ class Replayer {
   const std::optional<Finding>& finding() const { return finding_; }
   /// Says what the oracles have checked, if they found nothing.
   void say_checked() const;
+  /// Why the member's state was compared with that of no other trace; "" if it was.
+  std::string why_not_compared() const;
 
   /// After a difference, the trace continues at its next anchor.
   Found next();

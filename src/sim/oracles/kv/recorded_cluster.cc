@@ -16,9 +16,17 @@ std::optional<Finding> RecordedClusterOracle::on_turn(std::uint64_t source, cons
       return Finding{Oracle::one_leader_one_log,
                      "it leads in " + text(status.term) + ", and so does " + explain::shown(name)};
   }
-  // Each redacted recording has values of its own. A converted member takes a part of its state from the leader.
-  if (config.is_redacted || replica.members().is_provisional()) return std::nullopt;
-  const auto violation = cluster.states.on_applied(Instant(), source, status.applied_index, replica.hash());
+  // A converted member takes a part of its state from the leader.
+  if (replica.members().is_provisional()) return std::nullopt;
+  const LogIndex index = status.applied_index;
+  auto violation =
+      cluster.revisions.on_applied(Instant(), source, index, static_cast<std::uint64_t>(status.revision.value()));
+  // Each redacted recording has values of its own.
+  if (!violation && !config.is_redacted) {
+    violation = cluster.states.on_applied(Instant(), source, index, replica.hash());
+    const std::uint64_t first = cluster.first_sources.try_emplace(index, source).first->second;
+    if (first != source) compared_.insert({first, source});
+  }
   if (!violation) return std::nullopt;
   return Finding{violation->oracle,
                  "at revision " + std::to_string(status.revision.value()) + ", " + violation->message};

@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 
 #include "sim/oracles/finding.h"
 #include "sim/oracles/kv/replay.h"
@@ -31,16 +32,21 @@ class RecordedClusterOracle {
                std::int64_t revision);
   /// The newest revision that a client knew for certain before `asked`. Null if there is none. The pointer stays valid.
   const Told* known_before(std::uint64_t source, const Replica& replica, WallTime asked);
+  /// Whether the recording's whole state was compared with that of another recording.
+  bool is_compared(std::uint64_t source) const { return compared_.contains(source); }
 
  private:
   struct Cluster {
     ReplayOracle states;
+    ReplayOracle revisions;
+    std::map<LogIndex, std::uint64_t> first_sources;  ///< The recording that showed each state first.
     std::map<Term, std::pair<MemberId, std::string>> leaders;
     std::map<std::uint64_t, std::deque<Told>> told;  ///< By source. Revisions and times rise.
   };
 
   const Duration clock_error_;
   std::map<ClusterId, Cluster> clusters_;
+  std::set<std::uint64_t> compared_;
 };
 
 }  // namespace metastore::sim

@@ -9,6 +9,8 @@
 namespace metastore::sim {
 namespace {
 
+constexpr std::string_view served_without_token = "is served, though its token is revoked or was never issued";
+
 std::string call_text(const explain::Dialogue::Call& call) {
   return '"' + explain::request_text(call.method, call.request.view(), explain::brief) + "\" of " +
          explain::client_text(call);
@@ -55,10 +57,11 @@ std::string check_access(const ExpectedState& expected_state, const Replica& rep
   Principal principal;
   if (caller.kind == user && asked.now < caller.expires_at) principal = {call.user, caller.proven_at};
   if (caller.kind == token) {
-    const BytesView known = replica.applier().tokens().user_of(caller.name.view());
-    principal = {known.empty() && call.method != kv::Method::watch ? call.user : std::string(known), auth::ageless};
-    // It may have expired since.
-    if (principal.user.empty() && is_denied) return "";
+    principal = {expected_state.user_of_token(caller), auth::ageless};
+    // A member may forget a token at any time, so its own table can excuse a denial.
+    if (is_denied && replica.applier().tokens().user_of(caller.name.view()).empty()) return "";
+    if (principal.user.empty() && !is_denied && expected_state.rule(principal, call.method, request))
+      return std::string(served_without_token);
   }
   const Ruling ruling = expected_state.rule(principal, call.method, request);
   if (is_denied) return ruling ? "" : "is denied, though it is permitted";
@@ -76,7 +79,8 @@ void RecordedReplyOracle::on_inputs(const Replica& replica, std::span<const Inpu
 
 void RecordedReplyOracle::on_asked(const Replica& replica, const explain::Dialogue::Line& line) {
   open_[line.call->id] = {expected_state_.revision(), expected_state_.compacted(),
-                          cluster_.known_before(source_, replica, line.at.wall)};
+                          cluster_.known_before(source_, replica, line.at.wall),
+                          expected_state_.has_invalid_token(line.call->caller)};
 }
 
 void RecordedReplyOracle::on_applied(RequestId id, ExpectedState::Result result) {
@@ -93,6 +97,9 @@ std::optional<Finding> RecordedReplyOracle::on_answered(const Replica& replica, 
   const auto finding = [&](Oracle oracle, const std::string& what) {
     return what.empty() ? std::nullopt : std::optional(Finding{oracle, call_text(call) + " " + what, call.id});
   };
+  // The entry of a login names the user that logs in.
+  if (open.has_invalid_token && open.applied && !open.applied->user.empty() && call.method != authenticate)
+    return finding(Oracle::exact_permissions, std::string(served_without_token));
   const bool is_read = !open.applied && request && is_plain_read(*request);
   const bool is_local = is_read || call.method == hash || call.method == hash_kv || call.method == defragment;
   if (const bool is_denied = line.error == ErrorCode::permission_denied; is_local && (is_denied || !line.error)) {

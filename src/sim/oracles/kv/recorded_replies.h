@@ -31,6 +31,7 @@ class RecordedReplyOracle {
     std::int64_t revision = 0;  ///< The expected state's, when the request came. So is the next.
     std::int64_t compacted = 0;
     const RecordedClusterOracle::Told* known = nullptr;
+    bool has_invalid_token = false;
     std::optional<ExpectedState::Result> applied = {};
   };
 

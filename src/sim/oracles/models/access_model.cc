@@ -140,8 +140,11 @@ std::optional<LoggedRequest> logged_request(BytesView entry) {
   return std::nullopt;
 }
 
-AccessModel::AccessModel(const auth::Accounts& accounts)
+AccessModel::AccessModel(const auth::Accounts& accounts, const auth::Tokens& tokens)
     : is_enabled_(accounts.is_enabled()), revision_(accounts.revision()) {
+  Fields::visit(tokens, [this](std::string_view, const auto& known) {
+    for (const auto& token : known) tokens_[token.digest] = token.user.view();
+  });
   for (const auto& [name, user] : accounts.users()) users_[name] = {user.roles.begin(), user.roles.end()};
   for (const auto& [name, role] : accounts.roles()) {
     Grants& grants = roles_[name];

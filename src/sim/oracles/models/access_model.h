@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/auth/accounts.h"
+#include "core/auth/tokens.h"
 #include "core/base/error.h"
 #include "core/kv/method.h"
 #include "core/lease/lessor.h"
@@ -56,8 +57,8 @@ std::optional<LoggedRequest> logged_request(BytesView entry);
 class AccessModel {
  public:
   AccessModel() = default;
-  /// Begins with the users and roles of a recorded member, and without tokens.
-  explicit AccessModel(const auth::Accounts& accounts);
+  /// Begins with the users, roles and tokens of a recorded member.
+  AccessModel(const auth::Accounts& accounts, const auth::Tokens& tokens);
 
   bool is_root(const std::string& user) const { return users_.contains(user) && users_.at(user).contains("root"); }
   bool is_enabled() const { return is_enabled_; }

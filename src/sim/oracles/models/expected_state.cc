@@ -88,7 +88,8 @@ void ExpectedState::adopt(const Replica& replica, const explain::TracePoint& at)
   for (const auto& [key, kv] : model_.keys()) {
     if (leases_.contains(kv.lease)) leases_[kv.lease].keys.insert(key);
   }
-  access_ = AccessModel(replica.accounts());
+  access_ = AccessModel(replica.accounts(), replica.applier().tokens());
+  applied_ = replica.status().applied_index;
   access_changed_at_ = at.event;
 }
 
@@ -115,11 +116,12 @@ Ruling ExpectedState::rule(const Principal& principal, kv::Method method, BytesV
 
 std::optional<Finding> ExpectedState::follow(const Trail::Command& command, const explain::TracePoint& at,
                                              Result& result) {
-  const LogIndex index = command.entry.index;
+  const LogIndex index = applied_ = command.entry.index;
   const std::optional<LoggedRequest> logged = logged_request(command.entry.data.view());
   std::vector<Model::Change> made;
   for (const Trail::Change& change : command.changes) made.push_back(change_of(change.is_delete, change.record.view()));
   if (logged) {
+    result.user = logged->principal.user;
     result.request = decode_request(logged->method, logged->message);
     result.error = rule(logged->principal, logged->method, logged->message);
   } else {

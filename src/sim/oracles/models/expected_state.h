@@ -29,6 +29,7 @@ class ExpectedState {
     Ruling error;
     std::optional<Request> request = {};  ///< None if the model does not know its kind.
     Response response = {};
+    std::string user = {};  ///< The caller, according to the entry.
   };
 
   /// Takes the member's state as true: at an anchor, or after a turn with a snapshot.
@@ -51,6 +52,15 @@ class ExpectedState {
   const LeaseLog& lease_log() const { return lease_log_; }
   /// Why the caller may not do that now; none if it may.
   Ruling rule(const Principal& principal, kv::Method method, BytesView message) const;
+  /// The user of a simple token; "" if the log has revoked it or has not issued it. Expiry is not modelled.
+  std::string user_of_token(const auth::Caller& caller) const {
+    return access_.user_of(caller.name.view()).value_or("");
+  }
+  /// Whether the caller has a simple token that is invalid, and that no later entry can issue.
+  bool has_invalid_token(const auth::Caller& caller) const {
+    return caller.kind == auth::Caller::Kind::token && caller.proven_at <= applied_.value() &&
+           user_of_token(caller).empty();
+  }
   /// The last event of the last turn that may have changed users, roles or tokens.
   std::uint64_t access_changed_at() const { return access_changed_at_; }
 
@@ -64,6 +74,7 @@ class ExpectedState {
   void note(Model::Change change, Instant now);
 
   Model model_;
+  LogIndex applied_;
   std::int64_t compacted_ = 0;
   std::int64_t adopted_compaction_ = 0;
   std::deque<Change> changes_;

@@ -312,6 +312,27 @@ TEST_CASE("a replay finds a read or a watch without a permission") {
   member.expect(Oracle::exact_permissions, "is served; it must end in \"etcdserver: permission denied\"");
 }
 
+TEST_CASE("a replay finds a revoked token that still works") {
+  RecordedClusterOracle cluster;
+  Recorded member(cluster);
+  member.enable_authentication();
+  auto& tokens = const_cast<auth::Tokens&>(member.replica.applier().tokens());
+  tokens.issue("digest", "root", member.now);
+  member.anchor();
+  member.caller = {auth::Caller::Kind::token, Bytes::copy_of("digest"), 1};
+  member.ask(Put{"a", "old"});
+  member.ask(Get{{"a", ""}});
+  member.call(kv::Method::auth_disable, "");
+  member.call(kv::Method::auth_enable, "");
+  member.ask(Put{"a", "refused"});
+  REQUIRE(member.found == "");
+  tokens.issue("digest", "root", member.now);
+  SUBCASE("a read") { member.ask(Get{{"a", ""}}); }
+  SUBCASE("a write") { member.ask(Put{"a", "new"}); }
+  SUBCASE("a watch") { member.watch({.keys = {"a", ""}}); }
+  member.expect(Oracle::exact_permissions, "its token is revoked");
+}
+
 TEST_CASE("a replay finds a lease from before the anchor that ends early, or never") {
   RecordedClusterOracle cluster;
   Recorded member(cluster);
@@ -343,6 +364,14 @@ TEST_CASE("merged replays find members that disagree, and reads that are stale b
   SUBCASE("states") {
     Recorded second(cluster, 2);
     second.ask(Put{"a", "new"});
+    second.expect(Oracle::members_agree, "led to a different state");
+  }
+  SUBCASE("revisions") {
+    CHECK(!cluster.is_compared(1));
+    Recorded second(cluster, 2);
+    CHECK(cluster.is_compared(1));
+    const_cast<Config&>(second.replica.config()).is_redacted = true;
+    second.ask(Delete{{"missing", ""}});
     second.expect(Oracle::members_agree, "led to a different state");
   }
   SUBCASE("reads") {
