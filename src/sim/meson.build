@@ -73,7 +73,7 @@ if part != 'threads'
     'tools/merge_posix.cc', 'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc',
     'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
     'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
-    'tools/swarm_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
+    'tools/swarm_posix.cc', 'tools/text_file_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
     'main.cc',
     link_with: times_lib, dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
@@ -81,4 +81,4 @@ if part != 'threads'
 endif
 # These tests need sim_dep.
 sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',
-  'oracles/suite/recording_oracles_test.cc')
+  'oracles/suite/recording_oracles_test.cc', 'tools/text_file_posix.cc')

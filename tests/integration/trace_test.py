@@ -488,6 +488,7 @@ class ThreeMembers(unittest.TestCase):
     def test_the_merged_page_shows_the_election(self):
         page = self.folder / "page.html"
         self.assertNotIn("not compared", run(SIMULATOR, "merge", *self.traces, "-o", page))
+        self.assertEqual(0o600, page.stat().st_mode & 0o777)
         data = json.loads(re.findall(r"const data = (.*?);\n</script>", page.read_text(), re.S)[0])
         landmarks = [data["happenings"][number] for number in data["landmarks"]]
         self.assertIn(self.election, [(data["lanes"][one[1]], one[3]) for one in landmarks])

@@ -49,8 +49,8 @@ class SilentBugs(unittest.TestCase):
 
     def check(self, trace: Path, oracle: str, words: str) -> None:
         output = run(SHARED / "metastore-sim", "replay", trace, status=1)
-        self.assertRegex(output, rf"violation of {oracle} on m\d at \d+-\d+-\d+T[\d:.]+Z, event (\d+):\n  {words}.*\n"
-                                 rf"  stop there: gdb .* replay \S+ --break \1\n")
+        self.assertRegex(output, rf"violation of {oracle} \(\S+\) on m\d at \d+-\d+-\d+T[\d:.]+Z, event (\d+):\n"
+                                 rf"  {words}.*\n  stop there: gdb .* replay \S+ --break \1\n")
         self.assertRegex(output.splitlines()[-1], rf"^VIOLATED oracle={oracle} .* name=\w+/[\w-]+$")
         output = run(FIXED, "replay", trace, status=1)
         self.assertIn("is the first whose effects differ", output)

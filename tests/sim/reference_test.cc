@@ -24,7 +24,7 @@ void check_page(const std::string& file, const std::string& source, const std::s
   const std::string page = body + "\n<!-- Generated from " + as_code(source) + " by " + command + " -->\n";
   const std::string path = METASTORE_ROOT "/docs/reference/" + file;
   if (std::getenv("METASTORE_BLESS") != nullptr) REQUIRE(write_text_file(path, page));
-  const bool is_current = read_text_file(path) == page;
+  const bool is_current = read_text_file(path) == clean_text(page);
   CHECK_MESSAGE(is_current, "the page is stale; run " << command);
 }
 

@@ -48,6 +48,23 @@ class Tools(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
 
+    def test_a_scenario_runs_as_editors_save_it(self):
+        clean = STUCK.replace("limit reads_pending_max=0\n", "")
+        forms = (clean.encode(), clean.replace("\n", "\r\n").encode("utf-8-sig"), clean.encode("utf-16"),
+                 clean.replace("\n", " \t\n").encode(), clean.replace(" ", "\t").strip().encode())
+        path, hashes = self.folder / "saved.txt", set()
+        for form in forms:
+            path.write_bytes(form)
+            done = run("run", "--plan", path)
+            self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+            hashes.add(done.stdout.split("hash=")[1])
+        self.assertEqual(1, len(hashes))
+        for empty in "", " \r\n# Only a comment.\n":
+            path.write_text(empty)
+            done = run("run", "--plan", path)
+            self.assertEqual(2, done.returncode)
+            self.assertIn("has no commands", done.stderr)
+
     def test_a_seed_that_was_written_down_has_its_hash_when_it_is_told(self):
         plan = self.folder / "plan.txt"
         written = run("run", "--seed", SHORT_SEED, "--print-plan")

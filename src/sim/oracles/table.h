@@ -121,6 +121,8 @@ inline constexpr OracleRow oracle_table[] = {
 
 inline std::string oracle_name(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].name); }
 inline std::string oracle_code(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].code); }
+/// "O5 (watch/no-missed-event)".
+inline std::string oracle_text(Oracle id) { return oracle_code(id) + " (" + oracle_name(id) + ")"; }
 
 }  // namespace metastore::sim
 

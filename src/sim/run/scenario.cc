@@ -57,7 +57,9 @@ std::optional<std::vector<Command>> read_scenario(std::string_view text, std::st
     }
     commands.push_back(std::move(command));
   }
-  return commands;
+  if (!commands.empty()) return commands;
+  wrong = "the file has no commands; a scenario begins with `cluster`";
+  return std::nullopt;
 }
 
 std::vector<std::string> settings(const Plan& plan) {
@@ -300,7 +302,7 @@ std::string Story::converge() {
   if (!simulation_->is_over()) return "stopped\n";
   const auto& violation = simulation_->violation();
   if (!violation) return "pass\n";
-  return "FAIL " + oracle_code(violation->oracle) + ": " + violation->message + "\n";
+  return "FAIL " + oracle_text(violation->oracle) + ": " + violation->message + "\n";
 }
 
 std::string Story::act(const std::vector<std::string>& words) {

@@ -39,17 +39,11 @@ std::optional<ForkOrigin> replay_to_origin(Replayer& replayer, const StopAt& sto
   return std::nullopt;
 }
 
-/// Reads the file as editors save it: with a byte-order mark, Windows line ends, tabs or indentation.
 std::optional<std::vector<Action>> read_faults(const std::string& path) {
   std::optional<std::string> text = path.empty() ? "" : read_text_file(path);
   if (!text) return std::nullopt;
-  std::string lines = "\n";
-  for (const char letter : text->substr(text->starts_with("\xef\xbb\xbf") ? 3 : 0)) {
-    const char plain = letter == '\r' ? '\n' : letter == '\t' ? ' ' : letter;
-    if (plain != ' ' || !lines.ends_with('\n')) lines += plain;
-  }
   std::string wrong;
-  auto actions = read_actions(lines, wrong);
+  auto actions = read_actions(*text, wrong);
   if (!actions) refuse_fork(path + ": " + wrong);
   return actions;
 }
@@ -64,7 +58,7 @@ int run_fork(const Options& options) {
   replayer->check_with(cluster);
   std::optional<ForkOrigin> origin = replay_to_origin(*replayer, *stop);
   if (replayer->finding()) {
-    print_result(replayer->placed_verdict().render(options));
+    print_result(replayer->with_name(replayer->placed_verdict()).render(options));
     return 1;
   }
   if (!origin && replayer->differs())

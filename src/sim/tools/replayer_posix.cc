@@ -78,7 +78,7 @@ void Replayer::check(const Effects& effects, const explain::TracePoint& first) {
   if (!finding_) return;
   oracles_.reset();
   const std::string event = std::to_string(event_);
-  say("violation of " + oracle_code(finding_->oracle) + " on " + explain::shown(playback_->head().name) + " at " +
+  say("violation of " + oracle_text(finding_->oracle) + " on " + explain::shown(playback_->head().name) + " at " +
       explain::wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
       "\n  stop there: gdb -ex run --args metastore-sim replay " + shell_word(path_) + " --break " + event);
 }

@@ -45,7 +45,7 @@ int run_scenario(const Options& options) {
     const std::string transcript = story.execute(command.words, command.input);
     std::fputs(story.take_trace().c_str(), stdout);
     print_indented(transcript, "  ");
-    if (command.transcript != "?\n" && transcript != command.transcript) {
+    if (command.transcript != "?\n" && clean_text(transcript) != command.transcript) {
       is_as_told = false;
       print_indented(command.transcript, "  expected: ");
     }
