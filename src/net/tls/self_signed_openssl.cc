@@ -7,9 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <memory>
 
 #include "core/base/assert.h"
@@ -27,24 +24,6 @@ void extend(X509& certificate, int extension, const std::string& value) {
   X509_EXTENSION* made = X509V3_EXT_conf_nid(nullptr, &context, extension, value.c_str());
   ASSERT(made != nullptr && X509_add_ext(&certificate, made, -1) == 1);
   X509_EXTENSION_free(made);
-}
-
-std::string content_of(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
-/// The file gets its name once it is complete.
-bool store(const std::filesystem::path& path, const std::string& content) {
-  const std::filesystem::path unfinished = path.string() + ".tmp";
-  std::ofstream file(unfinished, std::ios::binary | std::ios::trunc);
-  std::error_code error;
-  std::filesystem::permissions(unfinished, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write,
-                               error);
-  file << content;
-  file.close();
-  if (!file.fail() && !error) std::filesystem::rename(unfinished, path, error);
-  return !file.fail() && !error;
 }
 
 }  // namespace
@@ -84,22 +63,6 @@ std::string make_self_signed(const std::vector<std::string>& hosts, std::uint64_
   std::string pem(BIO_ctrl_pending(out.get()), '\0');
   BIO_read(out.get(), pem.data(), static_cast<int>(pem.size()));
   return pem;
-}
-
-Status<std::string> find_self_signed(const std::string& directory, const std::vector<std::string>& hosts,
-                                     std::uint64_t years, std::string& pem) {
-  const std::filesystem::path certificate = std::filesystem::path(directory) / "cert.pem";
-  const std::filesystem::path key = std::filesystem::path(directory) / "key.pem";
-  std::error_code error;
-  if (std::filesystem::exists(certificate, error) && std::filesystem::exists(key, error)) {
-    pem = content_of(certificate) + content_of(key);
-    return Done{};
-  }
-  pem = make_self_signed(hosts, years);
-  const std::size_t end = pem.find("-----BEGIN PRIVATE KEY");
-  std::filesystem::create_directories(directory, error);
-  if (!error && store(key, pem.substr(end)) && store(certificate, pem.substr(0, end))) return Done{};
-  return "cannot write the certificate of this member to " + directory;
 }
 
 }  // namespace metastore::net

@@ -6,17 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "core/base/result.h"
-
 namespace metastore::net {
 
 /// A certificate for `hosts`, with its key, as PEM.
 std::string make_self_signed(const std::vector<std::string>& hosts, std::uint64_t years);
-
-/// The same, kept in `directory` as cert.pem and key.pem, where a later start finds it. Clients may have remembered it.
-/// Errors: a sentence that names the directory.
-Status<std::string> find_self_signed(const std::string& directory, const std::vector<std::string>& hosts,
-                                     std::uint64_t years, std::string& pem);
 
 }  // namespace metastore::net
 

@@ -12,12 +12,33 @@
 #include "server/flags/initial_cluster.h"
 #include "server/metrics/metrics.h"
 #include "server/startup/absent_member.h"
+#include "storage/posix/files_posix.h"
+#include "storage/whole_files.h"
 
 namespace metastore::server {
 namespace {
 
 /// Threads for handshakes, of clients and of peers each.
 constexpr int handshake_workers = 2;
+
+/// Returns the certificate and key in `directory`, because clients may have remembered them. If there are none, it
+/// stores `fresh` there.
+port::StorageResult<std::string> keep_self_signed(const std::string& directory, const std::string& fresh) {
+  const auto opened = storage::PosixFiles::open_or_create(directory);
+  if (!opened) return opened.error();
+  port::Files& files = *opened.value();
+  if (files.exists("cert.pem") && files.exists("key.pem")) {
+    const auto certificate = storage::read_file(files, "cert.pem");
+    const auto key = storage::read_file(files, "key.pem");
+    if (!certificate || !key) return certificate ? key.error() : certificate.error();
+    return certificate.value() + key.value();
+  }
+  const std::size_t key_at = fresh.find("-----BEGIN PRIVATE KEY");
+  port::StorageStatus status = storage::write_atomically(files, "key.pem", fresh.substr(key_at));
+  if (status) status = storage::write_atomically(files, "cert.pem", fresh.substr(0, key_at));
+  if (!status) return status.error();
+  return fresh;
+}
 
 /// Encrypts what goes through `network`, as `plan` says. Errors: a sentence that names the file.
 Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, const std::vector<Url>& urls,
@@ -30,10 +51,11 @@ Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, cons
   if (plan.makes_certificate) {
     std::vector<std::string> hosts;
     for (const Url& url : urls) hosts.push_back(certified_host(url.host, url.port));
-    if (directory.empty()) {
-      plan.settings.generated = net::make_self_signed(hosts, years);
-    } else if (const auto found = net::find_self_signed(directory, hosts, years, plan.settings.generated); !found) {
-      return found.error();
+    plan.settings.generated = net::make_self_signed(hosts, years);
+    if (!directory.empty()) {
+      const auto kept = keep_self_signed(directory, plan.settings.generated);
+      if (!kept) return kept.error().message();
+      plan.settings.generated = kept.value();
     }
   }
   auto contexts = net::TlsContexts::open(plan.settings);
