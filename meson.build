@@ -5,12 +5,18 @@ project('metastore', 'cpp',
   default_options: ['cpp_std=c++20', 'warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on',
     'unity_size=32',
     # g++ does not inline a function that a shared library could replace.
-    'b_staticpic=false'])
+    'b_staticpic=false',
+    # Last, so that a build type on the command line overrides the options above.
+    'buildtype=custom'])
 
 # Which part of the house a build directory holds (CONTRIBUTING.md): `product` is the server and the simulator; `all`
 # adds every test; `checked` is what runs under AddressSanitizer; `pure` is the simulator alone, all of it optimised;
 # `threads` is for ThreadSanitizer.
 part = get_option('part')
+# Without one of Meson's own build types, the build saves compile time: it has little debug information, and optimises
+# only the code that needs it.
+is_quick = get_option('buildtype') == 'custom'
+optimises_less = is_quick and part in ['all', 'product']
 
 cpp = meson.get_compiler('cpp')
 # g++ 12 sees overlapping copies inside std::string's own operator+ (GCC bug 105651): -Wrestrict is off for that.
@@ -20,7 +26,7 @@ add_project_arguments(cpp.get_supported_arguments(
   '-Wno-missing-field-initializers',
   '-fno-strict-aliasing',
   # Lines for backtraces; all that a debugger could show costs a quarter of the build's time.
-  '-g1',
+  is_quick ? '-g1' : [],
   # Assertions and backtraces name a source in the same way in every clone.
   '-ffile-prefix-map=@0@/='.format(meson.project_build_root()),
   # g++ collects its garbage less often.
@@ -73,9 +79,9 @@ python = find_program('python3')
 # The fuzzer's probes would slow down the code that no fuzz target tests.
 unfuzzed_args = part == 'checked' ? ['-fno-sanitize=fuzzer-no-link'] : []
 # -Og compiles in about half the time of -O2, and even faster than -O0. It is for code that no request waits for.
-cold_dep = declare_dependency(compile_args: part in ['all', 'product'] ? ['-Og', '-g0'] : unfuzzed_args)
+cold_dep = declare_dependency(compile_args: optimises_less ? ['-Og', '-g0'] : unfuzzed_args)
 # For the code that runs and judges each event of a seed.
-seeds_dep = declare_dependency(compile_args: part in ['all', 'product'] ? ['-O1', '-g0'] : unfuzzed_args)
+seeds_dep = declare_dependency(compile_args: optimises_less ? ['-O1', '-g0'] : unfuzzed_args)
 doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]
 # With sanitizers, optimising a test takes longer than running it.
 doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []], dependencies: cold_dep,

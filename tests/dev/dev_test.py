@@ -192,6 +192,13 @@ class Dev(unittest.TestCase):
                 self.assertTrue(output.startswith(f"usage: ./dev {command}"), output)
                 self.assertEqual(output.count("./dev"), 1 + output.count("`./dev"), output)
 
+    def test_debug_runs_a_build_with_variables_under_gdb(self):
+        self.stand_in("bin/gdb", LOGGED)
+        status, output, calls = self.dev("debug", "replay", "trace", "--break", "28")
+        self.assertEqual(0, status, output)
+        self.assertRegex(calls[0], "^meson setup build/debug .*-Dbuildtype=debug")
+        self.assertRegex(calls[-1], "^gdb .* build/debug/src/sim/metastore-sim replay trace --break 28$")
+
     def test_the_quick_tests_need_no_package_of_the_deep_ones(self):
         missing = "clang-19 clang-tidy-19 libclang-rt-19-dev"
         self.assertFalse([call for call in self.dev("build", MISSING=missing)[2] if call.startswith("apt-get")])

@@ -10,7 +10,7 @@ if not (cpp.version().startswith('12.') and asio_dep.version() == '1.74.0' and h
   purity += ['--other-toolchain', files('purity_toolchains.txt')]
 endif
 test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy', timeout: 300)
-if get_option('optimization') == '2'
+if is_quick and get_option('optimization') == '2'
   core_libs = [base_lib, raft_lib, mvcc_lib, lease_lib, auth_lib, kv_lib, watch_lib, replica_lib]
   test('core is pure', python, suite: 'tidy',
     args: [purity, files('purity_core.txt'), '--known', proto_lib, api_lib, sha256_lib,
