@@ -17,7 +17,7 @@ seeds_repeated=12
 seeds_sanitized=16
 seeds_fresh=100
 seeds_of_three=50
-releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc)
+releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
 
@@ -237,7 +237,7 @@ stage_upgrade() {
     compile "released/$release/build" src/metastore
     check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
       build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
-    if [[ $release == 5bf2ccc ]]; then
+    if [[ $release == 5bf2ccc || $release == 1067928 ]]; then
       check "the archive beside $release" python3 tests/integration/recovery/mixed_archive_test.py \
         build/gcc/src/metastore "$tree/build/src/metastore"
       check "replacements beside $release" python3 tests/integration/recovery/mixed_rejoin_test.py \

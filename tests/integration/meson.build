@@ -103,7 +103,7 @@ test('peer names', python_test, args: [files('names_test.py'), metastore], suite
 test('leader kills', python_test, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)
 # First and alone: its members have fixed ports, which the system may give to the connections of other tests.
-foreach release : ['655dd7b', '7a16fd9', 'f565f3b', '5bf2ccc']
+foreach release : ['655dd7b', '7a16fd9', 'f565f3b', '5bf2ccc', '1067928']
   test('released data, ' + release, python_test, suite: 'integration', timeout: 180, is_parallel: false, priority: 2,
     args: [files('released_test.py'), metastore, metastore_sim, files('released' / release + '.tar.xz')])
 endforeach

@@ -23,7 +23,7 @@ METASTORE, SIMULATOR, ARCHIVE = map(os.path.abspath, sys.argv[1:])
 RELEASE = os.path.basename(ARCHIVE).split(".")[0]
 # The compacted revision and the HashKV of `clean`.
 COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933), "f565f3b": (5, 1243731768),
-                   "5bf2ccc": (5, 121377596)}[RELEASE]
+                   "5bf2ccc": (5, 121377596), "1067928": (5, 3545025425)}[RELEASE]
 # The members know each other by these ports.
 PEER_PORTS = {"m1": 41380, "m2": 42380, "m3": 43380}
 
@@ -176,6 +176,14 @@ class Released(unittest.TestCase):
                                capture_output=True)
 
     if RELEASE not in ("655dd7b", "7a16fd9", "f565f3b"):
+        def test_the_archive_verifies_and_exports(self):
+            def archive(*words):
+                return subprocess.check_output([METASTORE, "archive", *words], cwd=self.folder, text=True)
+
+            self.assertIn("all their hashes agree", archive("verify", "archive"))
+            keys = self.expected("expected_archived.json")
+            self.assertIn(f"keys {len(keys)},", archive("export", "archive", "--to=15", "exported.db"))
+
         def test_a_cluster_with_a_replaced_member_replaces_more(self):
             members = self.start_cluster("replaced", "--auto-rejoin", "--initial-cluster-token=etcd-cluster")
             self.check_cluster(members)
