@@ -62,7 +62,7 @@ struct NameLookup::Callbacks {
 
   static void on_hosts(void* lookup, int, int, ares_addrinfo* found) {
     if (found == nullptr) return;
-    auto& addresses = static_cast<NameLookup*>(lookup)->addresses_;
+    auto& addresses = static_cast<NameLookup*>(lookup)->listed_;
     for (const ares_addrinfo_node* node = found->nodes; node != nullptr; node = node->ai_next) {
       if (node->ai_family == AF_INET) {
         const auto* endpoint = reinterpret_cast<const sockaddr_in*>(node->ai_addr);
@@ -109,14 +109,19 @@ struct NameLookup::Callbacks {
   }
 };
 
-NameLookup::NameLookup(LoopAsio& loop, std::string name, For wanted)
-    : loop_(loop), name_(std::move(name)), wanted_(wanted), timeout_(loop.context()), change_(loop.context()) {
+NameLookup::NameLookup(LoopAsio& loop, std::string name, For wanted, std::string servers)
+    : loop_(loop),
+      name_(std::move(name)),
+      wanted_(wanted),
+      servers_(std::move(servers)),
+      timeout_(loop.context()),
+      change_(loop.context()) {
   change_.expires_at(std::chrono::steady_clock::time_point::max());
 }
 
 NameLookup::~NameLookup() { stop(); }
 
-void NameLookup::start(const std::string& servers) {
+void NameLookup::start(port::Worker& worker) {
   error_code not_an_address;
   const address literal = boost::asio::ip::make_address(name_, not_an_address);
   if (name_ == "localhost") {
@@ -125,7 +130,10 @@ void NameLookup::start(const std::string& servers) {
     addresses_ = {literal};
   }
   if (!addresses_.empty()) return end();
+  worker.submit(*this);
+}
 
+void NameLookup::run() {
   ares_options options{};
   std::array<char, 2> hosts_file = {'f', '\0'};
   options.timeout = answer_wait_ms;
@@ -134,16 +142,19 @@ void NameLookup::start(const std::string& servers) {
   options.lookups = hosts_file.data();
   options.sock_state_cb = &Callbacks::on_socket;
   options.sock_state_cb_data = this;
-  int status = ares_init_options(&channel_, &options,
-                                 ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_LOOKUPS | ARES_OPT_SOCK_STATE_CB);
-  if (status == ARES_SUCCESS && !servers.empty()) status = ares_set_servers_ports_csv(channel_, servers.c_str());
-  if (status != ARES_SUCCESS) {
-    error_ = ares_strerror(status);
-    return end();
-  }
+  setup_status_ = ares_init_options(&channel_, &options,
+                                    ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_LOOKUPS | ARES_OPT_SOCK_STATE_CB);
+  if (setup_status_ == ARES_SUCCESS && !servers_.empty())
+    setup_status_ = ares_set_servers_ports_csv(channel_, servers_.c_str());
+  if (setup_status_ != ARES_SUCCESS) return;
   const ares_addrinfo_hints hints{ARES_AI_NOSORT, AF_UNSPEC, SOCK_STREAM, 0};
   ares_getaddrinfo(channel_, name_.c_str(), nullptr, &hints, &Callbacks::on_hosts, this);
-  if (addresses_.empty()) names_ = names_to_ask(name_, resolver_settings());
+  if (listed_.empty()) names_ = names_to_ask(name_, resolver_settings());
+}
+
+void NameLookup::done() {
+  if (setup_status_ != ARES_SUCCESS) error_ = ares_strerror(setup_status_);
+  addresses_ = std::move(listed_);
   settle();
 }
 
@@ -247,15 +258,16 @@ void NameLookup::wait(const std::shared_ptr<Socket>& socket, stream_descriptor::
 }
 
 NamesAsio::~NamesAsio() {
+  worker_.reset();
   for (const auto& [name, lookup] : lookups_) lookup->stop();
 }
 
-std::shared_ptr<NameLookup> NamesAsio::look_up(const std::string& name) {
+std::shared_ptr<NameLookup> NamesAsio::look_up(const std::string& name, NameLookup::For wanted) {
   std::erase_if(lookups_, [](const auto& known) { return known.second->is_stale(); });
-  std::shared_ptr<NameLookup>& lookup = lookups_[name];
+  std::shared_ptr<NameLookup>& lookup = lookups_[{name, wanted}];
   if (lookup == nullptr) {
-    lookup = std::make_shared<NameLookup>(loop_, name);
-    lookup->start(servers_);
+    lookup = std::make_shared<NameLookup>(loop_, name, wanted, servers_);
+    lookup->start(*worker_);
   }
   return lookup;
 }

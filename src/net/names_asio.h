@@ -1,7 +1,7 @@
 // Resolves host names on the loop. c-ares asks the name servers over sockets that the loop watches, so no lookup waits
 // for another one, and stopping waits for none. /etc/hosts comes first, then the servers and search domains of
-// /etc/resolv.conf. Both are read for each lookup, because they change while a member runs. /etc/nsswitch.conf is not
-// read: its other sources would need threads that cannot be stopped.
+// /etc/resolv.conf. A worker reads both for each lookup, because they change while a member runs. /etc/nsswitch.conf
+// is not read: its other sources would need threads that cannot be stopped.
 #ifndef METASTORE_NET_NAMES_ASIO_H_
 #define METASTORE_NET_NAMES_ASIO_H_
 
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "net/loop_asio.h"
+#include "net/worker_asio.h"
 
 struct ares_channeldata;
 
@@ -28,17 +29,18 @@ struct ServiceRecord {
 
 /// The addresses of one name, or its SRV records. IPv4 and IPv6 addresses come in separate answers, and either may be
 /// late or missing.
-class NameLookup : public std::enable_shared_from_this<NameLookup> {
+class NameLookup final : public std::enable_shared_from_this<NameLookup>, private port::Job {
  public:
   enum class For : bool { addresses, services };
 
-  NameLookup(LoopAsio& loop, std::string name, For wanted = For::addresses);
+  /// `servers`: see NamesAsio.
+  NameLookup(LoopAsio& loop, std::string name, For wanted, std::string servers);
   ~NameLookup();
   NameLookup(const NameLookup&) = delete;
   NameLookup& operator=(const NameLookup&) = delete;
 
-  /// `servers`: see NamesAsio.
-  void start(const std::string& servers);
+  /// Until the lookup has ended, it may be stopped or destroyed only after `worker`.
+  void start(port::Worker& worker);
   void stop();
 
   const std::string& name() const { return name_; }
@@ -59,6 +61,9 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
   struct Callbacks;
   friend struct Callbacks;
 
+  /// Reads the files. It sets `channel_`, `setup_status_`, `listed_` and `names_`, which the loop uses only afterwards.
+  void run() override;
+  void done() override;
   bool has_found() const { return !addresses_.empty() || !services_.empty(); }
   void ask(const std::string& name);
   /// Notes that one of the two queries has ended. True if it returned a reply.
@@ -75,6 +80,9 @@ class NameLookup : public std::enable_shared_from_this<NameLookup> {
   LoopAsio& loop_;
   const std::string name_;
   const For wanted_;
+  const std::string servers_;
+  int setup_status_ = 0;
+  std::vector<boost::asio::ip::address> listed_;  ///< In /etc/hosts.
   ares_channeldata* channel_ = nullptr;
   std::map<int, std::shared_ptr<Socket>> sockets_;  ///< Sockets of c-ares, by descriptor.
   boost::asio::steady_timer timeout_;               ///< The next timeout of c-ares.
@@ -102,12 +110,13 @@ class NamesAsio {
   NamesAsio& operator=(const NamesAsio&) = delete;
 
   /// An IP address and "localhost" are resolved at once.
-  std::shared_ptr<NameLookup> look_up(const std::string& name);
+  std::shared_ptr<NameLookup> look_up(const std::string& name, NameLookup::For wanted = NameLookup::For::addresses);
 
  private:
   LoopAsio& loop_;
   const std::string servers_;
-  std::map<std::string, std::shared_ptr<NameLookup>> lookups_;
+  std::map<std::pair<std::string, NameLookup::For>, std::shared_ptr<NameLookup>> lookups_;
+  std::unique_ptr<WorkerAsio> worker_ = std::make_unique<WorkerAsio>(loop_, "resolver");
 };
 
 }  // namespace metastore::net

@@ -39,12 +39,12 @@ Result<Discovered, std::string> discover_by_dns(net::LoopAsio& loop, port::Logge
                                                 const std::vector<std::string>& peer_urls) {
   std::vector<Url> targets;
   std::string errors;
+  net::NamesAsio names(loop, {});
   for (const bool is_encrypted : {true, false}) {
     const std::string service =
         (is_encrypted ? "_etcd-server-ssl" : "_etcd-server") + plan.service_suffix + "._tcp." + plan.domain;
     log.log({{LogLevel::info, "looking up SRV records", {{"service", service}}}});
-    const auto lookup = std::make_shared<net::NameLookup>(loop, service, net::NameLookup::For::services);
-    lookup->start({});
+    const auto lookup = names.look_up(service, net::NameLookup::For::services);
     for (const net::ServiceRecord& record : await_lookup(loop, *lookup).services()) {
       targets.push_back({is_encrypted ? "https" : "http", record.host, record.port});
     }
