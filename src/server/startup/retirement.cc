@@ -59,7 +59,7 @@ void Retirement::run() {
                                      port::StorageError::Kind::foreign};
     return ports_.host.storage_failed(marked ? refused : marked.error());
   }
-  if (is_damaged()) ask_for_replacement();
+  if (is_damaged() && !std::exchange(is_checking_room_, true)) ports_.worker->submit(room_check_);
 }
 
 bool Retirement::is_damaged() const {
@@ -72,11 +72,15 @@ bool Retirement::is_refused() const {
          std::ssize(voters);
 }
 
-void Retirement::ask_for_replacement() {
+void Retirement::RoomCheck::run() {
+  room = owner.can_rejoin_ ? check_room(*owner.ports_.files, DirectoryState::Kind::damaged)
+                           : port::StorageError{"--auto-rejoin needs the flags of a first start"};
+}
+
+void Retirement::ask_for_replacement(const port::StorageStatus& room) {
+  is_checking_room_ = false;
   const Config& config = ports_.host.replica().config();
   ports_.loop.run_at(*this, ports_.loop.now() + config.election_timeout);
-  const port::StorageStatus room = can_rejoin_ ? check_room(*ports_.files, DirectoryState::Kind::damaged)
-                                               : port::StorageError{"--auto-rejoin needs the flags of a first start"};
   if (!room) {
     if (std::exchange(has_warned_, true)) return;
     return ports_.logger.log({{LogLevel::warn,

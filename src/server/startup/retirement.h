@@ -20,11 +20,12 @@ bool has_always_been_alone(const Replica& replica, TokenHash token);
 /// As a task, it runs when the scrub has found damage, or a peer has contradicted this member.
 class Retirement final : public port::Supervisor, public port::Task {
  public:
-  /// All of them outlive it.
+  /// All of them but the worker outlive it.
   struct Ports {
     Host& host;
     port::Loop& loop;
-    port::Files* files = nullptr;  ///< Null if nothing is stored.
+    port::Files* files = nullptr;    ///< Null if nothing is stored.
+    port::Worker* worker = nullptr;  ///< For `files`, while the member serves.
     port::Logger& logger;
     port::Supervisor& supervisor;
   };
@@ -43,11 +44,20 @@ class Retirement final : public port::Supervisor, public port::Task {
   void run() override;
 
  private:
+  /// Checks whether the data directory can take a replacement member.
+  struct RoomCheck final : port::Job {
+    explicit RoomCheck(Retirement& owner_) : owner(owner_) {}
+    void run() override;
+    void done() override { owner.ask_for_replacement(room); }
+    Retirement& owner;
+    port::StorageStatus room = Done{};
+  };
+
   bool rejoins() const { return ports_.host.replica().config().replaces_members; }
   bool is_damaged() const;
   /// Whether a majority of its voters refuse its data directory. It can then never serve.
   bool is_refused() const;
-  void ask_for_replacement();
+  void ask_for_replacement(const port::StorageStatus& room);
   port::StorageStatus mark(std::string_view path);
 
   const Ports ports_;
@@ -56,6 +66,8 @@ class Retirement final : public port::Supervisor, public port::Task {
   const bool can_rejoin_;
   const storage::Scrub* scrub_ = nullptr;
   const net::PeerLink* link_ = nullptr;
+  RoomCheck room_check_{*this};
+  bool is_checking_room_ = false;
   bool has_left_damaged_ = false;
   bool has_asked_ = false;
   bool has_warned_ = false;
