@@ -7,6 +7,7 @@
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
 #include "core/base/scheduler.h"
+#include "core/base/text.h"
 #include "core/kv/first_key.h"
 #include "core/kv/request.h"
 
@@ -15,9 +16,28 @@ namespace {
 
 /// How often held calls look whether a leader is known.
 constexpr Duration leader_glance = Duration::milliseconds(5);
+constexpr std::size_t logged_key_bytes_max = 256;
 
 bool may_be_read(kv::Method method) {
   return method == kv::Method::range || method == kv::Method::range_stream || method == kv::Method::txn;
+}
+
+/// One byte more than is logged, which shows that the key is longer. Requires: `key` is empty or lies in `request`.
+Bytes key_to_log(const Bytes& request, BytesView key) {
+  if (key.empty()) return {};
+  key = key.substr(0, logged_key_bytes_max + 1);
+  // A slice costs no allocation, but keeps the whole request in memory.
+  constexpr std::size_t sliced_bytes_max = 2'048;
+  if (request.size() > sliced_bytes_max) return Bytes::copy_of(key);
+  return request.slice(static_cast<std::size_t>(key.data() - request.data()), key.size());
+}
+
+std::string request_content(BytesView key) {
+  if (key.empty()) return {};
+  std::string text = "key:\"";
+  for (const char byte : to_notation(key.substr(0, logged_key_bytes_max)))
+    text += byte == '"' ? backslash_escape(byte) : std::string{byte};
+  return text + (key.size() > logged_key_bytes_max ? "\"..." : "\"");
 }
 
 }  // namespace
@@ -53,7 +73,11 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     return true;
   }
   call.client = call.account->label.of(credentials, facts_);
-  if (kv::has_keys(call.method)) call.prefix = ledger_.prefix_of(kv::first_key(call.method, request.view()));
+  if (kv::has_keys(call.method)) {
+    const BytesView key = kv::first_key(call.method, request.view());
+    call.prefix = ledger_.prefix_of(key);
+    call.key = key_to_log(request, key);
+  }
   const bool lacks_leader = call.require_leader && !facts_.has_leader();
   if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
     refuse(id, ErrorCode::no_leader);
@@ -210,18 +234,26 @@ void CallTable::on_end(const Call& call, StatusCode status) {
   const Instant now = loop_.now();
   counts_.handled(call.method, status, now - call.began);
   add_to_ledger(call, status, now);
-  if (now - call.began <= slow_ || streams_responses(call.method)) return;
-  if (now >= warns_again_at_) {
+  if ((now - call.began > slow_ || logs_all_) && !streams_responses(call.method)) log_call(call, now);
+}
+
+void CallTable::log_call(const Call& call, Instant now) {
+  if (logs_all_ || now >= warns_again_at_) {
     warns_again_at_ = now + Duration::seconds(1);
     warnings_left_ = 10;
   }
   if (warnings_left_ == 0) return;
   --warnings_left_;
-  log_->log({{LogLevel::warn,
+  const ClientParts client(call.client.name.view());
+  log_->log({{now - call.began > slow_ ? LogLevel::warn : LogLevel::debug,
               "request stats",
               {{"time spent", std::to_string((now - call.began).milliseconds()) + "ms"},
+               {"remote", std::string(client.address)},
+               {"user", std::string(client.user.empty() ? client.certificate : client.user)},
                {"response type", std::string(kv::path(call.method))},
-               {"request size", call.request_bytes}}}});
+               {"request size", call.request_bytes},
+               {"response size", call.sent_bytes},
+               {"request content", request_content(call.key.view())}}}});
 }
 
 void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) {

@@ -63,10 +63,12 @@ class CallTable final : private port::Task {
   Ledger& ledger() const { return ledger_; }
   /// For the accounting: the client of a stream, and what it has not taken yet. Both are empty if it is not open.
   std::pair<BytesView, std::uint64_t> backlog_of(RequestId stream) const;
-  /// Unary calls that take longer than `slow` get a warning, ten a second at most.
-  void log_slow_calls(port::Logger& log, Duration slow) {
+  /// Unary calls that take longer than `slow` get a warning, ten a second at most. With `logs_all` there is no such
+  /// cap, and the other unary calls get a debug line.
+  void log_calls(port::Logger& log, Duration slow, bool logs_all) {
     log_ = &log;
     slow_ = slow;
+    logs_all_ = logs_all;
   }
 
   /// A unary call and the size of its request. submit() follows, even if the call is canceled before.
@@ -119,6 +121,7 @@ class CallTable final : private port::Task {
     std::uint64_t sent_bytes = 0;
     Label client = {};
     Label prefix = {};
+    Bytes key = {};  ///< The start of the first key, for the log.
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.
@@ -139,6 +142,7 @@ class CallTable final : private port::Task {
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
   static void finish(const Call& call, std::optional<ErrorCode> error) { call.sink->finish(call.tag, error); }
   void on_end(const Call& call, StatusCode status);
+  void log_call(const Call& call, Instant now);
   void add_to_ledger(const Call& call, StatusCode status, Instant now);
   static port::Awaited awaited_by(const Call& call);
 
@@ -152,6 +156,7 @@ class CallTable final : private port::Task {
   mutable Ledger ledger_;
   port::Logger* log_ = nullptr;
   Duration slow_ = Duration::max();
+  bool logs_all_ = false;
   Instant warns_again_at_ = Instant::from_nanoseconds(0);
   int warnings_left_ = 0;
   /// Unary calls by id, from `unary_first_` on: they end in nearly the order in which they begin.

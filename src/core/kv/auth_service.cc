@@ -5,18 +5,38 @@
 
 #include "core/base/assert.h"
 #include "core/base/base64.h"
+#include "core/base/text.h"
 #include "core/kv/message.h"
 
 namespace metastore::kv {
+namespace {
+
+/// Never the hash of a password or of a token. Source: the names in etcd's server/auth/store.go.
+std::vector<LogField> logged_fields(const AuthRequest& request) {
+  std::vector<LogField> fields;
+  const auto add = [&fields](std::string_view name, std::string_view value) {
+    if (!value.empty()) fields.push_back({name, std::string(value)});
+  };
+  add("user-name", request.user);
+  add("role-name", request.role);
+  if (request.method == Method::user_grant_role) add("added-role-name", request.role);
+  if (request.method == Method::user_revoke_role) add("revoked-role-name", request.role);
+  if (request.access == auth::Access::read) add("permission-name", "READ");
+  if (request.access == auth::Access::write) add("permission-name", "WRITE");
+  if (request.access == auth::Access::read_write) add("permission-name", "READWRITE");
+  const auto& [key, range_end] = request.range;
+  add("key", to_notation(key));
+  add("range-end", to_notation(range_end));
+  return fields;
+}
+
+}  // namespace
 
 Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
   const auto logged = [&](const Status<>& status, std::string_view message,
                           LogLevel level = LogLevel::info) -> Result<LogLine> {
     if (!status) return status.error();
-    LogLine line{level, message, {}};
-    if (!request.user.empty()) line.fields.push_back({"user-name", std::string(request.user)});
-    if (!request.role.empty()) line.fields.push_back({"role-name", std::string(request.role)});
-    return line;
+    return LogLine{level, message, logged_fields(request)};
   };
   const auto revoking_tokens = [&](const Status<>& status) {
     if (status) tokens.revoke(request.user);

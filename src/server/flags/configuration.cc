@@ -436,6 +436,7 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
   member.logins = {flags.client_cert_auth, auth.value().token_ttl};
   if (flags.metrics == "extensive") member.metrics_detail = MetricsDetail::extensive;
   member.tuning = tuning.value();
+  member.tuning.logs_all_requests = configuration.log.level == LogLevel::debug;
   return Done{};
 }
 

@@ -24,6 +24,7 @@ struct Tuning {
   std::uint64_t defragment_bytes_min = 0;  ///< The start defragments if that frees so much. 0: never.
   Duration slow_apply = Duration::max();
   Duration slow_request = Duration::max();
+  bool logs_all_requests = false;
   std::size_t heaviest_metrics = 0;  ///< Prefixes and clients that /metrics names.
   std::string local_address;         ///< Where connections to peers start. Empty: the system chooses.
   std::string archive_dir = {};      ///< Empty: there is no archive.
