@@ -26,11 +26,13 @@
 #include "server/archive_directory_posix.h"
 #include "server/flags/config_file_posix.h"
 #include "server/flags/configuration.h"
+#include "server/flags/default_directory_posix.h"
 #include "server/flags/flags.h"
 #include "server/flight_recorder_asio.h"
 #include "server/logging/log_posix.h"
 #include "server/member.h"
 #include "server/process/build_version.h"
+#include "server/process/exit_posix.h"
 #include "server/process/init_system_posix.h"
 #include "server/process/process_posix.h"
 #include "server/startup/bootstrap.h"
@@ -57,6 +59,8 @@ namespace {
 
 /// Threads for bcrypt and for signing tokens.
 constexpr int crypto_workers = 2;
+/// How long an exit waits for the workers, which may hang in a mount. An archive is often on a network mount.
+constexpr unsigned closing_seconds_max = 10;
 constexpr unsigned archive_patience_seconds = 3;
 
 int leave(const Exit& exit) {
@@ -67,11 +71,29 @@ int leave(const Exit& exit) {
   return 1;
 }
 
+/// etcd logs these lines once it is ready, and tools such as Testcontainers wait for them.
+std::vector<LogLine> serving_lines(const Configuration& configuration) {
+  std::vector<LogLine> lines = {{LogLevel::info,
+                                 "grpc service status changed",
+                                 {{"service", std::string()}, {"status", std::string("SERVING")}}}};
+  const auto add = [&lines](const std::vector<Url>& urls, const std::string& traffic) {
+    for (const Url& url : urls) {
+      if (url.is_encrypted()) continue;
+      lines.push_back({LogLevel::info,
+                       "serving client traffic insecurely; this is strongly discouraged!",
+                       {{"traffic", traffic}, {"address", address_text(url.host, url.port)}}});
+    }
+  };
+  add(configuration.listen_client_urls, configuration.listen_client_http_urls.empty() ? "grpc+http" : "grpc");
+  add(configuration.listen_client_http_urls, "http");
+  return lines;
+}
+
 /// Ends the process once the member has drained, was removed, or cannot continue. Reports that to the init system.
 class ProcessEnd final : public port::Supervisor, public port::Task {
  public:
-  ProcessEnd(net::LoopAsio& loop, port::Logger& logger, InitSystem& init_system)
-      : loop_(loop), logger_(logger), init_system_(init_system) {}
+  ProcessEnd(const Configuration& configuration, net::LoopAsio& loop, port::Logger& logger, InitSystem& init_system)
+      : configuration_(configuration), loop_(loop), logger_(logger), init_system_(init_system) {}
 
   void run() override {
     logger_.log({{LogLevel::info, "closed the member", {}}});
@@ -89,7 +111,10 @@ class ProcessEnd final : public port::Supervisor, public port::Task {
     member_->drain(*this);
   }
 
-  void member_ready() override { init_system_.tell("READY=1"); }
+  void member_ready() override {
+    logger_.log(serving_lines(configuration_));
+    init_system_.tell("READY=1");
+  }
 
   void member_removed() override { drain(); }
 
@@ -105,6 +130,7 @@ class ProcessEnd final : public port::Supervisor, public port::Task {
   int status() const { return status_; }
 
  private:
+  const Configuration& configuration_;
   net::LoopAsio& loop_;
   port::Logger& logger_;
   InitSystem& init_system_;
@@ -113,9 +139,8 @@ class ProcessEnd final : public port::Supervisor, public port::Task {
   int status_ = 0;
 };
 
-/// For leave_at_once().
+/// For remove_locks().
 std::atomic<const storage::PosixFiles*> locked_files = nullptr;
-std::atomic<int> exit_status = 0;
 
 /// The data directory and its engines.
 struct DataDirectory {
@@ -135,18 +160,8 @@ struct DataDirectory {
   storage::EnginesLmdb engines;
 };
 
-extern "C" void leave_at_once(int) {
+void remove_locks() {
   if (const storage::PosixFiles* files = locked_files) files->remove_locks();
-  ::_exit(exit_status);
-}
-
-/// Handles signals until the member can be drained. Without a handler, the first process of a container ignores them.
-void set_early_signals() {
-  // A write beyond the file size limit (ulimit -f) is an error, not a signal.
-  std::signal(SIGXFSZ, SIG_IGN);
-  std::signal(SIGUSR1, SIG_IGN);
-  std::signal(SIGTERM, leave_at_once);
-  std::signal(SIGINT, leave_at_once);
 }
 
 /// Whether there is data to start with. Creates and locks nothing.
@@ -160,14 +175,18 @@ bool has_begun(const Configuration& configuration) {
   return !found || found.value();
 }
 
-/// Without --data-dir, etcd keeps its data in NAME.etcd. A member that takes its place must not begin anew beside it.
-void follow_etcd_directory(Flags& flags) {
-  const auto has_member = [&](const char* ending) {
-    return ::access((flags.name + ending + "/member").c_str(), F_OK) == 0;
-  };
-  if (flags.given.contains("data-dir") || has_member(".metastore") || !has_member(".etcd")) return;
-  flags.data_dir = flags.name + ".etcd";
+void choose_data_directory(Flags& flags) {
+  if (flags.given.contains("data-dir")) return;
+  const DefaultDirectory directory = default_directory(flags.name);
+  // The short form derives another name later, and its members share a working directory.
+  const bool is_from_etcd =
+      directory.path.ends_with(".etcd") && ::access((directory.path + "/member").c_str(), F_OK) == 0;
+  if (flags.given.contains("cluster") && !is_from_etcd) return;
+  flags.data_dir = directory.path;
   flags.given.insert("data-dir");
+  if (directory.passed_over.empty() || flags.engine == "memory") return;
+  flags.warnings.push_back(directory.passed_over + " is ignored: the data directory is " + directory.path +
+                           ". Set --data-dir to choose");
 }
 
 /// One run of the member in this process. The fields end in reverse order: each outlives those that use it.
@@ -236,20 +255,18 @@ class Server {
   int run() {
     ending_.begin_with(*member_);
     const net::SignalsAsio signals(loop_, [this](int number) {
+      for (const int next : {SIGTERM, SIGINT}) std::signal(next, exit_by_signal);
       logger_.log({{LogLevel::info,
                     "received signal; shutting down",
                     {{"signal", std::string(number == SIGINT ? "interrupt" : "terminated")}}}});
       ending_.drain();
     });
     loop_.run();
-    recorder_.stop(ending_.status() != 0);
-    exit_status = ending_.status();
-    if (member_->archiver() != nullptr) {
-      // The process waits for its workers, and the archive's may hang in a mount.
-      std::signal(SIGALRM, leave_at_once);
-      ::alarm(archive_patience_seconds);
-    }
-    return ending_.status();
+    const int status = ending_.status();
+    exit_within(status != 0 ? failing_seconds_max : closing_seconds_max, status);
+    recorder_.stop(status != 0);
+    exit_within(member_->archiver() != nullptr ? archive_patience_seconds : closing_seconds_max, status);
+    return status;
   }
 
  private:
@@ -355,9 +372,9 @@ class Server {
   net::LoopAsio loop_;
   LogPosix logger_{loop_, configuration_.log};
   net::NetworkAsio network_{loop_, {}, {configuration_.reuses_port, configuration_.member.tuning.local_address}};
-  const ProcessPosix process_{};
+  ProcessPosix process_{logger_.dropped_lines()};
   InitSystem init_system_;
-  ProcessEnd ending_{loop_, logger_, init_system_};
+  ProcessEnd ending_{configuration_, loop_, logger_, init_system_};
   const login::HashesOpenssl hashes_{configuration_.auth.bcrypt_cost};
   std::unique_ptr<port::TokenSigner> signer_;  ///< Null with simple tokens.
   std::unique_ptr<DataDirectory> directory_;   ///< Null with --engine=memory.
@@ -374,11 +391,14 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   const std::string& mistake = configuration.bootstrap_mistake;
   const auto refuse = [&](const Exit& exit) { return leave(after_warnings(configuration.warnings, exit)); };
   if (!mistake.empty() && !has_begun(configuration)) return refuse(bad_configuration(mistake));
-  set_early_signals();
+  guard_member_exits(remove_locks);
   Server server(configuration, environment);
   for (const auto step :
        {&Server::open_log, &Server::read_token_keys, &Server::start_member, &Server::start_recorder}) {
-    if (const Server::Step done = (server.*step)(); !done) return refuse({1, {}, "metastore: " + done.error() + "\n"});
+    const Server::Step done = (server.*step)();
+    if (done) continue;
+    exit_within(closing_seconds_max, 1);
+    return refuse({1, {}, "metastore: " + done.error() + "\n"});
   }
   server.log_warnings();
   return server.run();
@@ -391,6 +411,7 @@ constexpr std::pair<std::string_view, Exit (*)(cli::Arguments&)> tool_commands[]
     {"trace", tools::run_trace_command},     {"undo", tools::undo::run_command},      {"wal", tools::run_wal_command}};
 
 int run_program(int argc, char** argv) {
+  obey_signals_as_process_1();
   open_standard_descriptors();
   const std::vector<std::string_view> words(argv + 1, argv + argc);
   std::vector<std::string_view> environment;
@@ -406,7 +427,7 @@ int run_program(int argc, char** argv) {
   auto flags = read_flags(arguments.value(), environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
-  follow_etcd_directory(flags.value());
+  choose_data_directory(flags.value());
   const auto configuration = configure(flags.value(), usable_memory_bytes());
   if (!configuration) return leave(configuration.error());
   if (command.name.empty()) return serve(configuration.value(), environment);

@@ -7,17 +7,12 @@
 #include <csignal>
 #include <filesystem>
 
+#include "server/process/exit_posix.h"
+
 namespace metastore::server {
 namespace {
 
-/// A failed process ends after this time, even if its trace is not kept yet.
-constexpr unsigned keeping_seconds_max = 60;
-
 FlightRecorder* running_recorder = nullptr;
-
-void handle_fatal_signals(void (*handler)(int)) {
-  for (const int number : {SIGABRT, SIGSEGV, SIGBUS}) std::signal(number, handler);
-}
 
 /// Tells peers and clients at once that this member is gone, since the copy takes a while.
 void break_connections() {
@@ -78,7 +73,7 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   member.record_with(*this);
   is_corrupt_ = member.replica().applier().alarms().is_raised(kv::AlarmType::corrupt);
   running_recorder = this;
-  handle_fatal_signals(on_fatal_signal);
+  crash_hook = on_fatal_signal;
   signals_.add(SIGUSR1);
   await_signal();
   log_.log({{LogLevel::info, "the flight recorder is on", {{"trace-dir", path}, {"trace-size", bytes_max}}}});
@@ -107,12 +102,10 @@ void FlightRecorder::await_signal() {
 
 void FlightRecorder::on_fatal_signal(int number) {
   // None of this is safe in a signal handler. An assertion raises the signal between two statements, so it works there.
-  // After a crash it is an attempt, which the alarm or a second signal ends.
-  handle_fatal_signals(SIG_DFL);
-  ::alarm(keeping_seconds_max);
+  // After a crash it is an attempt, which the exit's deadline or a second crash ends.
   const auto keep_and_end = [number] {
     running_recorder->finish(number == SIGABRT ? "assertion" : "crash", true);
-    std::raise(number);
+    exit_by_signal(number);
   };
   if (std::this_thread::get_id() == running_recorder->loop_thread_) return keep_and_end();
   boost::asio::post(running_recorder->loop_.context(), keep_and_end);
@@ -121,7 +114,7 @@ void FlightRecorder::on_fatal_signal(int number) {
 
 void FlightRecorder::stop(bool has_failed) {
   if (member_ == nullptr) return;
-  handle_fatal_signals(SIG_DFL);
+  crash_hook = nullptr;
   finish(has_failed ? "error" : "stop", has_failed);
 }
 
@@ -131,34 +124,32 @@ void FlightRecorder::finish(const std::string& cause, bool is_kept) {
   recorder_->finish(cause, cause == "assertion");
   std::optional<Copy> copy = is_kept ? begin_copy(cause) : std::nullopt;
   if (!copy) return;
-  const port::StorageStatus status = copy->from.copy_turns(copy->to->files());
-  end_copy(*copy, status ? copy->from.copy_records(copy->to->files()) : status);
+  copy->turns = copy->from.copy_turns(copy->to->files());
+  if (copy->turns) copy->records = copy->from.copy_records(copy->to->files());
+  end_copy(*copy);
 }
 
 void FlightRecorder::keep_next() {
-  while (!copy_ && !causes_.empty()) {
-    copy_ = begin_copy(causes_.extract(causes_.begin()).value());
-    if (!copy_) continue;
-    recorder_->flush(copy_->cause);
-    // On these workers, the ring and the engine stand still.
-    worker_->submit(turns_);
-    engine_worker_->submit(records_);
-  }
+  if (!cause_.empty() || causes_.empty()) return;
+  cause_ = causes_.extract(causes_.begin()).value();
+  worker_->submit(begin_);
 }
 
-void FlightRecorder::Copying::run() {
-  const Copy& copy = *owner.copy_;
-  // The copy of an earlier signal makes room. If it stays, complete() reports that.
-  std::error_code error;
-  if (!has_records) std::filesystem::remove_all(owner.kept_path(copy.cause), error);
-  status = has_records ? copy.from.copy_records(copy.to->files()) : copy.from.copy_turns(copy.to->files());
+void FlightRecorder::on_copy_begun() {
+  if (!copy_) return on_copy_ended();
+  recorder_->flush(cause_);
+  // On these workers, the ring and the engine stand still.
+  worker_->submit(turns_);
+  engine_worker_->submit(records_);
 }
 
-void FlightRecorder::Copying::done() {
-  if (--owner.copy_->halves_left > 0) return;
-  owner.end_copy(*owner.copy_, owner.turns_.status ? owner.records_.status : owner.turns_.status);
-  owner.copy_.reset();
-  owner.keep_next();
+void FlightRecorder::on_half_copied() {
+  if (--copy_->halves_left == 0) worker_->submit(end_);
+}
+
+void FlightRecorder::on_copy_ended() {
+  cause_.clear();
+  keep_next();
 }
 
 std::optional<FlightRecorder::Copy> FlightRecorder::begin_copy(const std::string& cause) {
@@ -170,12 +161,18 @@ std::optional<FlightRecorder::Copy> FlightRecorder::begin_copy(const std::string
   auto from = recorder::TraceDirectory::open(
       files_->full_path(""), cause == "error" || cause == "crash" ? User::failing_member : User::member);
   auto to = recorder::NewDirectory::create(kept_path(cause));
-  if (from && to) return Copy{cause, std::move(from).value(), std::move(to).value()};
+  if (from && to) {
+    // The copy of an earlier signal makes room. If it stays, complete() reports that.
+    std::error_code error;
+    std::filesystem::remove_all(kept_path(cause), error);
+    return Copy{cause, std::move(from).value(), std::move(to).value()};
+  }
   report("failed to keep the trace", cause, from ? to.error() : from.error());
   return std::nullopt;
 }
 
-void FlightRecorder::end_copy(Copy& copy, port::StorageStatus status) {
+void FlightRecorder::end_copy(const Copy& copy) {
+  port::StorageStatus status = copy.turns ? copy.records : copy.turns;
   if (status) status = copy.to->complete();
   report(status ? "kept the trace" : "failed to keep the trace", copy.cause, status);
 }

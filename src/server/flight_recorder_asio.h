@@ -4,6 +4,7 @@
 #define METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_
 
 #include <boost/asio/signal_set.hpp>
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -20,6 +21,7 @@ namespace metastore::server {
 /// Must outlive the member's workers. At most one exists.
 class FlightRecorder final : private port::Recorder {
  public:
+  /// `log` must take lines from any thread.
   FlightRecorder(net::LoopAsio& loop, port::Logger& log) : loop_(loop), log_(log), signals_(loop.context()) {}
   ~FlightRecorder() override { worker_.reset(); }
 
@@ -31,20 +33,21 @@ class FlightRecorder final : private port::Recorder {
   void stop(bool has_failed);
 
  private:
-  /// One half of a copy that is made while the member runs.
-  struct Copying final : port::Job {
-    Copying(FlightRecorder& owner_, bool has_records_) : owner(owner_), has_records(has_records_) {}
-    void run() override;
-    void done() override;
-    FlightRecorder& owner;
-    const bool has_records;
-    port::StorageStatus status = Done{};
+  /// One step of a copy that is made while the member runs.
+  struct Step final : port::Job {
+    Step(std::function<void()> work_, std::function<void()> next_) : work(std::move(work_)), next(std::move(next_)) {}
+    void run() override { work(); }
+    void done() override { next(); }
+    const std::function<void()> work;
+    const std::function<void()> next;
   };
   struct Copy {
     std::string cause;
     recorder::TraceDirectory from;
     std::unique_ptr<recorder::NewDirectory> to;
     int halves_left = 2;
+    port::StorageStatus turns = Done{};
+    port::StorageStatus records = Done{};
   };
 
   void begin_turn(std::span<const Input> inputs) override { recorder_->begin_turn(inputs); }
@@ -56,10 +59,13 @@ class FlightRecorder final : private port::Recorder {
   void finish(const std::string& cause, bool is_kept);
   /// Begins the next copy in `causes_`, unless one is under way.
   void keep_next();
+  void on_copy_begun();
+  void on_half_copied();
+  void on_copy_ended();
   std::string kept_path(const std::string& cause) const { return files_->full_path("kept-" + cause); }
   /// None if there is nothing to do; the log says why.
   std::optional<Copy> begin_copy(const std::string& cause);
-  void end_copy(Copy& copy, port::StorageStatus status);
+  void end_copy(const Copy& copy);
   void report(std::string_view message, const std::string& cause, const port::StorageStatus& status);
 
   net::LoopAsio& loop_;
@@ -73,9 +79,13 @@ class FlightRecorder final : private port::Recorder {
   std::unique_ptr<recorder::Recorder> recorder_;
   std::unique_ptr<net::WorkerAsio> worker_;
   std::set<std::string> causes_;
+  std::string cause_;  ///< Of the copy that is under way, or empty.
   std::optional<Copy> copy_;
-  Copying turns_{*this, false};
-  Copying records_{*this, true};
+  Step begin_{[this] { copy_ = begin_copy(cause_); }, [this] { on_copy_begun(); }};
+  Step turns_{[this] { copy_->turns = copy_->from.copy_turns(copy_->to->files()); }, [this] { on_half_copied(); }};
+  Step records_{[this] { copy_->records = copy_->from.copy_records(copy_->to->files()); },
+                [this] { on_half_copied(); }};
+  Step end_{[this] { end_copy(*std::exchange(copy_, std::nullopt)); }, [this] { on_copy_ended(); }};
   bool is_corrupt_ = false;
 };
 

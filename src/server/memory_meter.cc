@@ -7,13 +7,12 @@ namespace metastore::server {
 namespace {
 
 constexpr Duration measure_interval = Duration::milliseconds(10);
-constexpr Duration limit_interval = Duration::milliseconds(250);
 
 }  // namespace
 
 void MemoryMeter::measure(Instant now, const Memory& memory, std::uint64_t kernel_bytes, std::vector<Input>& inputs) {
   if (now >= reads_limit_at_) {
-    reads_limit_at_ = now + limit_interval;
+    reads_limit_at_ = now + measure_interval;
     const std::uint64_t found = process_.memory_limit_bytes();
     // It comes first, so that the requests of this turn find the new limit.
     if (const std::uint64_t limit = std::max(found, memory_bytes_min); found != 0 && limit != memory.limit_bytes())

@@ -6,6 +6,7 @@
 #include "cli/command_line.h"
 #include "core/base/version.h"
 #include "recorder/format.h"
+#include "server/process/exit_posix.h"
 #include "sim/plan/profiles.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/options.h"
@@ -26,6 +27,7 @@ int leave(const cli::Exit& exit) {
 }
 
 int run_program(const std::vector<std::string_view>& words) {
+  server::obey_signals_as_process_1();
   // Failed seeds must be reported at once, even if stdout is a pipe or a file.
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   cli::Program program{cli::Home::simulator};

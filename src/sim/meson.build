@@ -75,7 +75,7 @@ if part != 'threads'
     'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
     'tools/swarm_posix.cc', 'tools/text_file_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
     'main.cc',
-    link_with: times_lib, dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
+    link_with: [times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
     dependencies: [sim_dep, playback_dep], install: true)
 endif

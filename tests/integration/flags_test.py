@@ -67,6 +67,7 @@ class Files(Members):
             backups = f"{folder}/a-2*"
             self.until(lambda backups=backups: [name[-3:] for name in glob.glob(backups)] == [".gz"])
             self.assertEqual(full, gzip.decompress(pathlib.Path(*glob.glob(backups)).read_bytes()))
+            member.await_log()
             self.assertIn("ready to serve client requests", (folder / "a.log").read_text())
             self.assertTrue((folder / "a-notes.log").exists())
 

@@ -5,6 +5,7 @@ import atexit
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -14,6 +15,7 @@ import time
 import unittest
 import urllib.request
 from collections.abc import Iterator
+from pathlib import Path
 
 READY_SECONDS = 30
 # Both engines behave the same, so tests that need no storage run on both.
@@ -43,6 +45,19 @@ def free_ports(count):
     for one in sockets:
         one.close()
     return ports
+
+
+def children_of(pid: int) -> list[int]:
+    return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def is_writing_log(pid: int) -> bool:
+    """Whether a thread of the log is awake in the process or a descendant. Logging a line wakes those threads."""
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):
+            if re.search(rb"\(log-output\) [RDt]", (task / "stat").read_bytes()):
+                return True
+    return any(map(is_writing_log, children_of(pid)))
 
 
 class Server:
@@ -111,7 +126,15 @@ class Server:
             time.sleep(0.01)
         raise AssertionError(f"{self.binary} was not ready after {seconds} s:\n{self.log()}")
 
+    def await_log(self) -> None:
+        """A line may be written after the response that follows it. This waits for the lines logged so far."""
+        deadline = time.monotonic() + 2
+        with contextlib.suppress(OSError):
+            while self.process and is_writing_log(self.process.pid) and time.monotonic() < deadline:
+                time.sleep(0.001)
+
     def log(self):
+        self.await_log()
         with open(self.log_path, errors="replace") as log:
             return log.read()
 
@@ -140,6 +163,7 @@ class Server:
 
     def kill(self):
         if self.process and self.process.poll() is None:
+            self.await_log()
             self.signal(signal.SIGKILL)
             self.process.wait()
 

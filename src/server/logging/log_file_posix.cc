@@ -1,6 +1,7 @@
 #include "server/logging/log_file_posix.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -104,13 +105,19 @@ std::string tidy_backups(const fs::path& path, const LogRotation& rotation, Wall
 
 }  // namespace
 
-void write_log_text(int descriptor, std::string_view text) {
+bool write_log_text(int descriptor, std::string_view text) {
   while (!text.empty()) {
     const ssize_t size = ::write(descriptor, text.data(), text.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) return;
+    if (size < 0 && (errno == EINTR || errno == EAGAIN)) {
+      // The parent may have made the descriptor non-blocking.
+      pollfd output{descriptor, POLLOUT, 0};
+      ::poll(&output, 1, -1);
+      continue;
+    }
+    if (size <= 0) return false;
     text.remove_prefix(static_cast<std::size_t>(size));
   }
+  return true;
 }
 
 LogFile::~LogFile() {
@@ -122,7 +129,7 @@ Status<std::string> LogFile::open(WallTime now) {
   std::error_code ignored;  // Opening the file reports it.
   if (rotation_) fs::create_directories(fs::path(path_).parent_path(), ignored);
   struct stat former{};
-  const mode_t mode = descriptor_ >= 0 && ::fstat(descriptor_, &former) == 0 ? former.st_mode & 0777 : 0644;
+  const mode_t mode = descriptor_ >= 0 && ::fstat(descriptor_, &former) == 0 ? former.st_mode & 0777 : 0600;
   const int opened = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
   if (opened < 0) return cannot("open the log file", path_);
   if (descriptor_ >= 0) ::close(descriptor_);
@@ -136,7 +143,7 @@ Status<std::string> LogFile::open(WallTime now) {
   return Done{};
 }
 
-void LogFile::append(std::string_view lines, WallTime now) {
+bool LogFile::append(std::string_view lines, WallTime now) {
   struct stat status{};
   const bool is_full = rotation_ && ::fstat(descriptor_, &status) == 0 && status.st_size > 0 &&
                        static_cast<std::uint64_t>(status.st_size) + lines.size() > rotation_->bytes_max;
@@ -146,7 +153,7 @@ void LogFile::append(std::string_view lines, WallTime now) {
       rotates_from_ = {now.unix_nanoseconds + rotation_retry_nanoseconds};
     }
   }
-  write_log_text(descriptor_, lines);
+  return write_log_text(descriptor_, lines);
 }
 
 Status<std::string> LogFile::rotate(WallTime now) {

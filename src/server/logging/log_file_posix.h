@@ -1,5 +1,5 @@
 // A file of log lines. With rotation, a full file is renamed to NAME-TIME.EXTENSION, as etcd names it. A thread
-// compresses and removes such backups, so that the loop never waits for that. No other file is touched.
+// compresses and removes such backups, so that new lines do not wait for that. No other file is touched.
 #ifndef METASTORE_SERVER_LOGGING_LOG_FILE_POSIX_H_
 #define METASTORE_SERVER_LOGGING_LOG_FILE_POSIX_H_
 
@@ -16,8 +16,8 @@
 
 namespace metastore::server {
 
-/// Text that cannot be written is lost, since there is no other place to report it.
-void write_log_text(int descriptor, std::string_view text);
+/// Waits as long as the descriptor has no room. False if the text could not be written.
+bool write_log_text(int descriptor, std::string_view text);
 
 class LogFile {
  public:
@@ -28,7 +28,8 @@ class LogFile {
 
   /// Errors: a sentence that names the file.
   Status<std::string> open(WallTime now);
-  void append(std::string_view lines, WallTime now);
+  /// False if the lines could not be written.
+  bool append(std::string_view lines, WallTime now);
   /// What has failed in rotating since the last call. Mostly empty.
   std::string take_failure();
 

@@ -13,6 +13,8 @@
 
 #include "core/base/text.h"
 #include "server/logging/log_posix.h"
+#include "server/logging/log_queue.h"
+#include "server/process/exit_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 
 namespace metastore::server {
@@ -103,8 +105,10 @@ TEST_CASE("the sink writes whole lines of its level and above") {
   REQUIRE(pipe(ends) == 0);
   StoppedClock clock;
   LogPosix sink(clock, {.level = LogLevel::warn, .descriptors = {ends[1]}});
+  REQUIRE(sink.open().ok());
   sink.log({{LogLevel::info, "quiet", {}}, {LogLevel::warn, "loud", {}}, {LogLevel::error, "louder", {}}});
   sink.log({{LogLevel::debug, "quiet", {}}});
+  wait_for_log();
   close(ends[1]);
   std::string text(4096, '\0');
   const ssize_t size = read(ends[0], text.data(), text.size());
@@ -115,6 +119,39 @@ TEST_CASE("the sink writes whole lines of its level and above") {
   const std::size_t first_end = text.find('\n');
   CHECK(nlohmann::json::parse(text.substr(0, first_end))["msg"] == "loud");
   CHECK(nlohmann::json::parse(text.substr(first_end))["msg"] == "louder");
+}
+
+TEST_CASE("a full queue drops the oldest lines of the lowest level, and keeps the order") {
+  LogQueue queue;
+  queue.push(LogLevel::error, "E");
+  queue.push(LogLevel::info, "a");
+  queue.push(LogLevel::warn, "W");
+  queue.push(LogLevel::info, "b");
+  queue.push(LogLevel::debug, "d");
+  queue.push(LogLevel::error, "F");
+  CHECK(queue.shrink_to(4) == 2);
+  CHECK(queue.pop(0).text == "E");
+  CHECK(queue.pop(2).text == "Wb");
+  CHECK(queue.pop(2).level == LogLevel::error);
+  CHECK(queue.empty());
+}
+
+TEST_CASE("a flood of warnings leaves room for the last line of a lower level") {
+  LogQueue queue;
+  for (int i = 0; i < 20; ++i) queue.push(LogLevel::warn, "W");
+  queue.push(LogLevel::info, "a");
+  queue.push(LogLevel::info, "b");
+  CHECK(queue.shrink_to(8) == 14);
+  CHECK(queue.pop(8).text == "WWWWWWWb");
+}
+
+TEST_CASE("lines that cannot be written are counted") {
+  StoppedClock clock;
+  LogPosix sink(clock, {.files = {"/dev/full"}});
+  REQUIRE(sink.open().ok());
+  sink.log({{LogLevel::info, "one", {}}, {LogLevel::info, "two", {}}});
+  wait_for_log();
+  CHECK(sink.dropped_lines().load() == 2);
 }
 
 TEST_CASE("a console line has tabs between its parts, and its fields as JSON") {
@@ -149,7 +186,10 @@ TEST_CASE("the journal gets each line with its priority") {
   const int journal = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
   REQUIRE(bind(journal, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   StoppedClock clock;
-  LogPosix(clock, {.journal_socket = path}).log({{LogLevel::warn, "loud", {}}});
+  LogPosix sink(clock, {.journal_socket = path});
+  REQUIRE(sink.open().ok());
+  sink.log({{LogLevel::warn, "loud", {}}});
+  wait_for_log();
   std::string entry(4096, '\0');
   CHECK(read(journal, entry.data(), entry.size()) > 0);
   close(journal);

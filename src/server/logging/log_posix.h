@@ -1,8 +1,11 @@
 // The log of a running member. It writes log lines at or above its level to standard error, standard output, files
-// and systemd's journal. A line that cannot be written is lost, and the member continues.
+// and systemd's journal. Each output has a thread and a bounded queue, so a stalled output delays neither the caller
+// nor another output. A line that finds no room or cannot be written is dropped and counted.
 #ifndef METASTORE_SERVER_LOGGING_LOG_POSIX_H_
 #define METASTORE_SERVER_LOGGING_LOG_POSIX_H_
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,25 +17,27 @@
 
 namespace metastore::server {
 
-class LogFile;
-
 class LogPosix final : public port::Logger {
  public:
   LogPosix(const port::Loop& loop, LogPlan plan);
+  /// Waits for the lines as wait_for_log() does. The thread of a stalled output is left running.
   ~LogPosix();
   LogPosix(const LogPosix&) = delete;
   LogPosix& operator=(const LogPosix&) = delete;
 
-  /// Opens the files of the plan. Errors: a sentence that names the file.
+  /// Opens the outputs of the plan. Errors: a sentence that names the file.
   Status<std::string> open();
+  /// Any thread may call it.
   void log(const std::vector<LogLine>& lines) override;
+  /// The sum over all outputs.
+  const std::atomic<std::uint64_t>& dropped_lines() const;
 
  private:
+  struct Output;
+  struct Shared;
+
   const port::Loop& loop_;
-  const LogPlan plan_;
-  std::vector<std::unique_ptr<LogFile>> files_;
-  int journal_ = -1;
-  std::string text_;  ///< The lines of one call; a member to reuse its memory.
+  const std::shared_ptr<Shared> shared_;
 };
 
 }  // namespace metastore::server

@@ -394,6 +394,8 @@ void write_process(MetricsPage& page, const port::ProcessUse& use) {
   page.counter("process_cpu_seconds_total", "CPU time of all threads.").sample(use.cpu);
   page.counter("metastore_loop_busy_seconds_total", "Time in which the event loop ran, or waited for a CPU.")
       .sample(use.thread_busy);
+  page.counter("metastore_log_lines_dropped_total", "Log lines that a slow or failing output has missed.")
+      .sample(use.dropped_log_lines);
   page.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.").sample(use.started);
   page.gauge("process_resident_memory_bytes", "Resident memory.").sample(use.resident_bytes);
   page.gauge("process_virtual_memory_bytes", "Virtual memory.").sample(use.virtual_bytes);

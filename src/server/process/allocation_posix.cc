@@ -6,11 +6,11 @@
 
 #include <condition_variable>
 #include <cstddef>
+#include <cstdio>
 #include <cstdlib>
 #include <mutex>
 #include <new>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 #include "storage/posix/thread_posix.h"
@@ -25,11 +25,11 @@ constexpr std::size_t huge_page_bytes = std::size_t{2} * 1024 * 1024;
 
 /// It allocates nothing, and runs on any thread. The next start recovers as after a kill.
 [[noreturn]] void end_without_memory() {
-  constexpr std::string_view line =
-      "metastore: out of memory. Lower --memory-limit, or give the process more. Keys and small values always "
-      "stay in memory\n";
   // If the line cannot be written, the exit status remains.
-  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());
+  std::fputs(
+      "metastore: out of memory. Lower --memory-limit, or give the process more. Keys and small values always "
+      "stay in memory\n",
+      stderr);
   ::_exit(1);
 }
 

@@ -1,6 +1,7 @@
 #include "server/process/process_posix.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <ctime>
@@ -24,6 +26,9 @@ namespace metastore::server {
 namespace {
 
 constexpr std::uint64_t second = 1'000'000'000;
+constexpr std::chrono::milliseconds sample_interval{250};
+/// On average, the sampler lists at most this many descriptors in an interval. More are counted less often.
+constexpr std::uint64_t descriptors_an_interval = 500;
 
 std::string content_of(const char* path) {
   std::ostringstream text;
@@ -49,69 +54,104 @@ std::uint64_t boot_second() {
   return 0;
 }
 
-/// Source: Linux's Documentation/scheduler/sched-stats.rst. Without these statistics, only the CPU time counts.
-Duration thread_busy_time() {
-  timespec ran{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ran);
-  std::int64_t skipped = 0, waited = 0;
-  std::ifstream("/proc/thread-self/schedstat") >> skipped >> waited;
-  return Duration::seconds(ran.tv_sec) + Duration::nanoseconds(ran.tv_nsec + waited);
+WallTime start_time() {
+  // The name in the second field may contain anything. After its closing parenthesis, fields are counted from 3.
+  const std::string stat = content_of("/proc/self/stat");
+  std::istringstream fields(stat.substr(std::min(stat.rfind(')') + 1, stat.size())));
+  std::string skipped;
+  for (int number = 3; number < 22; ++number) fields >> skipped;
+  std::uint64_t ticks = 0;
+  fields >> ticks;
+  const std::uint64_t tick = second / static_cast<std::uint64_t>(sysconf(_SC_CLK_TCK));
+  return {static_cast<std::int64_t>(boot_second() * second + ticks * tick)};
 }
+
+Duration cpu_time(clockid_t clock) {
+  timespec ran{};
+  ::clock_gettime(clock, &ran);
+  return Duration::seconds(ran.tv_sec) + Duration::nanoseconds(ran.tv_nsec);
+}
+
+/// The first numbers in an open file. Zeros if it cannot be read.
+std::array<std::uint64_t, 3> counters_in(int file) {
+  std::array<char, 128> text{};
+  std::array<std::uint64_t, 3> counters{};
+  if (::pread(file, text.data(), text.size() - 1, 0) < 0) return counters;
+  char* next = text.data();
+  for (std::uint64_t& counter : counters) counter = std::strtoull(next, &next, 10);
+  return counters;
+}
+
+std::uint64_t bytes_of_pages(std::uint64_t pages) { return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)); }
 
 std::uint64_t open_descriptors() {
   std::error_code error;
-  const std::filesystem::directory_iterator directory("/proc/self/fd", error);
-  if (error) return 0;
+  std::uint64_t count = 0;
+  for (std::filesystem::directory_iterator entry("/proc/self/fd", error); entry != end(entry); entry.increment(error))
+    ++count;
+  if (error) return error == std::errc::too_many_files_open ? limit_of(RLIMIT_NOFILE) : 0;
   // Reading this directory takes one descriptor itself.
-  return static_cast<std::uint64_t>(std::distance(begin(directory), end(directory))) - 1;
+  return count - 1;
 }
 
 }  // namespace
 
-port::ProcessUse ProcessPosix::use() const {
-  port::ProcessUse use;
-  // The name in the second field may contain anything. After its closing parenthesis, fields are counted from 3.
-  const std::string stat = content_of("/proc/self/stat");
-  std::istringstream fields(stat.substr(std::min(stat.rfind(')') + 1, stat.size())));
-  std::string state;
-  fields >> state;
-  std::uint64_t field[25] = {};
-  for (int number = 4; number <= 24; ++number) {
-    std::int64_t value = 0;
-    fields >> value;
-    field[number] = static_cast<std::uint64_t>(value);
+ProcessPosix::ProcessPosix(const std::atomic<std::uint64_t>& dropped_log_lines)
+    : dropped_log_lines_(dropped_log_lines),
+      started_(start_time()),
+      statm_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)),
+      schedstat_(::open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC)),
+      memory_limit_bytes_(usable_memory_bytes()),
+      descriptors_(open_descriptors()),
+      sampler_([this] { sample_until_stopped(); }) {}
+
+ProcessPosix::~ProcessPosix() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
   }
-  const auto ticks_a_second = static_cast<std::uint64_t>(sysconf(_SC_CLK_TCK));
-  const auto nanoseconds = [&](std::uint64_t ticks) { return ticks * (second / ticks_a_second); };
-  use.cpu = Duration::nanoseconds(static_cast<std::int64_t>(nanoseconds(field[14] + field[15])));
-  use.thread_busy = thread_busy_time();
-  use.started.unix_nanoseconds = static_cast<std::int64_t>(boot_second() * second + nanoseconds(field[22]));
-  use.virtual_bytes = field[23];
-  use.resident_bytes = field[24] * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  use.virtual_bytes_max = limit_of(RLIMIT_AS);
-  use.descriptors = open_descriptors();
-  use.descriptors_max = limit_of(RLIMIT_NOFILE);
-  return use;
+  stop_.notify_one();
+  sampler_.join();
+  for (const int file : {statm_, schedstat_}) {
+    if (file >= 0) ::close(file);
+  }
+}
+
+void ProcessPosix::sample_until_stopped() {
+  ::pthread_setname_np(::pthread_self(), "sampler");
+  std::unique_lock lock(mutex_);
+  for (std::uint64_t intervals = 0; !stop_.wait_for(lock, sample_interval, [this] { return is_stopping_; });) {
+    memory_limit_bytes_ = usable_memory_bytes();
+    if (++intervals * descriptors_an_interval < descriptors_) continue;
+    intervals = 0;
+    descriptors_ = open_descriptors();
+  }
+}
+
+port::ProcessUse ProcessPosix::use() const {
+  const auto [all, resident, of_files] = counters_in(statm_);
+  // Source: Linux's Documentation/scheduler/sched-stats.rst. Without these statistics, only the CPU time counts.
+  const auto waited = Duration::nanoseconds(static_cast<std::int64_t>(counters_in(schedstat_)[1]));
+  return {.cpu = cpu_time(CLOCK_PROCESS_CPUTIME_ID),
+          .thread_busy = cpu_time(CLOCK_THREAD_CPUTIME_ID) + waited,
+          .started = started_,
+          .resident_bytes = bytes_of_pages(resident),
+          .virtual_bytes = bytes_of_pages(all),
+          .virtual_bytes_max = limit_of(RLIMIT_AS),
+          .descriptors = descriptors_,
+          .descriptors_max = limit_of(RLIMIT_NOFILE),
+          .dropped_log_lines = dropped_log_lines_};
 }
 
 std::uint64_t ProcessPosix::anonymous_bytes() const {
-  // The file stays open: it is read 100 times a second, also when clients have taken all other descriptors.
-  static const int statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
-  std::array<char, 128> text{};
-  if (::pread(statm, text.data(), text.size() - 1, 0) < 0) return 0;
-  std::array<std::uint64_t, 3> pages;
-  char* next = text.data();
-  for (std::uint64_t& count : pages) count = std::strtoull(next, &next, 10);
-  const auto [all, resident, of_files] = pages;
-  return (resident - of_files) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  const auto [all, resident, of_files] = counters_in(statm_);
+  return bytes_of_pages(resident - of_files);
 }
 
 void ProcessPosix::trim() const {
   // 4096 is MALLCTL_ARENAS_ALL. If this fails, the pages go back within five seconds.
   if (mallctl != nullptr) static_cast<void>(mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0));
 }
-
-std::uint64_t ProcessPosix::memory_limit_bytes() const { return usable_memory_bytes(); }
 
 std::uint64_t usable_memory_bytes(const std::string& root) {
   auto bytes = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));

@@ -1,9 +1,13 @@
-// The process as the system sees it: its use of resources, read anew at each call from /proc and the limits (proc(5),
-// getrlimit(2)); and its standard descriptors.
+// The process as the system sees it: its use of resources (proc(5), getrlimit(2)), and its standard descriptors.
+// The event loop must never open a file or list a directory, so a thread samples the figures that need this.
 #ifndef METASTORE_SERVER_PROCESS_PROCESS_POSIX_H_
 #define METASTORE_SERVER_PROCESS_PROCESS_POSIX_H_
 
+#include <atomic>
+#include <condition_variable>
+#include <mutex>
 #include <string>
+#include <thread>
 
 #include "core/base/result.h"
 #include "core/host/port/process.h"
@@ -12,10 +16,32 @@ namespace metastore::server {
 
 class ProcessPosix final : public port::Process {
  public:
+  /// Call it on the event loop's thread. The counter outlives this.
+  explicit ProcessPosix(const std::atomic<std::uint64_t>& dropped_log_lines);
+  ~ProcessPosix() override;
+  ProcessPosix(const ProcessPosix&) = delete;
+  ProcessPosix& operator=(const ProcessPosix&) = delete;
+
   port::ProcessUse use() const override;
   std::uint64_t anonymous_bytes() const override;
   void trim() const override;
-  std::uint64_t memory_limit_bytes() const override;
+  std::uint64_t memory_limit_bytes() const override { return memory_limit_bytes_; }
+
+ private:
+  void sample_until_stopped();
+
+  const std::atomic<std::uint64_t>& dropped_log_lines_;
+  const WallTime started_;
+  // The loop itself reads these two files of /proc, which only print counters. The memory must be measured at the
+  // moment at which it is compared with the ledger.
+  const int statm_;
+  const int schedstat_;
+  std::atomic<std::uint64_t> memory_limit_bytes_;
+  std::atomic<std::uint64_t> descriptors_;
+  std::mutex mutex_;
+  std::condition_variable stop_;
+  bool is_stopping_ = false;  ///< Under the mutex.
+  std::thread sampler_;
 };
 
 /// The machine's memory, or the lowest limit of the process's control groups (cgroups(7), both versions).

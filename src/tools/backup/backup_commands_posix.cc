@@ -21,6 +21,7 @@
 #include "backup/status_text.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "server/flags/default_directory_posix.h"
 #include "server/flags/initial_cluster.h"
 #include "server/startup/bootstrap.h"
 #include "server/startup/directory.h"
@@ -180,10 +181,15 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
 /// an empty value means the default.
 Result<server::Configuration, cli::Exit> configure_offline(cli::Arguments arguments) {
   std::erase_if(arguments.given, [](const cli::Arguments::Given& one) { return one.value.empty(); });
-  Result<server::Configuration, cli::Exit> member = server::configure(server::read_flags(arguments, {}).value());
+  const server::Flags flags = server::read_flags(arguments, {}).value();
+  Result<server::Configuration, cli::Exit> member = server::configure(flags);
   if (member && !member.value().bootstrap_mistake.empty())
     return cli::bad_configuration(member.value().bootstrap_mistake);
-  return member;
+  if (!member || flags.given.contains("data-dir")) return member;
+  // An empty volume at NAME.etcd gets the data, as it does when a member starts.
+  server::Configuration on_volume = member.value();
+  on_volume.data_dir = server::default_directory(flags.name).path;
+  return check_empty(on_volume) ? on_volume : member.value();
 }
 
 }  // namespace

@@ -10,15 +10,17 @@ namespace metastore::port {
 
 struct ProcessUse {
   Duration cpu;          ///< User and system time of all threads.
-  Duration thread_busy;  ///< The time in which the calling thread ran, or waited for a CPU.
+  Duration thread_busy;  ///< The time in which the event loop ran, or waited for a CPU.
   WallTime started;
   std::uint64_t resident_bytes = 0;
   std::uint64_t virtual_bytes = 0;
   std::uint64_t virtual_bytes_max = 0;
   std::uint64_t descriptors = 0;
   std::uint64_t descriptors_max = 0;
+  std::uint64_t dropped_log_lines = 0;
 };
 
+/// No call waits for the host.
 class Process {
  public:
   virtual ~Process() = default;
@@ -27,7 +29,7 @@ class Process {
   virtual std::uint64_t anonymous_bytes() const = 0;
   /// Gives freed pages back to the system at once.
   virtual void trim() const = 0;
-  /// That of its cgroups, or of the machine. 0 if it cannot be read now.
+  /// That of its cgroups, or of the machine. It may be a moment old. 0 if it could not be read.
   virtual std::uint64_t memory_limit_bytes() const = 0;
 };
 
