@@ -77,6 +77,8 @@ test('undo', python_test, args: [files('undo/undo_test.py'), metastore, etcd.fou
 test('undo under Kubernetes', python_test, args: [files('undo/apiserver_test.py'), metastore], suite: 'ecosystem',
   timeout: 600)
 test('flags', python_test, args: [files('flags_test.py'), metastore], suite: 'integration', timeout: 180)
+test('container', python_test, args: [files('container_test.py'), metastore, metastore_sim], suite: 'integration',
+  timeout: 180)
 test('command line', python_test, args: [files('command_line_test.py'), metastore, metastore_sim],
   suite: 'integration', timeout: 180)
 test('http', python_test, args: [files('http_test.py'), metastore], suite: 'integration', timeout: 300)
