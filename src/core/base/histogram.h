@@ -29,6 +29,8 @@ struct HistogramView {
   std::span<const std::uint64_t> bounds;
   std::span<const std::uint64_t> counts;  ///< One more than `bounds`: the last counts values above all bounds.
   std::uint64_t sum = 0;
+  /// The bits of the sum above the 64th. The nanoseconds of 50,000 streams reach them in four days.
+  std::uint64_t sum_high = 0;
 };
 
 /// `bounds` is a constexpr std::array of rising numbers.
@@ -39,12 +41,15 @@ class Histogram {
     const auto bound = std::lower_bound(bounds.begin(), bounds.end(), value);
     ++counts_[static_cast<std::size_t>(bound - bounds.begin())];
     sum_ += value;
+    sum_high_ += sum_ < value;
   }
-  HistogramView view() const { return {bounds, counts_, sum_}; }
+  HistogramView view() const { return {bounds, counts_, sum_, sum_high_}; }
 
  private:
   std::array<std::uint64_t, bounds.size() + 1> counts_{};
   std::uint64_t sum_ = 0;
+  std::uint64_t sum_high_ = 0;
+  // No decision depends on sum_high_.
   METASTORE_FIELDS(sum_);
 };
 

@@ -4,7 +4,15 @@ namespace metastore::server {
 namespace {
 
 constexpr std::string_view type_names[] = {"counter", "gauge", "histogram"};
-constexpr std::int64_t second = 1'000'000'000;
+
+/// Writes `number` divided by 10 to the power of `decimals`, without trailing zeros.
+std::string fixed_point(__uint128_t number, std::size_t decimals) {
+  std::string text;
+  for (; number > 0 || text.size() <= decimals; number /= 10) text += static_cast<char>('0' + number % 10);
+  text.insert(decimals, 1, '.');
+  text.erase(0, text.find_first_not_of('0'));
+  return {text.rbegin(), text.rend() - (text.front() == '.' ? 1 : 0)};
+}
 
 }  // namespace
 
@@ -16,19 +24,15 @@ MetricsPage& MetricsPage::family(std::string_view name, MetricType type, std::st
 }
 
 MetricsPage& MetricsPage::sample(const HistogramView& value, MetricUnit unit, MetricLabels labels) {
-  const auto written = [&](std::uint64_t number) {
-    if (unit == MetricUnit::plain) return std::to_string(number);
-    if (unit == MetricUnit::nanoseconds_as_milliseconds) number *= 1'000;
-    return seconds(Duration::nanoseconds(static_cast<std::int64_t>(number)));
-  };
+  const std::size_t decimals = unit == MetricUnit::plain ? 0 : unit == MetricUnit::nanoseconds ? 9 : 6;
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < value.bounds.size(); ++i) {
     count += value.counts[i];
-    sample("_bucket", labels, written(value.bounds[i]), std::to_string(count));
+    sample("_bucket", labels, fixed_point(value.bounds[i], decimals), std::to_string(count));
   }
   count += value.counts.back();
   sample("_bucket", labels, "+Inf", std::to_string(count));
-  sample("_sum", labels, {}, written(value.sum));
+  sample("_sum", labels, {}, fixed_point(__uint128_t{value.sum_high} << 64 | value.sum, decimals));
   return sample("_count", labels, {}, std::to_string(count));
 }
 
@@ -59,12 +63,9 @@ void MetricsPage::label(std::string_view name, std::string_view value, bool& is_
 }
 
 std::string MetricsPage::seconds(Duration duration) {
-  const std::int64_t nanoseconds = duration.nanoseconds();
-  std::string text = std::to_string(nanoseconds / second);
-  std::string fraction = std::to_string(second + nanoseconds % second).substr(1);
-  fraction.erase(fraction.find_last_not_of('0') + 1);
-  if (!fraction.empty()) text.append(".").append(fraction);
-  return text;
+  const __int128_t nanoseconds = duration.nanoseconds();
+  return (nanoseconds < 0 ? "-" : "") +
+         fixed_point(static_cast<__uint128_t>(nanoseconds < 0 ? -nanoseconds : nanoseconds), 9);
 }
 
 }  // namespace metastore::server

@@ -46,6 +46,18 @@ TEST_CASE("histogram buckets are cumulative and include their bounds") {
   CHECK(plain.take().find("sizes_bucket{le=\"1000000\"} 2\n") != std::string::npos);
 }
 
+TEST_CASE("the sum of a histogram does not overflow") {
+  constexpr std::uint64_t month_nanoseconds = std::uint64_t{30} * 86'400 * 1'000'000'000;
+  Histogram<bounds> histogram;
+  for (int stream = 0; stream < 50'000; ++stream) histogram.record(month_nanoseconds);
+  MetricsPage page;
+  page.histogram("s", "Time.").sample(histogram.view(), MetricUnit::nanoseconds);
+  page.histogram("ms", "Time.").sample(histogram.view(), MetricUnit::nanoseconds_as_milliseconds);
+  const std::string text = page.take();
+  CHECK(text.find("\ns_sum 129600000000\n") != std::string::npos);
+  CHECK(text.find("\nms_sum 129600000000000\n") != std::string::npos);
+}
+
 TEST_CASE("durations are seconds, exact to the nanosecond") {
   const auto written = [](auto value) {
     MetricsPage page;
