@@ -17,6 +17,7 @@
 #include <string>
 
 #include "net/network_asio.h"
+#include "net/read_ahead.h"
 
 namespace metastore::net::network_test {
 namespace {
@@ -71,6 +72,22 @@ struct Fixture {
     while (!condition()) loop.context().run_one();
   }
 };
+
+TEST_CASE_FIXTURE(Fixture, "a connection that was read ahead reports its queues, and can discard them") {
+  listen();
+  connect();
+  run_until([&] { return server.connections == 1; });
+  server.connection = std::make_unique<ReadAhead>(loop, std::move(server.connection), "first");
+  CHECK(server.connection->unread_bytes() == 5);
+  server.connection->write(std::string(16 << 20, 'x'));
+  CHECK(server.connection->unsent_bytes() > 0);
+  server.connection->discard_on_close();
+  server.connection.reset();
+  std::string received;
+  boost::system::error_code error;
+  boost::asio::read(client, boost::asio::dynamic_buffer(received), error);
+  CHECK((error == boost::asio::error::connection_reset));
+}
 
 TEST_CASE_FIXTURE(Fixture, "bytes go both ways, and on_drained follows a write") {
   listen();
