@@ -352,7 +352,8 @@ void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
   if (reason == not_a_peer || reason == wrong_cluster || reason == wrong_member) failed_call_at_ = called_at_;
   if (reason == other_run) context_.is_second_run = true;
   if (lane_ == Lane::urgent && logged_refusals_.insert(reason).second) {
-    log_line(LogLevel::error, "no connection to a peer: refused", sentence);
+    // In a normal bootstrap or join, the peer learns of this member a moment later.
+    log_line(reason == unknown_member ? LogLevel::warn : LogLevel::error, "no connection to a peer: refused", sentence);
     if (reason == wrong_cluster) {
       log_line(LogLevel::warn, "request sent was ignored by remote peer due to cluster ID mismatch",
                "cluster ID mismatch");

@@ -138,6 +138,11 @@ class Damage(Rejoining):
         self.assertIn("this disk keeps failing", member.log())
         self.assertEqual(self.ids, ids(self.leader))
 
+    def test_a_bootstrap_logs_no_error(self):
+        self.begin()
+        for member in self.cluster.members:
+            self.assertNotIn('"level":"error"', member.log())
+
     def test_other_errors_than_damage_stop_the_member(self):
         member, _ = self.begin()
         member.kill()
