@@ -15,6 +15,7 @@
 
 #include "backup/file_swap.h"
 #include "cli/command_line.h"
+#include "core/base/text.h"
 #include "login/hashes_openssl.h"
 #include "login/jwt_openssl.h"
 #include "net/descriptors_posix.h"
@@ -63,9 +64,19 @@ constexpr int crypto_workers = 2;
 constexpr unsigned closing_seconds_max = 10;
 constexpr unsigned archive_patience_seconds = 3;
 
+/// Errors quote flags, variables and paths. A carriage return from a Windows file would hide the start of its line.
+std::string without_controls(std::string_view lines) {
+  std::string text;
+  for (const char byte : lines) {
+    const bool is_control = (static_cast<unsigned char>(byte) < ' ' || byte == 0x7f) && byte != '\n' && byte != '\t';
+    text += is_control ? backslash_escape(byte) : std::string(1, byte);
+  }
+  return text;
+}
+
 int leave(const Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);
-  std::fputs(exit.to_stderr.c_str(), stderr);
+  std::fputs(without_controls(exit.to_stderr).c_str(), stderr);
   if (exit.status != 0 || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return exit.status;
   std::fputs("metastore: the command has finished, but cannot write to standard output\n", stderr);
   return 1;

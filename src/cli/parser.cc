@@ -78,6 +78,16 @@ Suggestion suggest_command(const Arguments& group, std::string_view word) {
   return suggestion;
 }
 
+/// Empty unless `word` is one of etcdctl's commands.
+std::string etcdctl_advice(std::string_view word) {
+  constexpr std::string_view of_etcdctl[] = {"alarm", "auth",        "check",  "compact",     "compaction", "defrag",
+                                             "del",   "downgrade",   "elect",  "endpoint",    "get",        "lease",
+                                             "lock",  "make-mirror", "member", "move-leader", "put",        "role",
+                                             "txn",   "user",        "watch"};
+  if (std::ranges::count(of_etcdctl, word) == 0) return {};
+  return "metastore is the server. Use etcd's client: 'etcdctl " + std::string(word) + "'.\n";
+}
+
 class Parser {
  public:
   explicit Parser(Arguments& arguments) : arguments_(arguments), command_(*arguments.command), name_(command_.name) {}
@@ -155,6 +165,7 @@ class Parser {
   std::string advice_for_operand(const std::string& word) const {
     if (!arguments_.given.empty() && parse_boolean(word).has_value())
       return "A boolean flag is written --NAME=" + word + ".\n";
+    if (std::string advice = etcdctl_advice(word); !advice.empty()) return advice;
     for (const CommandRow* row : arguments_.program.commands_in(command_)) {
       if (row->name == word) return "Write the command before its flags: 'metastore " + word + " ...'.\n";
     }

@@ -144,6 +144,9 @@ class Table(Shell):
         for line, status, words in (
                 ("metastore snapshto status f", 1, "Did you mean 'metastore snapshot'?"),
                 ("metastore restore f", 1, "'metastore snapshot restore'"),
+                ("metastore get k", 1, "'etcdctl get'"),
+                ("metastore member list", 1, "'etcdctl member'"),
+                ("ETCD_MAX_WALS=$'5\\r' metastore", 1, r'"5\x0d"'),
                 ("metastore swarm", 1, "'metastore-sim swarm'"),
                 ("metastore --datadir x", 2, "not defined: -datadir\nDid you mean --data-dir?"),
                 ("metastore --pre-vote false", 1, "--NAME=false"),
