@@ -228,6 +228,7 @@ class Server {
 
   /// Each round opens the data directory anew, because a volume may have been mounted over it.
   Step start_member() {
+    loop_.sockets().limit_to(net::sockets_max());
     while (member_ == nullptr) {
       if (Step done = open_directory(); !done) return done;
       if (Step done = run_startup(); !done) return done;
@@ -305,7 +306,7 @@ class Server {
     if (!encryption) return encryption.error();
     encryption_ = std::move(encryption).value();
     MemberOptions& options = flags.value().member;
-    options.sessions.limits = net::with_room_for_files(options.sessions.limits);
+    options.sessions.limits = net::with_room_for_peers(options.sessions.limits, net::sockets_max());
     set_addresses(configuration_, encryption_, options);
     return flags;
   }

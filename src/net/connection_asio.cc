@@ -104,6 +104,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     error_code ignored;  // A broken connection fails at its first read.
     socket.non_blocking(true, ignored);
     socket_ = socket.release(ignored);
+    if (socket_ >= 0) loop_.sockets().on_opened();
     if (remote_address_ != unix_socket_address) set_options(socket_);
   }
 
@@ -120,7 +121,9 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     user_ = nullptr;
     loop_.cancel(*this);
     ASSERT(loop_.poller().await(socket_, *this, 0));
-    if (socket_ >= 0) ::close(std::exchange(socket_, -1));
+    if (socket_ < 0) return;
+    ::close(std::exchange(socket_, -1));
+    loop_.sockets().on_closed();
   }
 
   void write(Rope bytes) {

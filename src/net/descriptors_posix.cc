@@ -7,23 +7,31 @@
 namespace metastore::net {
 namespace {
 
-/// For log segments, the engine's file and its checker, listeners, pipes, and one socket that is being refused.
-constexpr std::uint64_t descriptors_of_our_own = 40;
+/// For files, listeners, name lookups and calls to peers. A very low limit gets the smaller reserve.
+constexpr std::uint64_t own_descriptors_min = 48;
+constexpr std::uint64_t own_descriptors_max = 96;
+/// Four connections to each of eight peers, and the 32 callers that the peer port has not identified yet.
+constexpr std::uint64_t peer_sockets = 64;
 
 }  // namespace
 
-Limits with_room_for_files(Limits limits) {
+std::uint64_t sockets_max() {
   rlimit descriptors{};
-  if (getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return limits;
+  if (getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return UINT64_MAX;
   if (descriptors.rlim_cur < descriptors.rlim_max) {
     rlimit raised = descriptors;
     raised.rlim_cur = raised.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &raised) == 0) descriptors = raised;
   }
   const std::uint64_t all = descriptors.rlim_cur;
-  const std::uint64_t sockets = all > descriptors_of_our_own ? all - descriptors_of_our_own : 1;
-  limits.connections_refused_max = std::min(limits.connections_refused_max, sockets / 4);
-  limits.probe_connections_max = std::min(limits.probe_connections_max, sockets / 8 + 1);
+  const std::uint64_t own = std::clamp(all / 4, own_descriptors_min, own_descriptors_max);
+  return all > own ? all - own : 1;
+}
+
+Limits with_room_for_peers(Limits limits, std::uint64_t sockets) {
+  sockets -= std::min(peer_sockets, sockets / 3);
+  limits.connections_refused_max = std::min(limits.connections_refused_max, sockets / 16 + 1);
+  limits.probe_connections_max = std::min(limits.probe_connections_max, sockets / 16 + 1);
   const std::uint64_t others = std::min(sockets - 1, limits.connections_refused_max + limits.probe_connections_max);
   limits.connections_max = std::min(limits.connections_max, sockets - others);
   return limits;

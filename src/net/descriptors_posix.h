@@ -7,9 +7,11 @@
 
 namespace metastore::net {
 
-/// Raises the soft limit of descriptors to the hard one. Returns `limits` with the connections reduced to what files,
-/// listeners and threads leave.
-Limits with_room_for_files(Limits limits);
+/// Raises the soft limit of descriptors to the hard one. Returns how many of them connections may take.
+std::uint64_t sockets_max();
+
+/// Returns `limits` with the gateway's connections reduced, so that some of the `sockets` stay free for peers.
+Limits with_room_for_peers(Limits limits, std::uint64_t sockets);
 
 }  // namespace metastore::net
 

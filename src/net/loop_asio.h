@@ -17,6 +17,7 @@
 
 #include "core/host/port/loop.h"
 #include "net/poller_asio.h"
+#include "net/socket_budget.h"
 
 namespace metastore::net {
 
@@ -38,6 +39,7 @@ class LoopAsio final : public port::Loop {
 
   boost::asio::io_context& context() { return context_; }
   Poller& poller() { return poller_; }
+  SocketBudget& sockets() { return sockets_; }
   /// All connections read into this buffer, one after the other. It is large enough for the requests that arrive in one
   /// turn, so that they share one sync, and no larger than what one turn should step.
   std::span<char> read_buffer() { return read_buffer_; }
@@ -48,6 +50,7 @@ class LoopAsio final : public port::Loop {
   void arm();
   void on_timer();
 
+  SocketBudget sockets_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   Poller poller_{context_};

@@ -253,7 +253,8 @@ class ListenerAsio::Socket : public std::enable_shared_from_this<Socket> {
   void accept() {
     listening_.async_accept([self = shared_from_this()](const error_code& error, AnyStream::socket socket) {
       if (self->acceptor_ == nullptr) return;
-      if (!error) self->acceptor_->on_accepted(std::make_unique<ConnectionAsio>(self->loop_, std::move(socket)));
+      if (!error && self->loop_.sockets().make_room() && self->acceptor_ != nullptr)
+        self->acceptor_->on_accepted(std::make_unique<ConnectionAsio>(self->loop_, std::move(socket)));
       if (self->acceptor_ == nullptr) return;
       const bool has_failed = error && error != boost::asio::error::connection_aborted;
       self->accept_after(has_failed ? accept_pause : Duration());

@@ -168,6 +168,7 @@ TlsNetwork::TlsNetwork(std::unique_ptr<TlsContexts> contexts, const TlsPorts& po
 
 TlsNetwork::~TlsNetwork() {
   ports_.loop.cancel(*this);
+  if (sockets_ != nullptr) sockets_->remove(*this);
   // The handshakes must outlive the workers' last jobs.
   workers_.clear();
 }
@@ -175,6 +176,17 @@ TlsNetwork::~TlsNetwork() {
 void TlsNetwork::fit_into(std::uint64_t memory_bytes) {
   half_open_max_ = std::min(half_open_max_, memory_bytes / 8 / half_open_bytes);
 }
+
+void TlsNetwork::yield_to(SocketBudget& sockets) {
+  sockets_ = &sockets;
+  sockets.add(*this);
+}
+
+const TlsNetwork::Stage& TlsNetwork::fullest_stage() const {
+  return *std::ranges::max({&silent_, &half_open_, &ready_}, {}, [](const Stage* stage) { return stage->size(); });
+}
+
+void TlsNetwork::close_oldest() { fullest_stage().front()->handshake.fail("too many open files (ulimit -n)"); }
 
 void TlsNetwork::dispatch() {
   while (!free_workers_.empty() && !ready_.empty()) {

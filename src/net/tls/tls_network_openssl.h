@@ -15,6 +15,7 @@
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/network.h"
+#include "net/socket_budget.h"
 #include "net/tls/tls_connection_openssl.h"
 #include "net/tls/tls_context_openssl.h"
 #include "net/tls/tls_handshake_openssl.h"
@@ -29,7 +30,7 @@ struct TlsPorts {
 };
 
 /// Outlives its connections, listeners and attempts.
-class TlsNetwork final : public port::Network, private port::Task {
+class TlsNetwork final : public port::Network, private port::Task, private SocketBudget::Handshakes {
  public:
   using Listening = Result<std::unique_ptr<port::Listener>, port::NetworkError>;
 
@@ -48,6 +49,8 @@ class TlsNetwork final : public port::Network, private port::Task {
   port::Network& mixed() { return mixed_; }
   /// Allows fewer unfinished handshakes if they would take more than an eighth of this memory limit.
   void fit_into(std::uint64_t memory_bytes);
+  /// Lets `sockets`, which outlives this network, close unfinished handshakes.
+  void yield_to(SocketBudget& sockets);
 
  private:
   class Pending;
@@ -76,6 +79,11 @@ class TlsNetwork final : public port::Network, private port::Task {
     std::shared_ptr<const TlsContext> context;
   };
 
+  /// The stage with the most handshakes that can be closed at once. In a flood, real clients pass it quickly.
+  const Stage& fullest_stage() const;
+  std::size_t closable() const override { return fullest_stage().size(); }
+  void close_oldest() override;
+
   Listening listen_for(std::string_view host, int port, port::Acceptor& acceptor, bool accepts_plain);
   Pending& begin(std::unique_ptr<port::Connection> raw, TlsHandshake::Options options);
   std::unique_ptr<port::Connection> open(std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending);
@@ -93,6 +101,7 @@ class TlsNetwork final : public port::Network, private port::Task {
   std::vector<port::Worker*> free_workers_;
   const std::string_view refusal_;
   Mixed mixed_{*this};
+  SocketBudget* sockets_ = nullptr;
 
   std::uint64_t half_open_max_;
   // Handshakes. The oldest is at the front.

@@ -63,7 +63,9 @@ Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, cons
   std::vector<std::unique_ptr<port::Worker>> workers;
   for (int i = 0; i < handshake_workers; ++i)
     workers.push_back(std::make_unique<net::WorkerAsio>(loop, "tls-handshake"));
-  return std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
+  auto network = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
+  network->yield_to(loop.sockets());
+  return network;
 }
 
 /// Two URLs of one address, with and without TLS, become one.
