@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "storage/disk_reserve.h"
+
 namespace metastore::archive {
 
 using port::StorageResult;
@@ -12,8 +14,6 @@ using port::StorageStatus;
 
 namespace {
 
-/// What stays free on the disk: four log segments, as for the flight recorder.
-constexpr std::uint64_t disk_reserve_bytes = 256 << 20;
 /// With the numbers, a file's name must fit into 255 bytes.
 constexpr std::size_t member_bytes_max = 128;
 constexpr std::int64_t second_nanoseconds = 1'000'000'000;
@@ -188,8 +188,7 @@ StorageStatus Shelf::make_room(std::uint64_t bytes) {
   const StorageResult<std::uint64_t> free = files_->free_bytes("");
   if (!free) return free.error();
   const std::uint64_t part_bytes = base_ ? base_->bytes() : 0;
-  const std::uint64_t usable = std::min<std::uint64_t>(free.value(), INT64_MAX) + bytes_ + part_bytes;
-  const std::uint64_t room = (usable - std::min(usable, disk_reserve_bytes)) / 2;
+  const std::uint64_t room = storage::disk_share(free.value(), bytes_ + part_bytes);
   budget_bytes_ = std::min(options_.bytes_max, room);
   if (const StorageStatus status = has_lock_ ? prune(part_bytes + bytes, room) : Done{}; !status) return status;
   if (bytes == 0 || bytes_ + part_bytes + bytes <= room) return Done{};

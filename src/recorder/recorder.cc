@@ -17,9 +17,6 @@ constexpr std::uint64_t entry_frame_bytes = 40;
 /// After a failed write, and after a slow one.
 constexpr Duration failure_pause = Duration::seconds(10);
 constexpr Duration overflow_pause = Duration::seconds(1);
-/// The recorder leaves room for so many segments of the log. The member may write them before the next look at the
-/// disk.
-constexpr std::uint64_t spared_segments = 4;
 /// Erases fill the ring when there is one for so many bytes of the memory limit. They then take about a 64th of the
 /// memory, and a start that frees their records again takes about three eighths.
 constexpr std::uint64_t memory_bytes_an_erase = 256;
@@ -33,7 +30,7 @@ Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const Record
       wanted_bytes_(bytes_max),
       bytes_max_(bytes_max),
       ports_(ports),
-      ring_(ports.files, ports.data, bytes_max, spared_segments * replica.config().limits.wal_segment_bytes),
+      ring_(ports.files, ports.data, bytes_max),
       writer_(replica.config().has_engine ? &replica.raft() : nullptr) {
   ASSERT(replica.config().erases_wait == replica.config().has_engine);
 }
@@ -102,10 +99,11 @@ void Recorder::keep_records(Effects& effects) {
     const std::uint64_t erases_max = replica_.memory().limit_bytes() / memory_bytes_an_erase;
     erases_.weigh_each_by(std::max(erase_weight_min, bytes_max_ / std::max<std::uint64_t>(erases_max, 1)));
     erases_.exchange(*effects.checkpoint, store, gives_back ? std::max(unneeded, given_back) : unneeded, gives_back);
+    if (effects.defragment) counts_.space.history_bytes = erases_.record_bytes();
     if (effects.defragment && erases_.weight() > 0) {
       ports_.log.log({{LogLevel::info,
                        "defragment keeps compacted records for the flight recorder",
-                       {{"kept-bytes", erases_.record_bytes()}, {"trace-size", wanted_bytes_}}}});
+                       {{"kept-bytes", counts_.space.history_bytes}, {"trace-size", wanted_bytes_}}}});
     }
     // A replay needs only its first anchor.
     const auto usable =
@@ -218,6 +216,7 @@ void Recorder::Write::run() {
   if (written) written = ring.append(block);
   kept_up = ring.keep_up(!block.payloads.empty(), erases_bytes);
   bytes_max = ring.bytes_max();
+  ring_bytes = ring.own_bytes();
   needs_anchor = ring.needs_anchor();
   oldest_compaction = ring.oldest_compaction();
   oldest_number = ring.oldest_number().value_or(number + 1);
@@ -230,6 +229,7 @@ void Recorder::on_written() {
   warn(job.kept_up);
   oldest_compaction_ = job.oldest_compaction;
   ring_needs_anchor_ = job.needs_anchor && job.number == number_;
+  counts_.space.ring_bytes = job.ring_bytes;
   resize(job.bytes_max);
   if (!job.written && job.head) lose(job.number, job.number + 1, job.written.error().message());
   lose(0, job.oldest_number, "the ring has no room");

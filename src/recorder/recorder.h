@@ -59,6 +59,7 @@ class Recorder final : public port::Recorder, private port::Task {
     Revision oldest_compaction;
     std::uint64_t oldest_number = 0;
     std::uint64_t bytes_max = 0;
+    std::uint64_t ring_bytes = 0;
     bool needs_anchor = false;
   };
   /// Keeps the engine's file for the anchors up to `number`, before a snapshot replaces it.

@@ -106,6 +106,15 @@ TEST_CASE("the ring takes half of what the disk can spare, and nothing of a disk
   CHECK(files_after(1, 0) == 0);
 }
 
+TEST_CASE("the ring writes no anchor that would fill the disk") {
+  storage::MemoryFiles files;
+  files.disk_bytes = 110'000;
+  Ring ring(files, files, 1'000'000);
+  REQUIRE(ring.begin_file(1, {}).ok());
+  CHECK_FALSE(ring.append({BlockKind::anchor, std::string(100'000, 'a')}).ok());
+  CHECK(files.contents.empty());
+}
+
 TEST_CASE("the recorder stops before the disk is full, and begins again when there is room") {
   Recorded member;
   struct Idle final : port::Job {

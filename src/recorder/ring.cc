@@ -62,9 +62,18 @@ port::StorageStatus Ring::begin_file(std::uint64_t number, const TraceHead& head
   return append(head_block(head));
 }
 
+/// A block may borrow from the reserve, because keep_up() follows it.
+port::StorageStatus Ring::check_room(const Block& block) {
+  const port::StorageResult<std::uint64_t> free = files_.free_bytes("");
+  if (!free) return free.error();
+  if (!storage::can_borrow(free.value(), block.size())) return port::StorageError{"the disk is nearly full"};
+  return Done{};
+}
+
 port::StorageStatus Ring::append(const Block& block) {
   if (!writer_) return Done{};
-  port::StorageStatus status = writer_->append(block);
+  port::StorageStatus status = check_room(block);
+  if (status) status = writer_->append(block);
   bytes_ += writer_->size() - std::exchange(held_.back().bytes, writer_->size());
   if (status) return status;
   writer_.reset();
@@ -112,17 +121,21 @@ port::StorageStatus Ring::measure_engine_links() {
   return Done{};
 }
 
+std::uint64_t Ring::own_bytes() const {
+  std::uint64_t bytes = bytes_;
+  for (auto link = links_.lower_bound(first_live_segment_); link != links_.end(); ++link) bytes -= link->second.bytes;
+  return bytes;
+}
+
 port::StorageStatus Ring::fit_to_disk() {
   // The three directories may be on different file systems. The fullest one decides.
-  std::uint64_t free_bytes = UINT64_MAX / 2;
+  std::uint64_t free_bytes = UINT64_MAX;
   for (const auto& free :
        {files_.free_bytes(""), data_.free_bytes(storage::wal_directory), data_.free_bytes(storage::engine_directory)}) {
     if (!free) return free.error();
     free_bytes = std::min(free_bytes, free.value());
   }
-  std::uint64_t room = free_bytes + bytes_;
-  for (auto link = links_.lower_bound(first_live_segment_); link != links_.end(); ++link) room -= link->second.bytes;
-  const std::uint64_t share = (room - std::min(room, spared_bytes_)) / 2;
+  const std::uint64_t share = storage::disk_share(free_bytes, own_bytes(), spared_bytes_);
   // A much smaller ring would consist of anchors.
   bytes_max_ = share < std::min(wanted_bytes_, spared_bytes_ / 16) ? 0 : std::min(wanted_bytes_, share);
   return Done{};

@@ -10,6 +10,7 @@
 
 #include "core/mvcc/revision.h"
 #include "recorder/format.h"
+#include "storage/disk_reserve.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::recorder {
@@ -25,8 +26,9 @@ constexpr std::uint64_t default_ring_bytes(std::uint64_t disk_bytes) {
 
 class Ring {
  public:
-  /// `data` is the member's data directory. The ring leaves `spared_bytes` of the disk free.
-  Ring(port::Files& files, port::Files& data, std::uint64_t bytes_max, std::uint64_t spared_bytes = 0)
+  /// `data` is the member's data directory. Only tests change `spared_bytes`, which stay free on the disk.
+  Ring(port::Files& files, port::Files& data, std::uint64_t bytes_max,
+       std::uint64_t spared_bytes = storage::disk_reserve_bytes)
       : files_(files), data_(data), wanted_bytes_(bytes_max), spared_bytes_(spared_bytes), bytes_max_(bytes_max) {}
 
   /// Finds the files of earlier runs. Removes those of other data, and all if the size is 0.
@@ -40,6 +42,8 @@ class Ring {
 
   /// The size that the disk allows. 0: the ring is empty.
   std::uint64_t bytes_max() const { return bytes_max_; }
+  /// The disk space that an empty ring would free. The log keeps its own segments.
+  std::uint64_t own_bytes() const;
   /// Whether the ring is too large because of a replaced engine's file. The next anchor lets it go.
   bool needs_anchor() const { return engine_bytes_ > 0 && bytes_ > bytes_max_; }
   std::uint64_t last_number() const { return held_.empty() ? 0 : held_.back().number; }
@@ -60,6 +64,7 @@ class Ring {
     storage::Segment segment;
     std::uint64_t bytes = 0;
   };
+  port::StorageStatus check_room(const Block& block);
   port::StorageStatus find_links();
   port::StorageStatus link_segments();
   port::StorageStatus measure_engine_links();

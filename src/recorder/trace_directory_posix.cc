@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "storage/disk_reserve.h"
+#include "storage/each_row.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/wal_segment.h"
@@ -24,24 +26,24 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view sources_name = "sources";
 constexpr std::size_t rows_block_bytes = 1 << 20;
-/// A copy leaves this much of its disk free, because a member stops on a full one.
-constexpr std::uintmax_t free_bytes_min = 256 << 20;
 
 StorageStatus status_of(const std::error_code& error, const std::string& operation) {
   if (!error) return Done{};
   return StorageError{"cannot " + operation + ": " + error.message()};
 }
 
-StorageStatus check_room(const std::string& source, const PosixFiles& to) {
+/// Whether `bytes` of the file `source` fit. By default, the whole file must fit.
+StorageStatus check_room(const std::string& source, PosixFiles& to, std::optional<std::uint64_t> bytes = {}) {
+  const StorageResult<std::uint64_t> free = to.free_bytes("");
+  if (!free) return free.error();
   std::error_code error;
-  const std::uintmax_t size = fs::file_size(source, error);
-  if (!error && fs::space(to.full_path(""), error).available < size + free_bytes_min) {
+  if (!bytes) bytes = fs::file_size(source, error);
+  if (!error && *bytes > storage::spare_bytes(free.value()))
     error = std::make_error_code(std::errc::no_space_on_device);
-  }
   return status_of(error, "copy " + source);
 }
 
-StorageStatus copy_file(const PosixFiles& from, const std::string& name, const PosixFiles& to) {
+StorageStatus copy_file(const PosixFiles& from, const std::string& name, PosixFiles& to) {
   if (const auto room = check_room(from.full_path(name), to); !room) return room;
   std::error_code error;
   fs::copy_file(from.full_path(name), to.full_path(name), error);
@@ -49,8 +51,7 @@ StorageStatus copy_file(const PosixFiles& from, const std::string& name, const P
 }
 
 /// Only the last two files can still change. Hard links to the others spare a failed member the copy of gigabytes.
-StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>& names, const PosixFiles& to,
-                         bool may_link) {
+StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>& names, PosixFiles& to, bool may_link) {
   for (std::size_t i = 0; i < names.size(); ++i) {
     // A link fails if the copy is on another file system.
     if (may_link && i + 2 < names.size() &&
@@ -228,11 +229,20 @@ StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {
   const auto names = record_files();
   if (!names) return names.error();
   for (const auto& [number, name] : names.value()) {
-    if (const auto room = check_room(engine_->full_path(name), to); !room) return room;
+    const std::string source = engine_->full_path(name);
+    if (const auto room = check_room(source, to); !room) return room;
     auto file = FileWriter::create(to, numbered_name(number, rows_suffix));
     if (!file) return file.error();
     RowsFile rows(std::move(file).value());
-    if (const auto status = read_records(number, rows); !status) return status;
+    // The copy can take minutes, and the log grows meanwhile.
+    std::uint64_t unchecked_bytes = 0;
+    storage::EachRow copy([&](BytesView key, BytesView value) {
+      unchecked_bytes += key.size() + value.size();
+      const StorageStatus room =
+          unchecked_bytes < rows_block_bytes ? Done{} : check_room(source, to, std::exchange(unchecked_bytes, 0));
+      return room ? rows.row(key, value) : room;
+    });
+    if (const auto status = read_records(number, copy); !status) return status;
     if (const auto status = rows.finish(); !status) return status;
   }
   return Done{};

@@ -253,7 +253,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
     fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
                                                   *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
-                                                            host_, config.limits, ports_.loop);
+                                                            host_, config.limits, ports_.loop, ports_.logger);
     const std::optional<Image>& image = recovery.recovered.image;
     scrub_ = std::make_unique<storage::Scrub>(storage::ScrubPorts{checkpointer_->jobs(), ports_.storage->files,
                                                                   *log_store_, ports_.loop, ports_.logger, retirement_},

@@ -127,6 +127,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::string debug_variables() const override;
   Result<std::string> accounting(const port::AccountingQuery& query,
                                  const port::Credentials& credentials) const override;
+  std::string defragment_failure() const override { return replica().defragment_failure(); }
   std::string user_of(const port::Credentials& credentials) const override;
   port::Waits waits(port::Awaited awaited, Instant began, Instant now) const override;
   AccountingSources accounting_sources() const;

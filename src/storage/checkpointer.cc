@@ -9,9 +9,9 @@
 namespace metastore::storage {
 
 Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox,
-                           const Limits& limits, port::Loop& loop)
+                           const Limits& limits, port::Loop& loop, port::Logger& log)
     : jobs_{std::move(engine), worker, inbox},
-      upkeep_(jobs_, limits, loop),
+      upkeep_(jobs_, limits, loop, log),
       staging_(*this, 12 * limits.snapshot_window_bytes) {}
 
 void Checkpointer::write(Checkpoint checkpoint) {

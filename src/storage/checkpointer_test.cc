@@ -33,8 +33,9 @@ class ManualWorker final : public port::Worker {
   std::deque<port::Job*> worked_;  ///< Jobs whose done() was not called yet.
 };
 
-class RecordingInbox final : public port::Inbox {
+class RecordingInbox final : public port::Inbox, public port::Logger {
  public:
+  void log(const std::vector<LogLine>&) override {}
   void post(Event event) override {
     if (const auto* checkpoint = get_if<CheckpointWritten>(&event)) {
       written.push_back(checkpoint->applied_index.value());
@@ -67,7 +68,7 @@ struct FakeEngine final : port::Engine {
   port::StorageStatus read(Table, port::RowVisitor&) override { return Done{}; }
   port::StorageStatus fetch(std::span<port::RecordRead>, Lane) override { UNREACHABLE(); }
   port::StorageResult<std::size_t> erase_some(BytesView, std::uint64_t) override { UNREACHABLE(); }
-  port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override {
+  port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t, std::uint64_t) override {
     const port::StorageResult<std::string>& result = defragments.at(defragmented++);
     if (!result) return result.error();
     return std::optional(result.value());
@@ -90,7 +91,7 @@ TEST_CASE("a checkpoint is answered when it is durable, and a failure is reporte
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   checkpointer.write({LogIndex(5), Bytes()});
   CHECK(durable.empty());
   worker.run();
@@ -111,16 +112,16 @@ TEST_CASE("a defragmentation reports success or why nothing was done, and a stor
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   for (int i = 0; i < 3; ++i) {
-    checkpointer.defragment();
+    checkpointer.defragment({});
     worker.run();
     worker.done();
   }
   CHECK(inbox.defragmented == std::vector<std::string>{"", "no room"});
   CHECK(inbox.failures == std::vector<std::string>{"the disk is gone"});
   // No further job begins, and nothing is reported twice.
-  checkpointer.defragment();
+  checkpointer.defragment({});
   checkpointer.write({LogIndex(5), Bytes()});
   CHECK(inbox.written.empty());
 }
@@ -129,9 +130,9 @@ TEST_CASE("jobs behind a failed one do not begin") {
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
   checkpointer.write({LogIndex(13), Bytes()});
-  checkpointer.defragment();
+  checkpointer.defragment({});
   checkpointer.stage({{ImageStep::Kind::drop, 1, 0, {}}});
   // The worker does not wait until the loop has processed the failure.
   for (int jobs = 0; jobs < 3; ++jobs) worker.run();
@@ -150,7 +151,7 @@ TEST_CASE("erases follow their checkpoint in slices, and end when a snapshot rep
   ManualWorker worker;
   RecordingInbox inbox;
   const Limits limits{.upkeep_slice_bytes = 1'000, .upkeep_rest_us = 0};
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop);
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop, inbox);
   const auto work = [&] {
     worker.run();
     worker.done();
@@ -183,7 +184,7 @@ TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's r
   disk.tables[Table::state]["former"] = "v";
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop);
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop, inbox);
   const auto work = [&] {
     worker.run();
     worker.done();

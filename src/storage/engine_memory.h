@@ -58,7 +58,7 @@ class EnginesMemory final : public port::Engines {
       return first.size();
     }
 
-    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override {
+    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t, std::uint64_t) override {
       return std::optional(std::string());
     }
 

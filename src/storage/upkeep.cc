@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/memory.h"
+
 namespace metastore::storage {
 
 namespace {
@@ -21,7 +23,8 @@ void Upkeep::on_checkpoint(std::uint64_t bytes, BytesView erases) {
   run();
 }
 
-void Upkeep::defragment() {
+void Upkeep::defragment(const port::TraceSpace& trace) {
+  trace_ = trace;
   defragments_at_ = erases_taken_;
   release();
 }
@@ -56,6 +59,7 @@ void Upkeep::run() {
   // little.
   slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
   slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
+  slice_.trace = trace_;
   erased_before_ = slice_.erased;
   is_working_ = true;
   jobs_.worker.submit(slice_);
@@ -73,11 +77,25 @@ port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
     if (!more) return more.error();
     erased += more.value();
   }
-  if (defragments) {
-    auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes);
-    if (!result) return result.error();
-    defragmented = std::move(result).value();
+  return defragments ? defragment(engine) : Done{};
+}
+
+port::StorageStatus Upkeep::Slice::defragment(port::Engine& engine) {
+  if (!is_copying && trace.history_bytes > 0) {
+    // The exact figure takes a pass over all records, so a file that is mostly history is not measured.
+    port::StorageResult<std::uint64_t> unused = left_of(engine.file_bytes(), trace.history_bytes);
+    if (unused.value() >= trace.history_bytes) unused = engine.unused_bytes();
+    if (!unused) return unused.error();
+    if (unused.value() < trace.history_bytes) {
+      unfreed_bytes = unused.value();
+      defragmented.emplace();
+      return Done{};
+    }
   }
+  auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes, trace.ring_bytes);
+  if (!result) return result.error();
+  defragmented = std::move(result).value();
+  is_copying = !defragmented;
   return Done{};
 }
 
@@ -89,6 +107,11 @@ void Upkeep::on_done() {
   if (slice_.erased == slice_.erases.size()) {
     std::string().swap(slice_.erases);
     slice_.erased = 0;
+  }
+  if (const auto unfreed = std::exchange(slice_.unfreed_bytes, std::nullopt)) {
+    log_.log({{LogLevel::info,
+               "defragment skips the copy, which would free less than the flight recorder keeps",
+               {{"frees-at-most-bytes", *unfreed}, {"history-bytes", trace_.history_bytes}}}});
   }
   if (slice_.defragmented) {
     defragments_at_.reset();

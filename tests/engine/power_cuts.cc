@@ -123,7 +123,7 @@ class Run {
         continue;
       }
       if (prng_.chance(1, 2)) {
-        const auto done = engine_->defragment_some(prng_.chance(1, 2) ? 5'000 : 1'000'000);
+        const auto done = engine_->defragment_some(prng_.chance(1, 2) ? 5'000 : 1'000'000, 0);
         if (!disk_.powered()) break;
         if (!done) return done.error().message();
         if (done.value() && !done.value()->empty()) return *done.value();
@@ -156,7 +156,7 @@ class Run {
       return disk_.powered() ? std::optional(error.message()) : std::nullopt;
     };
     // A defragmentation that is under way must not bring the old rows back.
-    if (const auto begun = engine_->defragment_some(1); !begun) return failed(begun.error());
+    if (const auto begun = engine_->defragment_some(1, 0); !begun) return failed(begun.error());
     auto staged = engine_->stage();
     if (!staged) return failed(staged.error());
     storage::EnginesMemory twin;

@@ -178,7 +178,9 @@ class ForgetfulEngines final : public port::Engines {
     std::uint64_t file_bytes() override { return 0; }
     port::StorageStatus fetch(std::span<port::RecordRead>, Lane) override { UNREACHABLE(); }
     port::StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t) override { return erases.size(); }
-    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t) override { UNREACHABLE(); }
+    port::StorageResult<std::optional<std::string>> defragment_some(std::uint64_t, std::uint64_t) override {
+      UNREACHABLE();
+    }
     port::StorageResult<std::unique_ptr<port::Engine>> stage() override { UNREACHABLE(); }
     port::StorageResult<std::unique_ptr<port::Engine>> staged() override { UNREACHABLE(); }
     port::StorageStatus check() override { UNREACHABLE(); }

@@ -329,6 +329,12 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
   }
 }
 
+GrpcStatus CallTable::status_for(ErrorCode error) const {
+  GrpcStatus status = status_of(error);
+  if (error == ErrorCode::not_defragmented) status.message += ": " + facts_.defragment_failure();
+  return status;
+}
+
 void CallTable::reply(std::vector<Reply> replies) {
   for (Reply& reply : replies) {
     Call call = take_unary(reply.id);

@@ -19,6 +19,7 @@
 #include "api/calls/memory_budget.h"
 #include "api/calls/session_options.h"
 #include "api/calls/store_messages.h"
+#include "api/grpc/grpc.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -95,6 +96,8 @@ class CallTable final : private port::Task {
 
   /// Requires: each reply is the only one to a request that was submitted here.
   void reply(std::vector<Reply> replies);
+  /// The status of a call that ends now with `error`.
+  GrpcStatus status_for(ErrorCode error) const;
   void stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends);
 
  private:

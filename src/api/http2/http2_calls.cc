@@ -126,7 +126,7 @@ void Http2Calls::send(port::CallTag call, std::optional<std::uint64_t> message_b
 }
 
 void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error) {
-  http2_.finish(stream_of(call), error.has_value() ? status_of(*error) : GrpcStatus{});
+  http2_.finish(stream_of(call), error.has_value() ? calls_.status_for(*error) : GrpcStatus{});
   context_.flush.run();
 }
 

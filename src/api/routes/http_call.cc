@@ -127,7 +127,7 @@ void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error) {
     phase_ = Phase::asking;
     return;
   }
-  status_ = error ? status_of(*error) : GrpcStatus{};
+  status_ = error ? calls_.status_for(*error) : GrpcStatus{};
   if (error && !rpc_.streams_responses) drop_parts();
 }
 

@@ -74,6 +74,7 @@ class Replica {
   bool has_store() const { return has_store_; }
   /// See MemberFacts.
   bool is_engine_behind() const;
+  const std::string& defragment_failure() const { return parts_.defragmentation.failure(); }
   const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.

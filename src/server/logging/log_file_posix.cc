@@ -17,6 +17,8 @@
 #include <map>
 #include <system_error>
 
+#include "storage/disk_reserve.h"
+
 namespace metastore::server {
 namespace {
 
@@ -55,6 +57,11 @@ std::optional<std::time_t> backup_time(const fs::path& path, const std::string& 
 
 /// Replaces `path` by `path`.gz. After an interruption or a failure, `path` stays.
 Status<std::string> compress_backup(const std::string& path, const std::atomic<bool>& is_interrupted) {
+  std::error_code unknown;  // Opening the file reports it.
+  const fs::space_info disk = fs::space(path, unknown);
+  const std::uintmax_t bytes = fs::file_size(path, unknown);
+  if (!unknown && disk.capacity > 0 && !storage::can_borrow(disk.available, bytes))
+    return "cannot compress " + path + ": its disk is nearly full";
   const std::string packed = path + ".gz";
   const int in = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (in < 0) return cannot("read", path);

@@ -130,7 +130,7 @@ class EngineSim final : public port::Engine {
     return first.size();
   }
 
-  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) override {
+  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes, std::uint64_t) override {
     // It takes some calls, as with a real file.
     constexpr std::uint64_t calls_max = 4;
     if (++defragment_calls_ < std::min(live_bytes_ / bytes, calls_max)) return std::optional<std::string>();

@@ -12,6 +12,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/memory.h"
+#include "storage/disk_reserve.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/environment_lmdb.h"
 #include "storage/lmdb/read_ahead_lmdb.h"
@@ -36,6 +38,8 @@ constexpr std::string_view file_before = "member/db/next.tmp";
 constexpr std::string_view bump_prefix = "bump-";
 
 constexpr std::uint64_t map_bytes_min = 1 << 20;
+/// Rows take at most so many times their size in the file.
+constexpr std::uint64_t page_overhead_factor = 3;
 
 std::uint64_t size_of(const std::string& path) {
   struct stat status{};
@@ -190,6 +194,7 @@ class EngineLmdb final : public port::Engine {
 
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
+    if (copy_ != nullptr) keep_copy_if(check_room(page_overhead_factor * checkpoint.size_bytes()));
     const StorageResult<bool> is_written =
         has_many_tombstones(checkpoint.rows.view(), options_.mapped_tombstone_bytes) ? write_mapped(checkpoint) : false;
     if (!is_written) return is_written.error();
@@ -225,8 +230,9 @@ class EngineLmdb final : public port::Engine {
     return status && table == Table::state ? read_bump(visitor) : status;
   }
 
-  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) override {
-    if (copy_ == nullptr) begin_copy();
+  StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes, std::uint64_t yielded_bytes) override {
+    if (const StorageStatus status = copy_ == nullptr ? begin_copy(yielded_bytes) : Done{}; !status)
+      return status.error();
     // Checkpoints add records only behind all others. So the copy has all of them when it has reached the end. The
     // small tables are copied at that moment.
     for (const Table table : {Table::records, Table::state, Table::leases, Table::members, Table::alarms}) {
@@ -236,7 +242,7 @@ class EngineLmdb final : public port::Engine {
       Slice slice(table, is_sliced ? copy_->next_key : from_start, is_sliced ? bytes : UINT64_MAX);
       if (const StorageStatus status = read(table, slice); !status) return status.error();
       const bool is_whole = slice.wants_more();
-      if (slice.rows.size() > 0) copy_->status = copy_->engine->write({{}, slice.rows.take()});
+      write_to_copy(slice.rows);
       if (!is_whole && copy_->status) return std::optional<std::string>();
     }
     StorageResult<std::string> failure = end_copy();
@@ -307,6 +313,9 @@ class EngineLmdb final : public port::Engine {
     std::unique_ptr<EngineLmdb> engine;
     std::string next_key = {};      ///< It has all records before this one.
     StorageStatus status = Done{};  ///< A failure ends the defragmentation, not the member.
+    std::uint64_t bytes = 0;        ///< Its expected size.
+    std::uint64_t room_bytes = 0;   ///< The free space without the copy, as last measured.
+    std::uint64_t taken_bytes = 0;  ///< The space that other writers have used since the copy began.
   };
 
   StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
@@ -354,12 +363,51 @@ class EngineLmdb final : public port::Engine {
     return file ? files_.sync_directory(engine_directory) : file.error();
   }
 
-  void begin_copy() {
+  /// Errors: the current file cannot be read. Other failures end only the copy.
+  StorageStatus begin_copy(std::uint64_t yielded_bytes) {
     EngineOptions durable = options_;
     durable.syncs = true;
     copy_ = std::make_unique<Copy>(Copy{std::make_unique<EngineLmdb>(files_, data_directory_, file_before, durable)});
     if (files_.exists(file_before)) copy_->status = files_.remove(file_before);
-    if (copy_->status) copy_->status = copy_->engine->create();
+    copy_->bytes = file_bytes();
+    // The exact size takes a pass over all records, and matters only on a tight disk.
+    if (!check_room(copy_->bytes + disk_reserve_bytes)) {
+      const StorageResult<std::uint64_t> unused = unused_bytes();
+      if (!unused) return unused.error();
+      copy_->bytes -= unused.value();
+    }
+    keep_copy_if(check_room(left_of(copy_->bytes, yielded_bytes)));
+    if (copy_->status) keep_copy_if(copy_->engine->create());
+    return Done{};
+  }
+
+  /// Whether `bytes` more can be written beside the copy, and leave the log its room.
+  StorageStatus check_room(std::uint64_t bytes) {
+    const StorageResult<std::uint64_t> free = files_.free_bytes(engine_directory);
+    if (!free) return free.error();
+    const std::uint64_t copied = size_of(full_path(file_before));
+    const std::uint64_t room = std::min<std::uint64_t>(free.value(), INT64_MAX) + copied;
+    copy_->taken_bytes += left_of(std::exchange(copy_->room_bytes, room), room);
+    const std::uint64_t reserve = reserve_while_borrowing(copy_->bytes, copy_->taken_bytes);
+    if (bytes + reserve <= free.value()) return Done{};
+    const std::uint64_t needed = std::max(copy_->bytes, copied + bytes) + reserve;
+    return StorageError{"the copy needs " + std::to_string((needed >> 20) + 1) + " MiB of free disk space, and " +
+                            full_path(engine_directory) + " has " + std::to_string(room >> 20) + " MiB",
+                        "make room, or delete keys and compact"};
+  }
+
+  /// After a failure it removes the copy at once, because the next write may need its space.
+  void keep_copy_if(const StorageStatus& status) {
+    if (status || !copy_->status) return;
+    copy_->engine.reset();
+    const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
+    copy_->status = removed ? status : status.error().followed_by("; " + removed.error().message());
+  }
+
+  void write_to_copy(RowWriter& rows) {
+    if (rows.size() == 0) return;
+    keep_copy_if(check_room(rows.size()));
+    if (copy_->status) keep_copy_if(copy_->engine->write({{}, rows.take()}));
   }
 
   /// Repeats the changes of the records that the copy has already.
@@ -371,20 +419,16 @@ class EngineLmdb final : public port::Engine {
       if (row->table != Table::records || row->key >= copy_->next_key) continue;
       row->value ? changes.put(row->table, row->key, *row->value) : changes.erase(row->table, row->key);
     }
-    if (changes.size() > 0) copy_->status = copy_->engine->write({{}, changes.take()});
+    write_to_copy(changes);
   }
 
   /// Returns why the copy has not replaced the file, if so.
   StorageResult<std::string> end_copy() {
-    const std::unique_ptr<Copy> copy = std::move(copy_);
-    StorageStatus status = copy->status;
     // The new file is checked as at boot before it replaces the old one.
-    if (status) status = copy->engine->check();
-    if (status) status = files_.rename(file_before, engine_file);
-    if (!status) {
-      const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
-      return status.error().message() + (removed ? "" : "; " + removed.error().message());
-    }
+    if (copy_->status) keep_copy_if(copy_->engine->check());
+    if (copy_->status) keep_copy_if(files_.rename(file_before, engine_file));
+    StorageStatus status = std::exchange(copy_, nullptr)->status;
+    if (!status) return status.error().message();
     // The rename must be durable now. Otherwise a power cut could bring back the old file, after the log has removed
     // entries that it lacks.
     status = files_.sync_directory(engine_directory);
@@ -439,8 +483,11 @@ class EngineLmdb final : public port::Engine {
   /// full disk ends the process. Returns false if there is no room; nothing was written then.
   StorageResult<bool> write_mapped(const Checkpoint& checkpoint) {
     std::uint64_t used_bytes = size_of(path_);
-    const std::uint64_t room = ((used_bytes + 3 * checkpoint.size_bytes()) / map_bytes_min + 1) * map_bytes_min;
+    const std::uint64_t room =
+        ((used_bytes + page_overhead_factor * checkpoint.size_bytes()) / map_bytes_min + 1) * map_bytes_min;
     if (room > options_.file_bytes_max) return false;
+    const StorageResult<std::uint64_t> free = files_.free_bytes(engine_directory);
+    if (!free || !can_borrow(free.value(), room - used_bytes)) return false;
     int code = MDB_MAP_FULL;
     Revision bump;
     if (allocate_blocks(path_, used_bytes, room)) {

@@ -205,7 +205,7 @@ TEST_CASE_FIXTURE(LargeRecords, "fetches are whole while pages are reused, the f
       oldest = first + 5;
       REQUIRE(engine->write({{}, erases(first, first + 4)}));
       if (round >= 50) continue;
-      const auto done = engine->defragment_some(200'000);
+      const auto done = engine->defragment_some(200'000, 0);
       REQUIRE(done);
       defragmentations += done.value() == "";
     }

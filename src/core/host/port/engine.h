@@ -67,12 +67,14 @@ class Engine : public RecordSource {
 
   /// Rewrites the file without its unused space, about `bytes` in each call. Other calls may come in between. The rows
   /// stay the same, even if the power fails meanwhile. The result is none until the last call. Then it says why nothing
-  /// was done, or is empty if the file was rewritten. An error stops the member.
-  virtual StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes) = 0;
+  /// was done, or is empty if the file was rewritten. An error stops the member. `yielded_bytes` of the disk count as
+  /// free, because their writer removes them as the disk fills.
+  virtual StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes,
+                                                                    std::uint64_t yielded_bytes) = 0;
   /// The same in one call.
   StorageResult<std::string> defragment() {
     for (;;) {
-      StorageResult<std::optional<std::string>> result = defragment_some(16 << 20);
+      StorageResult<std::optional<std::string>> result = defragment_some(16 << 20, 0);
       if (!result) return result.error();
       if (result.value()) return *std::move(result).value();
     }

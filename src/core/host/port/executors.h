@@ -49,13 +49,19 @@ class PasswordExecutor {
   virtual void check(std::vector<PasswordCheck> checks) = 0;
 };
 
+/// The disk space of the flight recorder, when a defragmentation begins.
+struct TraceSpace {
+  std::uint64_t history_bytes = 0;  ///< Compacted records that stay in the engine's file.
+  std::uint64_t ring_bytes = 0;     ///< Files that the recorder removes as the disk fills.
+};
+
 class CheckpointExecutor {
  public:
   virtual ~CheckpointExecutor() = default;
   /// Requires: CheckpointWritten has answered the previous call.
   virtual void write(Checkpoint checkpoint) = 0;
   /// Requires: Defragmented has answered the previous call.
-  virtual void defragment() = 0;
+  virtual void defragment(const TraceSpace& trace) = 0;
   virtual void stage(std::vector<ImageStep> steps) = 0;
 };
 
@@ -99,13 +105,14 @@ class Meter {
   ~Meter() = default;
 };
 
-/// For metrics.
+/// For metrics and Defragment.
 struct RecorderCounts {
   std::uint64_t events = 0;
   std::uint64_t bytes = 0;  ///< Of all blocks.
   std::uint64_t drops = 0;
   Duration anchors_took;
   Duration replayable;  ///< Of this run.
+  TraceSpace space;
 };
 
 /// The flight recorder. It gets whole turns, so that the steps do not wait for it.

@@ -25,7 +25,7 @@ struct Versions {
 
 /// A request under /accounting/.
 struct AccountingQuery {
-  enum class Page : std::uint8_t { cluster, keys, leases, top, rates };
+  enum class Page : std::uint8_t { cluster, keys, leases, top, rates, user };
   Page page = Page::cluster;
   std::string prefix = {};
   std::string from = {};
@@ -61,6 +61,8 @@ class MemberFacts {
   virtual Result<std::string> accounting(const AccountingQuery& query, const Credentials& credentials) const = 0;
   /// The user of the token. Empty if this member does not know it.
   virtual std::string user_of(const Credentials& credentials) const = 0;
+  /// Why the last Defragment has failed.
+  virtual std::string defragment_failure() const { return {}; }
   /// Of a call that ends now.
   virtual Waits waits(Awaited awaited, Instant began, Instant now) const = 0;
 };

@@ -27,6 +27,7 @@ void Defragmentation::on_done(Instant now, const Defragmented& event, Effects& e
   is_under_way_ = is_engine_told_ = false;
   announce_health(effects);
   Variant<Bytes, ErrorCode> result = Bytes();  // This reply has no header (etcd: Errors).
+  failure_ = event.failure;
   if (event.failure.empty()) {
     space_.on_defragmented();
     state_.counts.defragment_nanoseconds.record(static_cast<std::uint64_t>((now - began_).nanoseconds()));

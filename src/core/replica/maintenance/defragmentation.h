@@ -4,6 +4,7 @@
 #define METASTORE_CORE_REPLICA_MAINTENANCE_DEFRAGMENTATION_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "core/base/fields.h"
@@ -27,6 +28,8 @@ class Defragmentation {
   Instant wake_at(Instant) const { return Instant::never(); }
   bool is_under_way() const { return is_under_way_; }
   HealthStatus health() const;
+  /// Why the last rewrite has failed. Empty if it has not.
+  const std::string& failure() const { return failure_; }
 
  private:
   void announce_health(Effects& effects) const;
@@ -39,6 +42,8 @@ class Defragmentation {
   bool is_under_way_ = false;
   bool is_engine_told_ = false;
   Instant began_;
+  std::string failure_;
+  // No decision depends on failure_.
   METASTORE_FIELDS(waiting_, is_under_way_, is_engine_told_, began_);
 };
 
