@@ -52,6 +52,8 @@ HealthCheck HealthCheck::begin_health(std::string_view target, const port::Membe
       std::find_if(alarms.begin(), alarms.end(), [&](const std::string& name) { return !contains(excluded, name); });
   if (alarm != alarms.end()) {
     health.reason_ = "ALARM " + *alarm;
+  } else if (facts.memory().is_crowded() && !contains(excluded, "NOSPACE")) {
+    health.reason_ = "MEMORY FULL";
   } else if (!is_serializable && !facts.has_leader()) {
     health.reason_ = "RAFT NO LEADER";
   } else {

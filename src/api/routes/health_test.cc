@@ -35,6 +35,17 @@ FakeFacts with_alarm(std::string alarm) {
   return facts;
 }
 
+TEST_CASE("/health fails while untracked memory makes the member refuse writes") {
+  FakeFacts facts;
+  facts.charged.resize(128 << 20);
+  facts.charged.charge(Use::other, 110 << 20);
+  CHECK(get("/health", facts).page.body.starts_with(R"({"health":"false","reason":"MEMORY FULL"})"));
+  for (const char* target : {"/health?exclude=NOSPACE", "/livez", "/readyz"})
+    CHECK(get(target, facts).page.status == 200);
+  facts.charged.charge(Use::other, 100 << 20);
+  CHECK(get("/health", facts).page.status == 200);
+}
+
 TEST_CASE("/health returns the first reason that it finds, as etcd's JSON") {
   CHECK(get("/health").page.status == 200);
   CHECK(get("/health").page.body == R"({"health":"true","reason":""})");

@@ -46,6 +46,11 @@ bool Memory::is_full(std::uint64_t more_bytes) const {
   return kept() + left_of(more_bytes, charged(Use::gaps)) > kept_max();
 }
 
+bool Memory::is_crowded(std::uint64_t more_bytes) const {
+  const std::uint64_t unexplained = left_of(charged(Use::other) + more_bytes, program_bytes());
+  return kept() + unexplained > kept_max() + 4 * reserve() + limit_bytes() / 16 && !is_full();
+}
+
 std::uint64_t Memory::loadable() const { return usable() + limit_bytes() / 16; }
 
 std::uint64_t Memory::of_clients() const {

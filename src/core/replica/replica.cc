@@ -54,12 +54,6 @@ bool do_tombstones_fit(const kv::Request& request, const ReplicaState& state) {
   return visit([&](const auto& body) { return room_after(body, state.store(), room / 2); }, request.body()) > 0;
 }
 
-/// Unexplained memory raises no alarm, but the store must not grow into it.
-bool can_store_grow(const Memory& memory) {
-  const std::uint64_t unexplained = left_of(memory.charged(Use::other), memory.program_bytes());
-  return memory.kept() + unexplained <= memory.kept_max() + 4 * memory.reserve() + memory.limit_bytes() / 16;
-}
-
 }  // namespace
 
 Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
@@ -633,7 +627,7 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
     case kv::Consistency::proposed: {
       const std::uint64_t cost = visit([](const auto& body) { return kv::cost(body); }, request.body());
       if (!parts_.space.has_room(cost)) return parts_.space.refuse(now, client, effects);
-      if ((cost > 0 && !can_store_grow(state_.memory)) || !do_tombstones_fit(request, state_))
+      if ((cost > 0 && state_.memory.is_crowded()) || !do_tombstones_fit(request, state_))
         return calls_.refuse_at(&Limits::memory_bytes_max, client.id, effects);
       if (const auto* grant = get_if<kv::LeaseGrantRequest>(&request.body())) {
         return propose(now, parts_.leases.complete(client, *grant), nullptr, effects);

@@ -309,6 +309,21 @@ TEST_CASE("a negative quota means no limit") {
   CHECK(session.answer<etcdserverpb::StatusResponse>(session.last)->dbsizequota() == -1);
 }
 
+TEST_CASE("a member logs once that unexplained memory stops its writes, and once that it has room") {
+  Session session;
+  session.turn({MemoryResized{128 << 20}});
+  const auto logged_at = [&](std::uint64_t mebibytes) {
+    Effects effects;
+    session.replica.step({session.now, MemoryCharged{Use::other, mebibytes << 20}}, effects);
+    session.replica.step({session.now, BatchEnded{}}, effects);
+    return effects.log_lines.empty() ? std::string() : std::string(effects.log_lines.front().message);
+  };
+  CHECK(logged_at(110).starts_with("memory is full"));
+  CHECK(logged_at(105) == "");
+  CHECK(logged_at(110) == "");
+  CHECK(logged_at(90) == "memory has room again");
+}
+
 TEST_CASE("the store does not grow into unexplained memory, and no alarm outlasts that") {
   Session session;
   session.turn({MemoryResized{128 << 20}, MemoryCharged{Use::other, 110 << 20}});

@@ -346,7 +346,7 @@ void write_memory(MetricsPage& page, const Replica& replica) {
   page.gauge("metastore_memory_store_limit_bytes", "Memory of the store at which the member is full.")
       .sample(replica.memory().kept_max());
   page.gauge("metastore_memory_full", "1 while this member refuses writes for lack of memory.")
-      .sample(std::uint64_t{replica.is_memory_full()});
+      .sample(std::uint64_t{replica.is_memory_full() || replica.memory().is_crowded()});
   page.gauge("metastore_memory_bytes", "Memory that counts against the limit, by its use.");
   for (std::size_t use = 0; use < use_names.size(); ++use)
     page.sample(replica.memory().charged(static_cast<Use>(use)), {{"use", use_names[use]}});

@@ -81,6 +81,14 @@ void SpaceAlarm::run(Instant now, Effects& effects) {
     if (is_memory_full_ && memory.charged(Use::gaps) > memory.kept() / 8)
       effects.log_lines.back().fields.push_back({"bytes-that-a-restart-frees", memory.charged(Use::gaps)});
   }
+  if (memory.is_crowded(is_crowded_ ? memory.reserve() : 0) != is_crowded_ && !memory.is_full()) {
+    is_crowded_ = !is_crowded_;
+    effects.log_lines.push_back(
+        {is_crowded_ ? LogLevel::warn : LogLevel::info,
+         is_crowded_ ? "memory is full of untracked allocations; refusing writes. Restart, or raise --memory-limit"
+                     : "memory has room again",
+         {{"other-bytes", memory.charged(Use::other)}, {"memory-limit", memory.limit_bytes()}}});
+  }
   raise_if_wanted(now, effects);
   if (quota_.has_healed() && !is_memory_full_) clear_if_healed(now, effects);
 }

@@ -69,6 +69,8 @@ class SpaceAlarm {
   std::optional<Waiting::Key> clearing_;   ///< The last proposal to clear an alarm.
   absl::btree_set<MemberId> below_quota_;  ///< The quota does not explain their alarms.
   bool is_memory_full_ = false;            ///< As last logged.
+  bool is_crowded_ = false;                ///< As last logged.
+  // No decision depends on is_crowded_.
   METASTORE_FIELDS(below_quota_, is_memory_full_, quota_, refused_, is_wanted_, proposed_, clearing_);
 };
 
