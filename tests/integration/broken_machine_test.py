@@ -12,12 +12,11 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
 from clients import check_values
-from servers import Server, etcdctl
+from servers import Server, etcdctl, small_disk
 
 METASTORE, ETCD, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:4])
 FIRST_SEGMENT = "member/wal/0000000000000000-0000000000000000.wal"
@@ -47,20 +46,6 @@ class Member(Server):
 
     def said(self):
         return self.log()[self.said_before:].splitlines()
-
-
-@contextlib.contextmanager
-def small_disk(test, megabytes):
-    """Mounts a small file system, which can be filled, enlarged and made read-only."""
-    with tempfile.TemporaryDirectory() as place:
-        mount = ["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "metastore-test", place]
-        mounted = subprocess.run(mount, capture_output=True, text=True, check=False)
-        if mounted.returncode != 0:
-            test.skipTest(f"no file system can be mounted here: {mounted.stderr.strip()}")
-        try:
-            yield place
-        finally:
-            subprocess.run(["umount", "--lazy", place], check=True)
 
 
 def children(process):

@@ -71,6 +71,7 @@ test('memory campaign', python_test, args: [files('memory_campaign_test.py'), me
   suite: 'slow', timeout: 300)
 test('hostile peers', python_test, args: [files('hostile_peer_test.py'), metastore, load_client], suite: 'slow',
   timeout: 180)
+test('reserves', python_test, args: [files('reserves_test.py'), metastore], suite: 'slow', timeout: 180)
 test('accounting', python_test, args: [files('accounting_test.py'), metastore], suite: 'integration', timeout: 300)
 test('undo', python_test, args: [files('undo/undo_test.py'), metastore, etcd.found() ? etcd.full_path() : ''],
   suite: 'integration', timeout: 180)

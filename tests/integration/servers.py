@@ -252,6 +252,20 @@ class Cluster:
             member.__exit__()
 
 
+@contextlib.contextmanager
+def small_disk(test, megabytes):
+    """Mounts a small file system, which can be filled, enlarged and made read-only."""
+    with tempfile.TemporaryDirectory() as place:
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "metastore-test", place]
+        mounted = subprocess.run(mount, capture_output=True, text=True, check=False)
+        if mounted.returncode != 0:
+            test.skipTest(f"no file system can be mounted here: {mounted.stderr.strip()}")
+        try:
+            yield place
+        finally:
+            subprocess.run(["umount", "--lazy", place], check=True)
+
+
 def etcd_programs(path):
     """The paths of etcd, etcdctl and etcdutl. `path` is a Go module that has them as tools, or a server. Debian's
     etcdctl stands in for the tools that do not lie beside that server."""

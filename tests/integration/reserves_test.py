@@ -1,0 +1,149 @@
+"""A member keeps the disk space, file descriptors and memory that it needs, whatever optional work and callers do.
+
+Usage: reserves_test.py METASTORE [TEST...]"""
+
+import concurrent.futures
+import contextlib
+import os
+import re
+import shutil
+import socket
+import ssl
+import sys
+import unittest
+from pathlib import Path
+
+from authority import Authority
+from http_client import HttpClient, wait_until
+from servers import HOST, Cluster, Server, etcdctl, free_ports, small_disk
+
+METASTORE = os.path.abspath(sys.argv.pop(1))
+MIB = 1 << 20
+
+
+class Defragment(unittest.TestCase):
+    def start(self, *flags, disk_mebibytes=None):
+        self.member = Server(METASTORE, flags)
+        if disk_mebibytes:
+            self.disk = Path(self.enterContext(small_disk(self, disk_mebibytes)))
+            self.member.data_directory = str(self.disk / "data")
+        self.http = HttpClient(self, self.enterContext(self.member).endpoint)
+        self.file = Path(self.member.data_directory, "member/db/data.mdb")
+        self.copy = self.file.with_name("next.tmp")
+
+    def write(self, keys):
+        """Writes 1 MiB to each key, and compacts once the file has all values."""
+        for key in keys:
+            revision = self.http.put_all([str(key)], "v" * MIB)
+        wait_until(lambda: self.file.stat().st_size > len(keys) * MIB)
+        self.http.call("kv/compaction", revision=revision, physical=True)
+
+    def leave_free(self, mebibytes):
+        with open(self.disk / "ballast", "wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(self.disk).free - mebibytes * MIB)
+
+    def is_copied(self):
+        before = self.file.stat().st_ino
+        self.http.call("maintenance/defragment")
+        return self.file.stat().st_ino != before
+
+    def test_without_room_it_fails_and_the_room_that_it_names_is_enough(self):
+        self.start(disk_mebibytes=100)
+        self.write(range(16))
+        self.leave_free(12)
+        changed = self.file.parent.stat().st_mtime_ns
+        self.assertIn("MiB of free disk space", etcdctl(self.member.endpoint, "--command-timeout=15s", "defrag")[2])
+        needed, = re.findall(r"needs (\d+) MiB", self.http.attempt("maintenance/defragment", {})[1]["message"])
+        self.assertEqual(changed, self.file.parent.stat().st_mtime_ns, "a copy was begun")
+        self.leave_free(int(needed))
+        self.assertTrue(self.is_copied())
+
+    def test_a_small_store_in_a_large_file_needs_little_room(self):
+        self.start(disk_mebibytes=100)
+        self.write(["k"] * 16)
+        self.leave_free(5)
+        self.assertTrue(self.is_copied())
+        self.assertLess(self.file.stat().st_size, 2 * MIB)
+
+    def test_the_copy_gives_way_to_writes(self):
+        # While checkpoints are written, the copy does not advance.
+        self.start("--limits=upkeep_rest_us=600000000", disk_mebibytes=100)
+        self.write(range(16))
+        self.leave_free(30)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            call = pool.submit(self.http.attempt, "maintenance/defragment", {})
+            wait_until(self.copy.exists)
+            for _ in range(12):
+                self.http.put_all(["more"], "v" * MIB)
+            self.assertIn("MiB of free disk space", call.result()[1]["message"])
+        self.assertFalse(self.copy.exists())
+        self.http.put_all(["after"])
+
+    def test_it_does_not_copy_the_history_of_the_recorder_for_nothing(self):
+        # In the second case, most of the file is in use.
+        for keys in (["k"] * 8, ["k", "k", *range(6)]):
+            self.start()
+            self.write(keys)
+            self.assertFalse(self.is_copied())
+            status = self.http.call("maintenance/status")
+            self.assertEqual(status["dbSize"], status["dbSizeInUse"])
+            wait_until(lambda: "defragment skips the copy" in self.member.log())
+
+    def test_it_copies_a_little_history_to_free_more(self):
+        self.start()
+        self.write(["k"] * 8)
+        self.member.terminate()
+        self.member.start()
+        self.write(["k"])
+        self.assertTrue(self.is_copied())
+        self.assertLess(self.file.stat().st_size, 3 * MIB)
+
+
+def client_hello():
+    sent = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), sent, server_hostname=HOST).do_handshake()
+    return sent.read()
+
+
+class Descriptors(unittest.TestCase):
+    def test_unfinished_handshakes_leave_room_for_files_peers_and_clients(self):
+        cluster = Cluster(METASTORE, 2, ["--peer-auto-tls"], peer_scheme="https")
+        member, peer = cluster.members
+        ca = Authority(member.directory)
+        ca.issue("server")
+        port = min(set(free_ports(5)) - {port for one in cluster.members for port in (one.client_port, one.peer_port)})
+        member.arguments += [f"--listen-client-urls=http://{member.endpoint},https://{HOST}:{port}",
+                             *ca.flags("server")]
+        member.wrapper = ["prlimit", "--nofile=200"]
+        self.enterContext(cluster)
+        for target, first_bytes in (port, b""), (member.peer_port, b""), (port, client_hello()):
+            for _ in range(200):
+                self.enterContext(socket.create_connection((HOST, target))).sendall(first_bytes)
+            # A defragmentation opens the most files.
+            for command in ["put", "k", "v"], ["defrag"]:
+                code, _, err = etcdctl(f"https://{HOST}:{port}", *ca.client_flags(), "--dial-timeout=8s", *command)
+                self.assertEqual(0, code, err + member.log()[-1000:])
+        wait_until(lambda: "ulimit -n" in member.log())
+        peer.kill()
+        for _ in range(200):
+            self.enterContext(socket.create_connection((HOST, member.client_port)))
+        HttpClient(self, peer.start().endpoint).put_all(["with a quorum"])
+
+
+class HugePages(unittest.TestCase):
+    def test_the_heap_does_not_leave_huge_pages_to_the_default_of_the_system(self):
+        setting = Path("/sys/kernel/mm/transparent_hugepage/enabled")
+        if not setting.exists() or "[never]" in setting.read_text():
+            self.skipTest("this system has no transparent huge pages")
+        with Server(METASTORE) as member:
+            for key in range(16):
+                HttpClient(self, member.endpoint).put_all([str(key)], "v" * MIB)
+            maps = re.findall(r"(?s)Anonymous: +(\d+) kB.*?VmFlags:([^\n]*)",
+                              Path(f"/proc/{member.process.pid}/smaps").read_text())
+        # The flag nh forbids huge pages. Source: proc_pid_smaps(5).
+        self.assertGreater(sum(int(size) << 10 for size, flags in maps if "nh" in flags.split()), 12 * MIB)
+
+
+if __name__ == "__main__":
+    unittest.main()
