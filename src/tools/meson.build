@@ -17,7 +17,7 @@ program_sources += files(
   'archive/archive_command_posix.cc', 'backup/backup_commands_posix.cc', 'backup/stopped_member_posix.cc',
   'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc',
   'top/top_screen.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
-  'undo/warnings_asio.cc',
+  'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',
 )
 if part == 'all' or part == 'checked'
   test('tools', executable('tools_test', 'archive/archive_test.cc', 'undo/undo_test.cc',

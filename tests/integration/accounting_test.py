@@ -8,11 +8,14 @@ import pty
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
+import termios
 import unittest
 import urllib.parse
+import urllib.request
 
 from authority import Authority
 from http_client import HttpClient, b64, wait_until
@@ -180,7 +183,8 @@ class Accounting(unittest.TestCase):
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)
         with subprocess.Popen([METASTORE, "top", "--interval=10ms", "--command-timeout=50s", "--dial-timeout=50s"],
-                              stdout=terminal, env={"ETCDCTL_ENDPOINTS": self.member.endpoint}) as process:
+                              stdin=terminal, stdout=terminal,
+                              env={"ETCDCTL_ENDPOINTS": self.member.endpoint}) as process:
             self.addCleanup(process.kill)
             os.close(terminal)
             shown = os.read(master, 65536)
@@ -189,6 +193,28 @@ class Accounting(unittest.TestCase):
                 shown += os.read(master, 65536)
             process.terminate()
         self.assertRegex(re.sub(rb"\x1b\[(H|1m|m|K|J)", b"", shown[:shown.rindex(b"\n")]), rb"\A[ -~\r\n]*\Z")
+
+    def test_q_quits_top_and_every_end_restores_the_terminal(self):
+        self.serve()
+        for status in 0, -signal.SIGTERM:
+            master, terminal = pty.openpty()
+            self.addCleanup(os.close, master)
+            self.addCleanup(os.close, terminal)
+            mode = termios.tcgetattr(terminal)
+            process = subprocess.Popen(
+                [METASTORE, "top", "--interval=1h", "--command-timeout=50s", "--dial-timeout=50s",
+                 "--endpoints", self.member.endpoint], stdin=terminal, stdout=terminal)
+            self.addCleanup(process.kill)
+            os.read(master, 65536)
+            process.terminate() if status else os.write(master, b"xq")
+            self.assertEqual((process.wait(timeout=60), termios.tcgetattr(terminal)), (status, mode))
+
+    def test_top_names_memory_as_the_cause_of_an_alarm(self):
+        self.serve("--memory-limit=32MiB", "--unsafe-no-fsync")
+        for number in range(10_000):
+            if self.client.attempt("kv/put", {"key": b64(f"{number:<50000}")})[0] == 429:
+                break
+        self.assertRegex(self.screen(), r"ALARM NOSPACE, MEMORY FULL at 32[.0]* MiB, revision \d+, [\d.]+ MiB, keys")
 
     def test_top_says_what_is_wrong(self):
         for words in (["--what"], ["--window=1h"], ["-w", "yaml"], ["--cert=x"], ["--endpoints=ftp://a:1"], ["--rows"]):
@@ -224,6 +250,12 @@ class Accounting(unittest.TestCase):
                                ETCDCTL_CERT=ca.path(f"{name}.pem"), ETCDCTL_KEY=ca.path(f"{name}.key"),
                                ETCDCTL_DIAL_TIMEOUT="50s", ETCDCTL_COMMAND_TIMEOUT="50s")
             self.assertEqual((code, complaint in err), (1 if complaint else 0, True), err)
+            tls = ssl.create_default_context(cafile=ca.path("ca.pem"))
+            tls.load_cert_chain(ca.path(f"{name}.pem"), ca.path(f"{name}.key"))
+            with urllib.request.urlopen(f"https://{HOST}:{ports[2]}/accounting/user", context=tls) as page:
+                self.assertEqual(json.load(page), {"user": name})
+        self.assertEqual([self.page("user", headers)["user"] for headers in (ann, ROOT, {})], ["ann", "root", ""])
+        self.assertEqual(self.status("user", {"Authorization": "made.1"}), 401)
         root = HttpClient(self, self.member.endpoint, self.login("root"))
         root.call("auth/user/changepw", name="root", password="another")
         self.assertEqual([self.status("top", headers) for headers in (ROOT, root.headers)], [401, 401])

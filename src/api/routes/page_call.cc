@@ -33,8 +33,10 @@ Result<port::AccountingQuery, GrpcStatus> parse_accounting_query(const HttpReque
     asked = {.page = Page::top, .limit = take_limit(20, 100), .window = take_window(60)};
   } else if (name == "rates") {
     asked = {.page = Page::rates, .window = take_window(accounted_seconds)};
+  } else if (name == "user") {
+    asked = {.page = Page::user};
   } else if (name != "cluster") {
-    return GrpcStatus{StatusCode::not_found, "/accounting/ has the pages top, keys, leases, cluster and rates"};
+    return GrpcStatus{StatusCode::not_found, "/accounting/ has the pages top, keys, leases, cluster, rates and user"};
   }
   if (request.method != "GET" && request.method != "HEAD") {
     return GrpcStatus{StatusCode::unimplemented, "the accounting takes GET and HEAD", 405};

@@ -145,7 +145,7 @@ class AccountingWriter {
     json_.number("connections", sources_.connections);
     json_.number("proposals_pending", replica_.proposals_pending());
     json_.number("memory_limit_bytes", replica_.memory().limit_bytes());
-    json_.flag("is_memory_full", replica_.is_memory_full());
+    json_.flag("is_memory_full", replica_.is_memory_full() || replica_.memory().is_crowded());
     json_.object("memory_bytes", [&] {
       for (std::size_t use = 0; use < use_names.size(); ++use)
         json_.number(use_names[use], replica_.memory().charged(static_cast<Use>(use)));
@@ -305,9 +305,15 @@ auth::Caller identified(const Replica& replica, auth::Caller caller, Instant now
 Result<std::string> accounting_page(const AccountingSources& sources, const port::AccountingQuery& query,
                                     const auth::Caller& caller) {
   const Replica& replica = sources.replica;
-  // The pages tell of all keys, as a snapshot does.
-  const auto denial =
-      kv::denial(replica.accounts(), replica.lessor(), identified(replica, caller, sources.now), kv::SnapshotRequest{});
+  const auth::Caller user = identified(replica, caller, sources.now);
+  if (query.page == port::AccountingQuery::Page::user) {
+    if (user.kind == auth::Caller::Kind::bad_token) return ErrorCode::invalid_auth_token;
+    JsonText json;
+    json.object({}, [&] { json.string("user", url_encoded(user.name.view())); });
+    return json.take();
+  }
+  // The other pages tell of all keys, as a snapshot does.
+  const auto denial = kv::denial(replica.accounts(), replica.lessor(), user, kv::SnapshotRequest{});
   if (denial.has_value()) return *denial;
   return AccountingWriter(sources, query).page();
 }

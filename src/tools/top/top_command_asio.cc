@@ -16,6 +16,7 @@
 #include "server/client/blocking_client_asio.h"
 #include "tools/client/client_flags.h"
 #include "tools/client/client_networks_asio.h"
+#include "tools/terminal/keyboard_posix.h"
 #include "tools/top/top_screen.h"
 
 namespace metastore::tools {
@@ -63,7 +64,6 @@ class TopClient {
     for (EndpointAnswer& answer : ask(others)) answers.push_back(std::move(answer));
     return answers;
   }
-  void pause() { server::run_for(networks_.loop(), command_.interval); }
 
   /// Errors: a sentence that names the file.
   Status<std::string> open_tls() {
@@ -91,8 +91,7 @@ class TopClient {
   ClientNetworks networks_;
 };
 
-/// Writes over the last screen, so that it does not flicker. It changes no mode of the terminal, so a signal may end
-/// it.
+/// Writes over the last screen, so that it does not flicker.
 void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
   winsize size{};
   if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row < 2 || size.ws_col < 2) size = {24, 80};
@@ -138,9 +137,9 @@ cli::Exit run_top_command(cli::Arguments& arguments) {
     for (const ScreenLine& line : top_screen(pages, rows, SIZE_MAX)) exit.to_stdout += line.text + "\n";
     return exit;
   }
-  for (;; answers = client.ask()) {
+  for (Keyboard keyboard;; answers = client.ask()) {
     draw(answers, rows);
-    client.pause();
+    if (keyboard.wait_for('q', command.interval)) return {};
   }
 }
 

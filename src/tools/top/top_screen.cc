@@ -170,11 +170,18 @@ std::string member_line(const Json& page) {
   std::string line = name_of(page, id_of(page)) + ": ";
   line += leader.empty() ? "NO LEADER" : leader == id_of(page) ? "leader" : "follows " + name_of(page, leader);
   std::set<std::string> alarms;
-  for (const Json& alarm : member_of(cluster, "alarms")) alarms.insert(text_of(alarm, "alarm"));
+  for (const Json& alarm : member_of(cluster, "alarms")) {
+    // The figures of this member do not explain the alarm of another.
+    const std::string raiser = text_of(alarm, "member_id");
+    alarms.insert(text_of(alarm, "alarm") +
+                  (raiser.empty() || raiser == id_of(page) ? "" : " from " + name_of(page, raiser)));
+  }
   for (const std::string& alarm : alarms) line += ", ALARM " + alarm;
+  const bool is_memory_full = member_of(cluster, "is_memory_full") == true;
+  if (is_memory_full) line += ", MEMORY FULL at " + bytes_text(number_of(cluster, "memory_limit_bytes"));
   line += ", revision " + std::to_string(number_of(cluster, "revision")) + ", " +
           bytes_text(number_of(cluster, "size_bytes"));
-  if (const std::uint64_t quota = number_of(cluster, "quota_bytes")) {
+  if (const std::uint64_t quota = number_of(cluster, "quota_bytes"); quota > 0 && !is_memory_full) {
     line += " of " + bytes_text(quota) + " (" + percent_text(number_of(cluster, "size_bytes"), quota) + ")";
   }
   for (const char* figure : {"keys", "watchers", "connections"}) {

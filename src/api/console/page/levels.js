@@ -37,9 +37,13 @@ async function listedLevel(prefix, from) {
 export const readLevel = (prefix, order, from) =>
   cluster.isRoot ? accountedLevel(prefix, order, from) : listedLevel(prefix, from);
 
-/** The ranges that the user's roles may read: [{key, end}]. The page does not know the user of a certificate. */
+/** The ranges that the user's roles may read: [{key, end}]. Only the member knows the user of a certificate. */
 export async function readableRanges() {
-  const {roles = []} = session.user ? await call('auth/user/get', {name: session.user}) : {};
+  const name = session.user || decodeURIComponent((await accounting('user')).user);
+  const {roles = []} = await call('auth/user/get', {name}).catch(failure => {
+    if (!failure.isDenied) throw failure;
+    return {};
+  });
   const answers = await Promise.all(roles.map(role => call('auth/role/get', {role})));
   return answers.flatMap(answer => answer.perm ?? []).filter(permission => permission.permType !== 'WRITE')
     .map(permission => ({key: fromBase64(permission.key), end: fromBase64(permission.range_end)}));
