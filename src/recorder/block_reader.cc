@@ -23,9 +23,9 @@ std::string_view newer_name(std::string_view name) {
   return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name;
 }
 
-constexpr std::string_view retired_numbers[] = {"txn_keys_read_", "keeps_erases_",     "credit",           "is_paused_",
-                                                "is_ready",       "undrained_bytes",   "undrained_bytes_", "keys_left_",
-                                                "bytes_left_",    "watches_have_more_"};
+constexpr std::string_view retired_numbers[] = {
+    "txn_keys_read_",   "keeps_erases_", "credit",      "is_paused_",         "is_ready",  "undrained_bytes",
+    "undrained_bytes_", "keys_left_",    "bytes_left_", "watches_have_more_", "recovered_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {

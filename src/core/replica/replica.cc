@@ -176,12 +176,14 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.publication.run(now, effects);
 
   // Everything that the turn gathered leaves together: one log write, one message per peer, one ReadIndex round.
+  parts_.publication.begin_round(now);
   if (calls_.reads.has_gathered() && state_.has_leader()) {
     ASSERT(state_.raft.read_index(now, calls_.reads.begin_round(), state_.raft_output).ok());
   }
   parts_.leader_calls.send(now, effects);
   parts_.snapshots.run(now, effects);
   state_.raft.flush(now, state_.raft_output);
+  parts_.publication.advance_round(now);
   take_raft_output(effects);
   parts_.peers.announce(effects);
   parts_.changes.report_missing_majority(now, effects);

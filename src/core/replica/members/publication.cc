@@ -1,8 +1,8 @@
 #include "core/replica/members/publication.h"
 
-#include <algorithm>
 #include <optional>
 
+#include "core/base/assert.h"
 #include "core/base/version.h"
 #include "core/kv/command.h"
 #include "core/replica/stored/cluster_version.h"
@@ -58,10 +58,31 @@ void Publication::on_cluster_version(std::string version, Effects& effects) {
   state_.cluster_version = std::move(version);
 }
 
+void Publication::begin_round(Instant now) {
+  if (!needs_round()) return;
+  round_ = calls_.reads.begin_round();
+  round_index_.reset();
+  ASSERT(state_.raft.read_index(now, round_, state_.raft_output).ok());
+}
+
+void Publication::advance_round(Instant now) {
+  if (round_ == 0) return;
+  for (const raft::ReadReady& ready : state_.raft_output.reads_ready) {
+    if (ready.context != round_) continue;
+    round_index_ = ready.index;
+    confirmed_at_ = now;
+  }
+  // A change of the leader fails all unconfirmed reads.
+  if (!round_index_ && !state_.raft_output.reads_failed.empty()) round_ = 0;
+  if (!round_index_ || state_.applied_index < *round_index_) return;
+  const Duration took = now - confirmed_at_;
+  is_caught_up_ = took <= state_.config.heartbeat_interval || (last_round_took_ && took >= *last_round_took_);
+  last_round_took_ = took;
+  round_ = 0;
+}
+
 void Publication::serve_if_ready(Effects& effects) {
-  if (serves_ || !state_.is_published() || !state_.has_leader()) return;
-  // The commit index on disk lags, so the entries after it may be acknowledged writes. A leader may have replaced some.
-  if (state_.applied_index < std::min(recovered_, state_.raft.last_index())) return;
+  if (serves_ || !is_caught_up_ || !state_.is_published() || !state_.has_leader()) return;
   // As a learner, it would refuse the clients that used its former self.
   if (state_.members.is_successor(state_.config.member)) return;
   serves_ = effects.serve = true;

@@ -1,10 +1,15 @@
 // Publishes this member's name, client URLs, data id and version in the log. The leader also proposes the cluster's
 // version, which is the smallest of all members. A member is ready to serve once it is published, knows a leader, and
-// has applied the log that it had at its start.
+// has caught up.
+//
+// It catches up in rounds (Ongaro's thesis, 4.2.1). Each round asks for the commit index by ReadIndex, which needs no
+// entry, and ends when that index is applied. After a long round, clients would wait for the writes of that time. So
+// another round follows, as long as the rounds get shorter.
 #ifndef METASTORE_CORE_REPLICA_MEMBERS_PUBLICATION_H_
 #define METASTORE_CORE_REPLICA_MEMBERS_PUBLICATION_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -19,18 +24,21 @@ namespace metastore {
 class Publication {
  public:
   Publication(ReplicaState& state, Calls& calls, ProposalRouter& proposals, const LeaderObserver& leader)
-      : state_(state), calls_(calls), proposals_(proposals), leader_(leader), recovered_(state.raft.last_index()) {}
+      : state_(state), calls_(calls), proposals_(proposals), leader_(leader) {}
 
   /// Proposes this member's attributes or the cluster's version, if the log lacks them.
   void run(Instant now, Effects& effects);
+  /// Call these two before and after Raft's flush.
+  void begin_round(Instant now);
+  void advance_round(Instant now);
   void serve_if_ready(Effects& effects);
   void on_attributes(kv::MemberAttributes attributes, Effects& effects);
   void on_cluster_version(std::string version, Effects& effects);
-  /// Never, because it waits only for entries and heartbeats, which wake the replica.
-  Instant wake_at(Instant) const { return Instant::never(); }
+  Instant wake_at(Instant now) const { return needs_round() ? now : Instant::never(); }
 
  private:
   void decide_cluster_version(Instant now);
+  bool needs_round() const { return !serves_ && !is_caught_up_ && round_ == 0 && state_.has_leader(); }
 
   ReplicaState& state_;
   Calls& calls_;
@@ -39,9 +47,14 @@ class Publication {
   Waiting::Key proposed_ = 0;
   std::pair<Term, std::uint64_t> judged_;          ///< The Members::version() for which the version was decided last.
   std::pair<Term, std::string> proposed_version_;  ///< The version that this leader proposed last.
-  LogIndex recovered_;                             ///< The end of the log at the start.
+  std::uint64_t round_ = 0;                        ///< The context of its ReadIndex request; 0 between rounds.
+  std::optional<LogIndex> round_index_;            ///< None until the leader has confirmed it.
+  Instant confirmed_at_;
+  std::optional<Duration> last_round_took_;
+  bool is_caught_up_ = false;
   bool serves_ = false;
-  METASTORE_FIELDS(proposed_, judged_, proposed_version_, recovered_, serves_);
+  METASTORE_FIELDS(proposed_, judged_, proposed_version_, round_, round_index_, confirmed_at_, last_round_took_,
+                   is_caught_up_, serves_);
 };
 
 }  // namespace metastore

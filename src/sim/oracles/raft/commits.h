@@ -40,6 +40,8 @@ class CommitOracle {
   /// `member` crashed or stopped; its next run begins.
   void on_crash(MemberId member) { logs_[member].led = Term(); }
 
+  /// The newest entry that any member has committed.
+  LogIndex committed() const { return committed_.last(); }
   /// How often a leader committed a new entry, and how often another member followed.
   std::uint64_t by_leaders() const { return by_leaders_; }
   std::uint64_t by_others() const { return by_others_; }

@@ -50,7 +50,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
     leadership_.emplace(LeadershipOracle::Terms{subject_.id, settings.heartbeat_interval, settings.election_timeout,
                                                 subject_.plan.disk.work_min});
     excuses_.emplace(subject_, oracles_.causes());
-    recovered_ = subject_.replica().raft().last_index();
+    committed_at_boot_ = oracles_.raft().commits.committed();
   }
   promptness_.on_booted();
   leases_.on_booted();
@@ -198,9 +198,9 @@ void MemberOracles::check_causes(const ReplicaStatus& status, const Effects& eff
 }
 
 void MemberOracles::check_readiness(const ReplicaStatus& status) {
-  if (status.applied_index >= std::min(recovered_, subject_.replica().raft().last_index())) return;
-  oracles_.fail(
-      {Oracle::no_lost_write, subject_.world.now(), "a member accepts clients before it has applied its own log"});
+  if (status.applied_index >= committed_at_boot_) return;
+  oracles_.fail({Oracle::no_lost_write, subject_.world.now(),
+                 "a member accepts clients before it has applied what was committed at its start"});
 }
 
 void MemberOracles::check_twin(std::string complaint) {

@@ -51,7 +51,7 @@ class MemberOracles {
   Allegiance allegiance() const;
   /// Requires: the ServiceObserver has not seen this turn yet.
   void check_causes(const ReplicaStatus& status, const Effects& effects);
-  /// The entries that the log had at the boot may be acknowledged writes, so no client must come before them.
+  /// The entries that were committed at the boot may be acknowledged writes, so no client must come before them.
   void check_readiness(const ReplicaStatus& status);
   void check_replies(const Effects& effects);
   void check_backlog(const ReplicaStatus& status, const Effects& effects);
@@ -85,7 +85,7 @@ class MemberOracles {
   // A forked member has neither, because its causes lie in the recording.
   std::optional<LeadershipOracle> leadership_;
   std::optional<ExcuseOracle> excuses_;
-  LogIndex recovered_;  ///< The end of the log at the boot.
+  LogIndex committed_at_boot_;
   LeaderlessOracle leaderless_;
   ChangeOracle changes_{MemberId(), Duration()};
   StreamOracle streams_;
