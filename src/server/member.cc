@@ -364,7 +364,7 @@ void LocalMember::run() {
   }
   const bool has_calls = ports_.clients == nullptr ? gateway_.has_finite_calls() : !replica().status().is_idle;
   if (has_calls) closed_by_ = now + closing_time;
-  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().status().is_handing_over &&
+  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().is_resigning() &&
                        (archiver_ == nullptr || archiver_->is_settled());
   if (is_done || now >= std::min(closed_by_, drained_by_)) return ports_.loop.run_soon(*drained_);
   ports_.loop.run_at(*this, now + drain_glance);

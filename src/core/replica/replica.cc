@@ -96,7 +96,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Woken&) { state_.raft.on_woken(now, state_.raft_output); },
       [&](const Stopping&) {
         is_stopping_ = true;
-        parts_.transfers.begin_to_best_voter(now);
+        parts_.transfers.resign(now);
         for (const RequestId id : calls_.streams.all()) {
           if (calls_.streams.find(id) != kv::Method::snapshot) calls_.end_stream(id, ErrorCode::stopped, effects);
         }
@@ -153,6 +153,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
     if (const auto id = calls_.waiting.take(key)) admit(now, *id, effects);
   }
 
+  if (is_stopping_) parts_.transfers.resign(now);
   make_room_for_snapshot(effects);
   // Apply committed entries first: they change the state, which can make new proposals due.
   parts_.leases.stop_if_deposed();

@@ -72,6 +72,8 @@ class Replica {
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
   /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
   bool has_store() const { return has_store_; }
+  /// Whether an exit now would leave the cluster without a leader, although a transfer may prevent that.
+  bool is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }
   /// See MemberFacts.
   bool is_engine_behind() const;
   const std::string& defragment_failure() const { return parts_.defragmentation.failure(); }

@@ -472,6 +472,23 @@ TEST_CASE("leadership moves to the requested member, and no request under way fa
   CHECK(cluster.now() - before < Duration::milliseconds(500));
 }
 
+TEST_CASE("a member that is elected during its shutdown transfers leadership to one that runs on") {
+  for (const bool has_exited : {false, true}) {
+    Cluster cluster(5);
+    cluster.begin();
+    cluster.run(Duration::seconds(1));
+    const std::uint64_t first = cluster.leader();
+    const std::uint64_t second = cluster.follower();
+    for (const std::uint64_t n : {first, second}) cluster.post(n, Stopping{});
+    REQUIRE(cluster.run_until([&] { return cluster.at(second).replica.raft().role() == raft::Role::candidate; }));
+    CHECK(cluster.at(second).replica.is_resigning());
+    if (has_exited) cluster.crash(first);
+    cluster.run(Duration::milliseconds(300));
+    CHECK_FALSE(std::set<std::uint64_t>{0, first, second}.contains(cluster.leader()));
+    CHECK_FALSE(cluster.at(second).replica.is_resigning());
+  }
+}
+
 TEST_CASE("a stopping leader transfers leadership first") {
   Cluster cluster(3);
   cluster.begin();

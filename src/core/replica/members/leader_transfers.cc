@@ -2,7 +2,16 @@
 
 #include <algorithm>
 
+#include "core/raft/quorum.h"
+
 namespace metastore {
+namespace {
+
+MemberId best_of(const std::vector<raft::PeerStatus>& voters) {
+  return std::ranges::max(voters, {}, &raft::PeerStatus::match_index).id;
+}
+
+}  // namespace
 
 void LeaderTransfers::begin(Instant now, const kv::MoveLeaderRequest& request, RequestId id, Instant deadline,
                             Effects& effects) {
@@ -25,17 +34,33 @@ void LeaderTransfers::answer_finished(Effects& effects) {
   });
 }
 
+std::vector<raft::PeerStatus> LeaderTransfers::reachable_voters(Instant now) const {
+  std::vector<raft::PeerStatus> peers = state_.raft.peers();
+  std::erase_if(peers, [&](const raft::PeerStatus& peer) {
+    return !raft::contains(state_.raft.conf_state().voters, peer.id) ||
+           now >= peer.heard + state_.config.election_timeout;
+  });
+  return peers;
+}
+
 void LeaderTransfers::begin_to_best_voter(Instant now) {
-  if (!state_.is_leader() || state_.raft.transferee() != MemberId()) return;
-  const std::vector<MemberId>& voters = state_.raft.conf_state().voters;
-  const std::vector<raft::PeerStatus> peers = state_.raft.peers();
-  const raft::PeerStatus* best = nullptr;
-  for (const raft::PeerStatus& peer : peers) {
-    if (std::find(voters.begin(), voters.end(), peer.id) == voters.end()) continue;
-    if (now >= peer.heard + state_.config.election_timeout) continue;
-    if (best == nullptr || peer.match_index > best->match_index) best = &peer;
-  }
-  if (best != nullptr) state_.raft.transfer_leadership(now, best->id, state_.raft_output);
+  const std::vector<raft::PeerStatus> voters = reachable_voters(now);
+  if (voters.empty() || state_.raft.transferee() != MemberId()) return;
+  state_.raft.transfer_leadership(now, best_of(voters), state_.raft_output);
+}
+
+void LeaderTransfers::resign(Instant now) {
+  raft::Raft& raft = state_.raft;
+  is_resigning_ = raft.role() == raft::Role::candidate;
+  if (!state_.is_leader() || resigned_in_ == raft.term() || raft.transferee() != MemberId()) return;
+  std::vector<raft::PeerStatus> voters = reachable_voters(now);
+  std::erase_if(voters, [this](const raft::PeerStatus& peer) { return std::ranges::count(tried_, peer.id) > 0; });
+  is_resigning_ = !voters.empty();
+  // A peer may be down if it has acknowledged nothing since the election, or since its connection broke.
+  std::erase_if(voters, [](const raft::PeerStatus& peer) { return peer.match_index == LogIndex() || peer.is_probed; });
+  if (voters.empty()) return;
+  resigned_in_ = raft.term();
+  raft.transfer_leadership(now, tried_.emplace_back(best_of(voters)), state_.raft_output);
 }
 
 }  // namespace metastore

@@ -18,6 +18,11 @@ class LeaderTransfers {
   void begin(Instant now, const kv::MoveLeaderRequest& request, RequestId id, Instant deadline, Effects& effects);
   /// If this member leads, transfers leadership to the reachable voter with the highest match index.
   void begin_to_best_voter(Instant now);
+  /// The same for a member that stops, once in each term that it leads. It may be elected during its shutdown, for
+  /// example by a leader that stops too. It tries each voter only once, so that two such members do not take turns.
+  void resign(Instant now);
+  /// Whether a member that stops should wait: it may win an election, or resign() waits for an answer of a voter.
+  bool is_resigning() const { return is_resigning_; }
   void answer_finished(Effects& effects);
   /// Never, because Raft wakes the replica when a transfer times out.
   Instant wake_at(Instant) const { return Instant::never(); }
@@ -29,10 +34,16 @@ class LeaderTransfers {
     METASTORE_FIELDS(key, target);
   };
 
+  /// The other voters that were heard within an election timeout. Empty unless this member leads.
+  std::vector<raft::PeerStatus> reachable_voters(Instant now) const;
+
   ReplicaState& state_;
   Calls& calls_;
   std::vector<Transfer> transfers_;
-  METASTORE_FIELDS(transfers_);
+  Term resigned_in_;
+  std::vector<MemberId> tried_;  ///< The targets of resign().
+  bool is_resigning_ = false;
+  METASTORE_FIELDS(transfers_, resigned_in_, tried_, is_resigning_);
 };
 
 }  // namespace metastore

@@ -40,7 +40,20 @@ void Replacements::ask_leader(Instant now) {
 void Replacements::on_request(Instant now, MemberId from, const ReplacementRequest& request) {
   const Member* const member = state_.members.find(from);
   if (member == nullptr || !state_.is_leader() || request.term != state_.raft.term() || !is_table_current()) return;
+  if (judge_removal(now, *member) == RejoinVerdict::older_member) return report_unstarted(now, from);
   if (judge_removal(now, *member) == RejoinVerdict::proposed) replace(now, *member, DataId::not_drawn_yet());
+}
+
+void Replacements::report_unstarted(Instant now, MemberId damaged) {
+  if (now < reports_at_) return;
+  reports_at_ = now + between_progress_lines;
+  for (const auto& [id, member] : state_.members.all()) {
+    if (member.data_id.is_known()) continue;
+    state_.raft_output.log_lines.push_back(
+        {LogLevel::warn,
+         "a member that has never started blocks a replacement; start it, or remove it",
+         {{"member-id", raft::describe(id)}, {"damaged-member-id", raft::describe(damaged)}}});
+  }
 }
 
 void Replacements::replace(Instant now, const Member& member, DataId data_id) {

@@ -46,6 +46,8 @@ class Replacements {
   /// Proposes the removal of `member`, with a successor that has this data id.
   void replace(Instant now, const Member& member, DataId data_id);
   void propose(Instant now, const MembershipChange& change);
+  /// A running member gets no verdict, so the leader logs which members block its replacement.
+  void report_unstarted(Instant now, MemberId damaged);
   void report_progress(Instant now, MemberId successor, Effects& effects);
 
   ReplicaState& state_;

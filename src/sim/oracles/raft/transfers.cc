@@ -7,6 +7,8 @@ namespace metastore::sim {
 
 void TransferOracle::on_input(const Input& input) {
   now_ = input.now;
+  owes_transfer_ = (owes_transfer_ && subject_.replica().raft().transferee() == MemberId()) ||
+                   holds_alternative<Stopping>(input.event);
   // The request may wait for a leader or a token, so the turn in which a handover begins counts as well.
   const auto* request = get_if<ClientRequest>(&input.event);
   if (request != nullptr && request->method == kv::Method::move_leader) asked_at_ = now_;
@@ -24,6 +26,13 @@ void TransferOracle::on_turn(const ReplicaStatus& status, const Effects& effects
   }
 
   const std::vector<MemberId>& voters = raft.conf_state().voters;
+  const auto could_lead = [&](const raft::PeerStatus& peer) {
+    return peer.heard == now_ && !peer.is_probed && peer.match_index == raft.last_index() &&
+           std::ranges::count(voters, peer.id) > 0;
+  };
+  if (owes_transfer_ && !status.is_handing_over && std::ranges::any_of(raft.peers(), could_lead))
+    subject_.verdict.fail({Oracle::transfer_ends, subject_.world.now(), "a leader that stops begins no transfer"});
+
   const bool is_removed = std::ranges::find(voters, subject_.id) == voters.end();
   const bool is_committed = raft.conf_index() <= status.commit_index;
   const bool has_left = std::exchange(was_leaving_, status.is_leader && is_removed) && is_committed;
