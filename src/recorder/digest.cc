@@ -57,6 +57,9 @@ struct Digest {
   void put(const std::vector<mvcc::Fetch>* fetches) {
     for (const mvcc::Fetch& fetch : *fetches) write_value(*this, fetch);
   }
+  void put(const std::vector<raft::LogRead>* reads) {
+    for (const raft::LogRead& read : *reads) write_value(*this, read);
+  }
   void put(const std::optional<mvcc::RevisionPair>* lost_record) {
     if (lost_record->has_value()) write_value(*this, **lost_record);
   }

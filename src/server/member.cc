@@ -250,6 +250,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
+    entry_reader_ = std::make_unique<storage::EntryReader>(ports_.storage->files, log_store_->extent(),
+                                                           *ports_.storage->bulk_fetch_worker, host_);
     fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
                                                   *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
@@ -270,6 +272,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   if (options.is_contradicted && has_always_been_alone(*replica, options.token)) return port::second_cluster_error();
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
+               .log_reads = entry_reader_.get(),
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
                .fetches = fetcher_.get(),
                .backups = *exporter_,

@@ -31,6 +31,7 @@
 #include "server/metrics/metrics.h"
 #include "server/startup/retirement.h"
 #include "storage/checkpointer.h"
+#include "storage/entry_reader.h"
 #include "storage/fetcher.h"
 #include "storage/log_memory.h"
 #include "storage/log_store.h"
@@ -150,6 +151,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   storage::LogMemory log_memory_;
   std::unique_ptr<storage::LogStore> log_store_;  ///< Null if nothing is stored, like the checkpointer.
   std::unique_ptr<storage::Checkpointer> checkpointer_;
+  std::unique_ptr<storage::EntryReader> entry_reader_;
   std::unique_ptr<storage::Fetcher> fetcher_;
   std::unique_ptr<storage::Scrub> scrub_;
   std::unique_ptr<port::BackupExecutor> exporter_;

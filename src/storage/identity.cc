@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view path_before = "member/identity.tmp";
 constexpr std::string_view version_name = "metastore-identity ";
 constexpr std::uint64_t identity_version = 1;
-constexpr std::size_t size_max = 256;
+constexpr std::size_t identity_bytes_max = 256;
 
 /// Takes "name value\n" from the front of `text`.
 std::optional<std::uint64_t> take_line(std::string_view& text, std::string_view name, int base) {
@@ -57,7 +57,7 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
   if (!files.exists(identity_path)) return std::optional<Identity>();
   StorageResult<std::unique_ptr<port::File>> file = files.open(identity_path, port::OpenMode::read);
   if (!file) return file.error();
-  std::string text(size_max, '\0');
+  std::string text(identity_bytes_max, '\0');
   const StorageResult<std::size_t> size = file.value()->read_at(0, text);
   if (!size) return size.error();
   text.resize(size.value());

@@ -23,7 +23,9 @@ class SegmentWindow {
   static constexpr std::size_t window_bytes = 256 << 10;
 
   /// If it `salvages`, bytes that the disk cannot read become ones, which are no record and no unwritten end.
-  static port::StorageResult<SegmentWindow> open(port::Files& files, std::string_view path, bool salvages = false);
+  /// The file counts as ending at `size_max`.
+  static port::StorageResult<SegmentWindow> open(port::Files& files, std::string_view path, bool salvages = false,
+                                                 std::uint64_t size_max = UINT64_MAX);
 
   const port::StorageStatus& status() const { return status_; }
   std::uint64_t size() const { return size_; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "storage/disk_reserve.h"
 
 namespace metastore::storage {
 
@@ -136,6 +137,11 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
   for (const raft::LogWrite& write : writes) {
     recent_entries_ += write.append.size();
     release_to_ = std::max(release_to_, write.release_to);
+    if (!write.mark || write.release_to == LogIndex() || write.release_to >= write.mark->index) continue;
+    // Only a peer needs the entries up to the mark, and it can get another snapshot.
+    const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
+    if (!free) return free.error();
+    if (spare_bytes(free.value()) == 0) release_to_ = write.mark->index;
   }
   return Done{};
 }

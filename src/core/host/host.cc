@@ -101,6 +101,7 @@ void Host::execute(Effects effects) {
          "start the member again, with a larger --memory-limit"});
   }
   if (!effects.log_writes.empty()) executors_->log.write(std::move(effects.log_writes));
+  for (const raft::LogRead& read : effects.log_reads) executors_->log_reads->read(read);
   if (!effects.fetches.empty()) executors_->fetches->fetch(std::move(effects.fetches));
   if (effects.checkpoint) executors_->checkpoints.write(std::move(*effects.checkpoint));
   if (!effects.backup_steps.empty()) executors_->backups.take(std::move(effects.backup_steps));

@@ -19,6 +19,7 @@ namespace metastore {
 /// The components that execute the effects. All must outlive the host; `observer` may be null.
 struct Executors {
   port::LogExecutor& log;
+  port::LogReadExecutor* log_reads;  ///< Null without an engine.
   port::CheckpointExecutor& checkpoints;
   port::FetchExecutor* fetches;  ///< Null without an engine.
   port::BackupExecutor& backups;

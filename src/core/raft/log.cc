@@ -18,7 +18,25 @@ Log::Log(LogIndex compacted_index, Term compacted_term, std::vector<Entry> entri
   written_ = persisted_ = last_index();
 }
 
-Term Log::term_at(LogIndex index) const { return index == compacted_index_ ? compacted_term_ : entry(index).term; }
+Term Log::term_at(LogIndex index) const {
+  if (index < compacted_index_) return index == floor() ? spilled_.front().previous_term : span_of(index).term;
+  return index == compacted_index_ ? compacted_term_ : entry(index).term;
+}
+
+const Log::Span& Log::span_of(LogIndex index) const {
+  ASSERT(index > floor());
+  ASSERT(index <= compacted_index_);
+  return *std::ranges::lower_bound(spilled_, index, {}, &Span::last);
+}
+
+LogRead Log::read_from(LogIndex first, MemberId peer) const {
+  const Span& span = span_of(first);
+  return {peer, span.term, first, span.last};
+}
+
+void Log::forget_spilled(LogIndex index) {
+  for (; floor() < index; spilled_.pop_front()) spilled_bytes_ -= spilled_.front().bytes;
+}
 
 const Entry& Log::entry(LogIndex index) const {
   ASSERT(index > compacted_index_);
@@ -90,25 +108,29 @@ LogWriteId Log::write_of(LogIndex index, LogWriteId next) const {
 }
 
 void Log::on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits,
-                     std::uint64_t bytes_max) {
+                     std::uint64_t bytes_max, bool spills) {
   ASSERT(checkpointed <= index);
   ASSERT(index >= applied_);
   ASSERT(index <= last_index());
   for (; applied_ < index; applied_ = applied_.next()) applied_bytes_ += size_bytes(entry(applied_.next()));
-  compact(checkpointed, held, limits, bytes_max);
+  compact(checkpointed, held, limits, bytes_max, spills);
+  while (!spilled_.empty() && (spilled_.front().last <= held || spilled_bytes_ > limits.pinned_bytes_max))
+    forget_spilled(spilled_.front().last);
 }
 
-bool Log::is_kept_after(LogIndex index, const Limits& limits) const {
+bool Log::is_kept_after(LogIndex index, const Limits& limits, std::uint64_t bytes_max) const {
   if (index < compacted_index_ || index.plus(limits.log_entries_kept / 2) < last_index()) return false;
   std::uint64_t bytes = 0;
-  while (index < last_index() && bytes <= limits.log_bytes_max / 2) bytes += size_bytes(entry(index = index.next()));
-  return bytes <= limits.log_bytes_max / 2;
+  const std::uint64_t half = std::min(bytes_max, limits.log_bytes_max) / 2;
+  while (index < last_index() && bytes <= half) bytes += size_bytes(entry(index = index.next()));
+  return bytes <= half;
 }
 
 void Log::restart_at(LogIndex index, Term term) {
   ASSERT(!matches(index, term));
   ASSERT(index > applied_);
   entries_.clear();
+  forget_spilled(compacted_index_);
   // The snapshot replaces the entries of these batches.
   batches_.clear();
   compacted_index_ = applied_ = written_ = persisted_ = index;
@@ -116,13 +138,26 @@ void Log::restart_at(LogIndex index, Term term) {
   bytes_ = applied_bytes_ = 0;
 }
 
-void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max) {
+void Log::spill_oldest(const Limits& limits) {
+  const Entry& oldest = entries_.front();
+  // A span is forgotten as a whole, so it must be a small part of the limit.
+  const std::uint64_t span_bytes = std::min(limits.append_message_bytes_max, limits.pinned_bytes_max / 8);
+  if (spilled_.empty() || oldest.term != compacted_term_ || spilled_.back().bytes + size_bytes(oldest) > span_bytes)
+    spilled_.push_back({.previous = compacted_index_, .previous_term = compacted_term_, .term = oldest.term});
+  spilled_.back().last = oldest.index;
+  spilled_.back().bytes += size_bytes(oldest);
+  spilled_bytes_ += size_bytes(oldest);
+}
+
+void Log::compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max, bool spills) {
+  if (held >= compacted_index_) forget_spilled(compacted_index_);
   while (compacted_index_ < std::min(checkpointed, persisted_)) {
-    if (compacted_index_ >= held && applied_bytes_ <= limits.pinned_bytes_max && applied_bytes_ / 4 <= bytes_max)
-      return;
+    const bool is_held = compacted_index_ >= held;
+    if (is_held && !spills && applied_bytes_ <= limits.pinned_bytes_max && applied_bytes_ / 4 <= bytes_max) return;
     const std::uint64_t applied_entries = applied_.value() - compacted_index_.value();
     if (applied_entries <= limits.log_entries_kept && applied_bytes_ <= std::min(bytes_max, limits.log_bytes_max))
       return;
+    if (is_held && spills) spill_oldest(limits);
     applied_bytes_ -= size_bytes(entries_.front());
     bytes_ -= size_bytes(entries_.front());
     compacted_bytes_ += size_bytes(entries_.front());
@@ -140,6 +175,7 @@ void Log::on_loaded() {
 }
 
 void Log::check_invariants() const {
+  ASSERT(spilled_.empty() ? spilled_bytes_ == 0 : spilled_.back().last == compacted_index_);
   ASSERT(compacted_index_ <= applied_);
   ASSERT(applied_ <= last_index());
   ASSERT(compacted_index_ <= persisted_);

@@ -2,7 +2,10 @@
 // takes a batch of entries to write, and reports by the number of the batch that it is durable. An index would not be
 // enough, because the entry there may have been replaced meanwhile (the ABA race of etcd/raft's async storage writes).
 //
-//   compacted <= applied        persisted <= written <= last
+// Entries that a peer needs after its snapshot may leave memory too. They are then *spilled*: the durable log keeps
+// them, and this class keeps only their terms and sizes.
+//
+//   floor <= compacted <= applied        persisted <= written <= last
 #ifndef METASTORE_CORE_RAFT_LOG_H_
 #define METASTORE_CORE_RAFT_LOG_H_
 
@@ -24,6 +27,9 @@ class Log {
   /// All given entries are durable. Requires: `entries` follow `compacted_index`.
   Log(LogIndex compacted_index, Term compacted_term, std::vector<Entry> entries);
 
+  /// The entries after this index can be sent to peers, from memory or from disk.
+  LogIndex floor() const { return spilled_.empty() ? compacted_index_ : spilled_.front().previous; }
+
   /// The newest entry that has left memory; its term is still known. 0 if none has.
   LogIndex compacted() const { return compacted_index_; }
   /// The size of the entries that have left memory since the start.
@@ -36,7 +42,7 @@ class Log {
   LogIndex last_index() const { return compacted_index_.plus(entries_.size()); }
   Term last_term() const { return term_at(last_index()); }
 
-  /// Requires: compacted() <= index <= last_index().
+  /// Requires: floor() <= index <= last_index().
   Term term_at(LogIndex index) const;
   /// Requires: compacted() < index <= last_index().
   const Entry& entry(LogIndex index) const;
@@ -46,6 +52,11 @@ class Log {
   LogIndex newest_not_above(LogIndex limit, Term term) const;
   /// Entries from `first` on, up to `bytes_max` in all. The first one is returned even if it is larger.
   std::vector<Entry> slice(LogIndex first, std::uint64_t bytes_max) const;
+
+  /// The spilled entries from `first` on that fit into one message. Requires: floor() < first <= compacted().
+  LogRead read_from(LogIndex first, MemberId peer) const;
+  /// The durable log cannot provide this entry. Ensures: index <= floor(). Requires: index <= compacted().
+  void forget_spilled(LogIndex index);
 
   void append(Entry entry);
   /// Removes the entries from `first` on. Requires: applied() < first.
@@ -60,13 +71,13 @@ class Log {
   LogWriteId write_of(LogIndex index, LogWriteId next) const;
 
   /// The store has the entries up to `index`, and a durable checkpoint has those up to `checkpointed`, which may leave
-  /// memory. Entries behind `held` stay, unless all applied entries in memory take more than limits.pinned_bytes_max.
-  /// `bytes_max` bounds applied entries too. Held ones may take four times as much, since a snapshot fails without
-  /// them. Requires: checkpointed <= index.
+  /// memory. `bytes_max` bounds the applied entries there, beside the limits. Entries after `held` are kept up to
+  /// limits.pinned_bytes_max: on disk if the log `spills`, else in memory and within four times `bytes_max`.
+  /// Requires: checkpointed <= index.
   void on_applied(LogIndex index, LogIndex checkpointed, LogIndex held, const Limits& limits,
-                  std::uint64_t bytes_max = UINT64_MAX);
+                  std::uint64_t bytes_max = UINT64_MAX, bool spills = false);
   /// Whether all entries after `index` are in memory, and take at most half of the limits for applied entries there.
-  bool is_kept_after(LogIndex index, const Limits& limits) const;
+  bool is_kept_after(LogIndex index, const Limits& limits, std::uint64_t bytes_max = UINT64_MAX) const;
   /// Removes all entries, because a snapshot replaces the log up to `index`. The index counts as persisted at once, so
   /// messages that claim it must wait for the write of the mark. Requires: !matches(index, term), and applied() <
   /// index.
@@ -81,7 +92,19 @@ class Log {
     METASTORE_FIELDS(id, last);
   };
 
-  void compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max);
+  /// Consecutive spilled entries of one term.
+  struct Span {
+    LogIndex previous;  ///< The entry before them.
+    Term previous_term;
+    LogIndex last;
+    Term term;
+    std::uint64_t bytes = 0;
+    METASTORE_FIELDS(previous, previous_term, last, term, bytes);
+  };
+
+  void compact(LogIndex checkpointed, LogIndex held, const Limits& limits, std::uint64_t bytes_max, bool spills);
+  void spill_oldest(const Limits& limits);
+  const Span& span_of(LogIndex index) const;
   void on_loaded();
 
   LogIndex compacted_index_;
@@ -94,9 +117,11 @@ class Log {
   std::uint64_t applied_bytes_ = 0;
   std::uint64_t compacted_bytes_ = 0;
   std::uint64_t bytes_ = 0;
+  std::deque<Span> spilled_;  ///< Without a gap up to compacted_index_.
+  std::uint64_t spilled_bytes_ = 0;
   // Rebuilt: bytes_.
   METASTORE_FIELDS(compacted_index_, compacted_term_, entries_, applied_, written_, persisted_, batches_,
-                   applied_bytes_, compacted_bytes_);
+                   applied_bytes_, compacted_bytes_, spilled_, spilled_bytes_);
 };
 
 /// The size of an entry as limits count it: its data and a fixed overhead.

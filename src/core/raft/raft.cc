@@ -66,8 +66,11 @@ void write(State& state, Output& out) {
     state.marked_bytes = state.log.compacted_bytes();
     state.marked = state.log.compacted();
     batch.mark = Mark{state.marked, state.log.term_at(state.marked), state.membership.at(state.marked)};
-    batch.release_to = state.marked;
     out.log_lines.push_back({LogLevel::info, "saved snapshot", {{"snapshot-index", state.marked.value()}}});
+  }
+  if (batch.mark || state.owes_release) {
+    batch.release_to = std::min(state.marked, state.log.floor());
+    state.owes_release = batch.release_to < state.marked;
   }
   out.log_writes.push_back(std::move(batch));
 }
@@ -190,6 +193,12 @@ void Raft::on_log_written(Instant now, LogWriteId id, Output& out) {
   if (state_->role == Role::leader) compare_disks(*state_);
 }
 
+void Raft::on_log_read(Instant now, const LogRead& read, std::vector<Entry> entries, Output& out) {
+  state_->now = now;
+  if (entries.empty()) state_->log.forget_spilled(read.first);
+  if (state_->role == Role::leader) send_read_entries(*state_, read, std::move(entries), out);
+}
+
 Result<LogIndex> Raft::propose(Instant now, EntryType type, Bytes data, Output& out) {
   state_->now = now;
   if (!accepts_proposals()) return ErrorCode::no_leader;
@@ -232,7 +241,9 @@ void Raft::flush(Instant now, Output& out) {
 
 void Raft::on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_bytes_max) {
   ASSERT(index <= state_->commit);
-  state_->log.on_applied(index, checkpointed, held_index(*state_), state_->config.limits, kept_bytes_max);
+  state_->log.on_applied(index, checkpointed, held_index(*state_), state_->config.limits, kept_bytes_max,
+                         state_->config.reads_log);
+  state_->kept_bytes_max = kept_bytes_max;
   state_->membership.compact(state_->log.compacted());
 }
 
@@ -298,6 +309,7 @@ Role Raft::role() const { return state_->role; }
 Term Raft::term() const { return state_->term; }
 MemberId Raft::leader() const { return state_->leader; }
 LogIndex Raft::compacted_index() const { return state_->log.compacted(); }
+LogIndex Raft::floor_index() const { return state_->log.floor(); }
 std::uint64_t Raft::applied_bytes() const { return state_->log.applied_bytes(); }
 std::uint64_t Raft::unapplied_bytes() const { return state_->log.unapplied_bytes(); }
 LogIndex Raft::commit_index() const { return state_->commit; }

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/fields.h"
@@ -35,6 +36,7 @@ struct Config {
   Limits limits;
   /// The first pre-vote comes after two to four heartbeat intervals. Unlike a vote, it cannot disturb a leader.
   bool advances_first_election = false;
+  bool reads_log = false;  ///< The caller executes Output::log_reads.
 };
 
 /// The log as it was found at startup. Entries follow `compacted` without a gap.
@@ -75,9 +77,13 @@ struct Output {
   std::vector<std::uint64_t> reads_failed;  ///< Contexts of reads that a change of leader ended.
   std::vector<MemberId> snapshots_wanted;   ///< Peers that cannot catch up from this log. See on_snapshot_opened().
   std::vector<Envelope> snapshots_offered;  ///< SnapshotOffers of the leader that this member needs.
+  /// Peers of snapshots_wanted whose last snapshot was in vain, and the index after which they needed entries.
+  std::vector<std::pair<MemberId, LogIndex>> snapshots_wasted;
+  std::vector<LogRead> log_reads;  ///< Answered by on_log_read().
   std::vector<LogLine> log_lines;
   // No decision depends on log_lines.
-  METASTORE_FIELDS(log_writes, messages, reads_ready, reads_failed, snapshots_wanted, snapshots_offered);
+  METASTORE_FIELDS(log_writes, messages, reads_ready, reads_failed, snapshots_wanted, snapshots_offered,
+                   snapshots_wasted, log_reads);
 };
 
 std::string describe(Role role);
@@ -99,6 +105,8 @@ class Raft {
   void on_message(Instant now, MemberId from, const M& message, Output& out);
   /// All log writes up to `id` are durable here.
   void on_log_written(Instant now, LogWriteId id, Output& out);
+  /// `entries` is empty if the durable log cannot provide them. The peer then needs another snapshot.
+  void on_log_read(Instant now, const LogRead& read, std::vector<Entry> entries, Output& out);
 
   /// Appends an entry of this leader's term. Returns its index.
   /// Errors: no_leader if !accepts_proposals(); too_many_requests for a configuration change if !accepts_changes().
@@ -130,7 +138,7 @@ class Raft {
   /// pre-votes after one to two heartbeat intervals. A leader assumes that the entries in flight to `peer` are lost.
   void on_peer_unreachable(Instant now, MemberId peer, Output& out);
 
-  /// A snapshot of the store at `index` is ready for a peer of snapshots_wanted. The entries behind it stay in memory
+  /// A snapshot of the store at `index` is ready for a peer of snapshots_wanted. The entries after it are kept
   /// for that peer (limits.pinned_bytes_max). Returns whether the peer still needs the snapshot.
   bool on_snapshot_opened(MemberId peer, LogIndex index);
   /// With `ok` the peer has the whole snapshot. Without it the transfer failed, or there was no snapshot to send; if
@@ -148,6 +156,8 @@ class Raft {
   Term term() const;
   MemberId leader() const;           ///< 0 if none is known.
   LogIndex compacted_index() const;  ///< The newest entry that has left memory.
+  /// The entries after this index can be sent to peers. Those up to compacted_index() are read from disk.
+  LogIndex floor_index() const;
   /// The size of the applied entries in memory.
   std::uint64_t applied_bytes() const;
   std::uint64_t unapplied_bytes() const;

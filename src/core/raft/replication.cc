@@ -87,7 +87,7 @@ bool needs_answer(const State& state, const AppendRequest& request) {
 LogIndex claimed(const State& state, const Peer& peer) {
   const Progress& progress = peer.progress;
   const LogIndex match = progress.match_index();
-  const bool is_known = match != LogIndex() && match >= state.log.compacted();
+  const bool is_known = match != LogIndex() && match >= state.log.floor();
   constexpr std::uint64_t few_bytes = 16'384;
   const bool has_few_in_flight = progress.can_send_entries(few_bytes);
   const Duration patience = has_few_in_flight ? state.config.heartbeat_interval : state.config.election_timeout;
@@ -114,10 +114,14 @@ void send_append(State& state, MemberId to, Peer& peer, std::vector<Entry> entri
 }
 
 void send_to(State& state, MemberId id, Peer& peer, Output& out) {
-  peer.progress.on_compacted(state.log.compacted());
+  peer.progress.on_compacted(state.log.floor());
   const std::uint64_t window = state.config.limits.append_window_bytes_max;
   bool has_sent = false;
   while (peer.progress.next_index() <= state.log.last_index() && peer.progress.can_send_entries(window)) {
+    if (const LogIndex next = peer.progress.next_index(); next <= state.log.compacted()) {
+      if (std::exchange(peer.reading, next) != next) out.log_reads.push_back(state.log.read_from(next, id));
+      break;
+    }
     send_append(state, id, peer,
                 state.log.slice(peer.progress.next_index(), state.config.limits.append_message_bytes_max), out);
     has_sent = true;
@@ -199,12 +203,15 @@ void on_append_reply(State& state, MemberId from, const AppendReply& reply, Outp
     return advance_commit(state, out);
   }
   if (peer.progress.mode() == Progress::Mode::snapshot) {
-    if (state.now >= peer.snapshot_lost_at) want_snapshot(state, from, peer, out);
+    const bool is_in_vain = peer.snapshot_index != LogIndex() && peer.snapshot_index < state.log.floor();
+    if (is_in_vain || state.now >= peer.snapshot_lost_at) want_snapshot(state, from, peer, out);
     return;
   }
-  const LogIndex hint = state.log.newest_not_above(reply.hint_index, reply.hint_term);
+  const LogIndex hint = reply.hint_index < state.log.compacted()
+                            ? std::max(reply.hint_index, state.log.floor())
+                            : state.log.newest_not_above(reply.hint_index, reply.hint_term);
   if (!peer.progress.on_rejected(reply.rejected_index, hint)) return;
-  if (peer.progress.next_index() > state.log.compacted()) {
+  if (peer.progress.next_index() > state.log.floor()) {
     peer.is_owed = true;
   } else {
     want_snapshot(state, from, peer, out);
@@ -250,6 +257,15 @@ void advance_reads(State& state, Output& out) {
 void send_appends(State& state, Output& out) {
   ASSERT(state.vote_write <= state.outbox.durable());
   for (auto& [id, peer] : state.leading().peers) send_to(state, id, peer, out);
+}
+
+void send_read_entries(State& state, const LogRead& read, std::vector<Entry> entries, Output& out) {
+  const auto found = state.leading().peers.find(read.peer);
+  if (found == state.leading().peers.end() || found->second.reading != read.first) return;
+  Peer& peer = found->second;
+  peer.reading = LogIndex();
+  const bool is_next = peer.progress.mode() == Progress::Mode::replicate && peer.progress.next_index() == read.first;
+  if (is_next && read.first > state.log.floor()) send_append(state, read.peer, peer, std::move(entries), out);
 }
 
 }  // namespace metastore::raft

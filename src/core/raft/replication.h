@@ -25,6 +25,9 @@ void advance_reads(State& state, Output& out);
 /// Sends to every peer what is due: new entries within its window, a probe, a heartbeat, a commit index or a round.
 /// Requires: role == Role::leader.
 void send_appends(State& state, Output& out);
+/// Sends entries that were read from disk, if they are still the next ones for the peer. Requires: role ==
+/// Role::leader.
+void send_read_entries(State& state, const LogRead& read, std::vector<Entry> entries, Output& out);
 
 }  // namespace metastore::raft
 

@@ -12,6 +12,7 @@ void want_snapshot(State& state, MemberId id, Peer& peer, Output& out) {
   log_line(out, LogLevel::info, "peer needs entries that have left memory -> it gets a snapshot",
            {{"peer", id}, {"compacted_index", state.log.compacted()}});
   peer.progress.await_snapshot();
+  if (peer.snapshot_index != LogIndex()) out.snapshots_wasted.emplace_back(id, peer.snapshot_index);
   peer.snapshot_index = LogIndex();
   peer.snapshot_lost_at = Instant::never();
   out.snapshots_wanted.push_back(id);
@@ -20,7 +21,7 @@ void want_snapshot(State& state, MemberId id, Peer& peer, Output& out) {
 void hold_behind_snapshot(const State& state, Peer& peer) {
   if (peer.snapshot_index == LogIndex() || peer.progress.mode() == Progress::Mode::snapshot) return;
   const LogIndex match = peer.progress.match_index();
-  peer.snapshot_index = state.log.is_kept_after(match, state.config.limits) ? LogIndex() : match;
+  peer.snapshot_index = state.log.is_kept_after(match, state.config.limits, state.kept_bytes_max) ? LogIndex() : match;
 }
 
 LogIndex held_index(const State& state) {
@@ -28,9 +29,10 @@ LogIndex held_index(const State& state) {
   if (!state.leadership) return held;
   for (const auto& [id, peer] : state.leadership->peers) {
     if (peer.snapshot_index == LogIndex()) continue;
-    // If a peer stops answering after its snapshot, no entries are kept for it. It may need another snapshot.
-    const bool is_silent = state.now >= peer.heard + state.config.election_timeout;
-    if (peer.progress.mode() == Progress::Mode::snapshot || !is_silent) held = std::min(held, peer.snapshot_index);
+    // A dead peer must not fill the disk. A transfer survives a silence of the same length.
+    const Duration silence = Duration::milliseconds(static_cast<std::int64_t>(2 * state.config.limits.peer_silence_ms));
+    if (state.now < peer.heard + std::max(silence, state.config.election_timeout))
+      held = std::min(held, peer.snapshot_index);
   }
   return held;
 }
@@ -61,6 +63,7 @@ std::optional<LogWriteId> install(State& state, const Mark& mark, Output& out) {
   state.membership = Membership(mark.index, mark.conf_state);
   state.commit = state.marked = mark.index;
   state.is_installing = true;
+  state.owes_release = false;
   // The entries of a write come before its mark, so this mark needs a write of its own. Messages that claim the mark
   // wait for that write.
   state.vote_write = state.outbox.begin_write(state.now);

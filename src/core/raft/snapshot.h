@@ -10,10 +10,10 @@ namespace metastore::raft {
 
 /// Asks the replica for a snapshot, because the peer cannot catch up from this log. Requires: role == Role::leader.
 void want_snapshot(State& state, MemberId id, Peer& peer, Output& out);
-/// The peer accepts entries again after a snapshot. The entries that it lacks stay in memory until the log would keep
+/// The peer accepts entries again after a snapshot. The entries that it lacks are held until memory would keep
 /// them anyway.
 void hold_behind_snapshot(const State& state, Peer& peer);
-/// Entries behind this index stay in memory for peers that receive, or have just received, a snapshot.
+/// Entries after this index are kept for peers that receive, or have just received, a snapshot.
 LogIndex held_index(const State& state);
 
 void on_snapshot_offer(State& state, MemberId from, const SnapshotOffer& offer, Output& out);

@@ -31,13 +31,14 @@ struct Peer {
   std::uint64_t round_sent = 0;    ///< The newest ReadIndex round that was sent to it.
   std::uint64_t round_echoed = 0;  ///< The newest ReadIndex round that it has answered.
   bool is_owed = true;             ///< A heartbeat or a probe is due, even without new entries.
-  /// Entries behind this index stay in memory for the peer; 0 if none need to. While a snapshot is being sent, this is
+  /// Entries after this index are kept for the peer; 0 if none need to be. While a snapshot is being sent, this is
   /// the snapshot's index. Afterwards it is the peer's match index.
   LogIndex snapshot_index = {};
   /// The peer has received a snapshot. If it has not acknowledged its index by then, the snapshot counts as lost.
   Instant snapshot_lost_at = Instant::never();
+  LogIndex reading = {};  ///< The first entry of the LogRead that is under way for it, or 0.
   METASTORE_FIELDS(progress, heard, moved_at, commit_sent, round_sent, round_echoed, is_owed, snapshot_index,
-                   snapshot_lost_at);
+                   snapshot_lost_at, reading);
 };
 
 /// A leader transfer that is under way (thesis 3.10).
@@ -79,10 +80,12 @@ struct State {
   Membership membership;
 
   Outbox outbox;
-  LogWriteId vote_write;           ///< This write makes the term, the vote and an installed mark durable.
-  HardState written_hard_state;    ///< The newest one that was written.
-  LogIndex marked;                 ///< The index of the newest mark.
-  std::uint64_t marked_bytes = 0;  ///< Log::compacted_bytes() at that mark.
+  LogWriteId vote_write;                      ///< This write makes the term, the vote and an installed mark durable.
+  HardState written_hard_state;               ///< The newest one that was written.
+  LogIndex marked;                            ///< The index of the newest mark.
+  std::uint64_t marked_bytes = 0;             ///< Log::compacted_bytes() at that mark.
+  bool owes_release = false;                  ///< Spilled entries have kept segments that the mark covers.
+  std::uint64_t kept_bytes_max = UINT64_MAX;  ///< As of the last Raft::on_applied().
 
   Instant election_deadline;
   Instant voted_at;           ///< When its vote became durable.
@@ -111,7 +114,7 @@ struct State {
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
                    vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
                    round_answered, votes, leadership, forwarded_reads, is_installing, voted_at, vote_took, is_outranked,
-                   pre_votes);
+                   pre_votes, owes_release, kept_bytes_max);
 };
 
 /// Sends `message` once `write` is durable here.

@@ -63,9 +63,22 @@ struct LogWrite {
   std::optional<HardState> hard_state;
   std::vector<Entry> append;  ///< Consecutive indexes.
   std::optional<Mark> mark;   ///< A durable checkpoint has everything up to here. Written behind `append`.
-  LogIndex release_to;        ///< Once this write is durable, segments with entries up to here only may be removed.
+  /// Once this write is durable, segments with entries up to here only may be removed. Unless it is 0, a disk that is
+  /// nearly full may remove them up to `mark`.
+  LogIndex release_to;
   bool operator==(const LogWrite&) const = default;
   METASTORE_FIELDS(id, hard_state, append, mark, release_to);
+};
+
+/// Asks for committed entries that have left memory, to send them to `peer`. They all have one term, which tells them
+/// from the entries that they have replaced in the durable log.
+struct LogRead {
+  MemberId peer;
+  Term term;
+  LogIndex first;
+  LogIndex last;
+  bool operator==(const LogRead&) const = default;
+  METASTORE_FIELDS(peer, term, first, last);
 };
 
 struct VoteRequest {

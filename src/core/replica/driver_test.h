@@ -68,10 +68,12 @@ struct Driver {
 
   void turn(std::vector<Event> events = {}) {
     Effects effects;
+    for (const raft::LogRead& read : std::exchange(log_reads, {})) events.emplace_back(take(read));
     if (now >= wake_at) replica.step({now, Woken{}}, effects);
     for (Event& event : events) replica.step({now, std::move(event)}, effects);
     replica.step({now, BatchEnded{}}, effects);
-    wake_at = effects.wake_at;
+    log_reads = std::move(effects.log_reads);
+    wake_at = log_reads.empty() ? effects.wake_at : now;
     for (raft::LogWrite& write : effects.log_writes) log.push_back(std::move(write));
     for (Envelope& message : effects.messages) sent.push_back(std::move(message));
     if (effects.peers.has_value()) peers = std::move(*effects.peers);
@@ -160,6 +162,18 @@ struct Driver {
     });
     return messages;
   }
+
+  /// Carries out a log read. Released entries are gone.
+  EntriesRead take(const raft::LogRead& read) const {
+    if (!reads_log || read.first <= released()) return {read, {}, "gone"};
+    std::vector<raft::Entry> entries = begun.entries;
+    for (const raft::LogWrite& write : log) entries.insert(entries.end(), write.append.begin(), write.append.end());
+    std::erase_if(entries, [&](const raft::Entry& entry) {
+      return entry.term != read.term || entry.index < read.first || entry.index > read.last;
+    });
+    return {read, std::move(entries), {}};
+  }
+  LogIndex released() const { return std::ranges::max_element(log, {}, &raft::LogWrite::release_to)->release_to; }
 
   /// Carries out a fetch, as the engine does.
   Fetched take(const mvcc::Fetch& fetch) const {
@@ -256,7 +270,9 @@ struct Driver {
   Replica replica;
   std::vector<raft::LogWrite> log;
   std::size_t written = 0;
-  std::vector<Envelope> sent;  ///< Messages to other members. The test takes them out.
+  std::vector<raft::LogRead> log_reads;  ///< The next turn gets their results.
+  bool reads_log = true;                 ///< Whether they succeed.
+  std::vector<Envelope> sent;            ///< Messages to other members. The test takes them out.
   std::vector<Peer> peers;
   std::vector<Reply> replies;
   std::vector<Chunk> chunks;

@@ -106,6 +106,7 @@ void Replica::step(const Input& input, Effects& effects) {
         parts_.snapshots.on_log_written(event.id);
         state_.raft.on_log_written(now, event.id, state_.raft_output);
       },
+      [&](const EntriesRead& event) { parts_.snapshots.on_entries_read(now, event); },
       [&](const ClientRequest& event) { on_request(now, event, effects); },
       [&](const BatchEnded&) { end_turn(now, effects); },
       [&](const StreamOpened& event) { open_stream(now, event, effects); },
@@ -301,6 +302,7 @@ void Replica::take_raft_output(Effects& effects) {
   };
   raft::Output& output = state_.raft_output;
   move_to(effects.log_writes, output.log_writes);
+  move_to(effects.log_reads, output.log_reads);
   move_to(effects.messages, state_.messages());
   move_to(effects.log_lines, output.log_lines);
   for (const raft::ReadReady& ready : output.reads_ready) calls_.reads.confirm(ready.context, ready.index);

@@ -124,6 +124,80 @@ TEST_CASE("a member that was down for longer than log entries are kept catches u
   REQUIRE(group.agree());
 }
 
+/// A member has restarted. Its engine stalls within the snapshot, while the others go on writing.
+struct SlowReturn : Group {
+  explicit SlowReturn(const Config& config = small_config()) : Group(config) {
+    run(Duration::seconds(1));
+    crash(away);
+    change(60);
+    restart(away);
+    at(away).image_steps_allowed = 0;
+    REQUIRE(run_until([this] { return parts > 0; }));
+    change(100);
+  }
+  void resume() { at(away).image_steps_allowed = 1'000'000; }
+  const raft::Raft& raft() { return at(leader()).replica.raft(); }
+  std::uint64_t failures() { return at(leader()).replica.metrics().counts.snapshots_sent[MemberId(away)].failures; }
+};
+
+TEST_CASE_FIXTURE(SlowReturn,
+                  "a returning member is ready only after its snapshot and the writes since, despite alarms") {
+  for (const auto type : {etcdserverpb::NOSPACE, etcdserverpb::CORRUPT}) {
+    etcdserverpb::AlarmRequest alarm;
+    alarm.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+    alarm.set_memberid(leader());
+    alarm.set_alarm(type);
+    ask(leader(), ++last_id, kv::Method::alarm, encoded(alarm));
+  }
+  loses_also = [this](const Envelope& envelope) {
+    const auto* append = get_if<raft::AppendRequest>(&envelope.message);
+    return envelope.to == MemberId(away) && append != nullptr && !append->entries.empty();
+  };
+  resume();
+  run(Duration::seconds(2));
+  CHECK(at(away).replica.status().applied_index > LogIndex(60));
+  CHECK_FALSE(at(away).serves);
+  loses_also = nullptr;
+  REQUIRE(run_until([this] { return at(away).serves; }));
+  CHECK(at(away).replica.status().alarms.size() == 2);
+}
+
+TEST_CASE_FIXTURE(SlowReturn, "the entries after a snapshot wait on the leader's disk, not in its memory") {
+  const LogIndex snapshot = raft().floor_index();
+  CHECK(raft().compacted_index() > snapshot.plus(70));
+  CHECK(at(leader()).released() <= snapshot);
+  SUBCASE("until the peer has them") {
+    resume();
+    REQUIRE(agree());
+    CHECK(images.size() == 1);
+    CHECK(failures() == 0);
+  }
+  SUBCASE("until the peer is dead") {
+    crash(away);
+    run(Duration::seconds(11));
+    CHECK(failures() == 1);
+  }
+  SUBCASE("until a read fails") {
+    at(leader()).reads_log = false;
+    resume();
+    REQUIRE(agree());
+    CHECK(images.size() == 2);
+    CHECK(failures() == 1);
+  }
+  change(1);
+  CHECK(at(leader()).released() > snapshot.plus(70));
+}
+
+TEST_CASE("a transfer is counted as failed and starts again as soon as the entries after it exceed their limit") {
+  Config config = small_config();
+  config.limits.pinned_bytes_max = 7'000;
+  SlowReturn group(config);
+  CHECK(group.failures() == 1);
+  CHECK(group.images.size() == 2);
+  group.resume();
+  CHECK(group.agree());
+}
+
 TEST_CASE("a snapshot resumes after a broken connection, and nothing is read again") {
   Group group;
   group.isolated.insert(group.away);

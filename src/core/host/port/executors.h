@@ -33,6 +33,12 @@ class LogExecutor {
   virtual void write(std::vector<raft::LogWrite> writes) = 0;
 };
 
+class LogReadExecutor {
+ public:
+  virtual ~LogReadExecutor() = default;
+  virtual void read(const raft::LogRead& read) = 0;
+};
+
 class ClientExecutor {
  public:
   virtual ~ClientExecutor() = default;

@@ -47,6 +47,8 @@ std::string describe(const StreamEnd& end) {
 std::string describe(const Effects& effects) {
   std::string lines;
   for (const raft::LogWrite& write : effects.log_writes) lines += "log write " + raft::describe(write) + "\n";
+  for (const raft::LogRead& read : effects.log_reads)
+    lines += "read entries " + std::to_string(read.first.value()) + " to " + std::to_string(read.last.value()) + "\n";
   for (const Envelope& message : effects.messages) lines += "send " + describe(message) + "\n";
   for (const Reply& reply : effects.replies) lines += describe(reply) + "\n";
   for (const Chunk& chunk : effects.chunks) lines += describe(chunk) + "\n";

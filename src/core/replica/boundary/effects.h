@@ -122,6 +122,7 @@ enum class Corruption : std::uint8_t {
 
 struct Effects {
   std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
+  std::vector<raft::LogRead> log_reads;        ///< In any order. Answered by EntriesRead.
   std::vector<Envelope> messages;              ///< In any order; may be lost.
   std::vector<Reply> replies;                  ///< In any order.
   std::vector<Chunk> chunks;                   ///< In order within each call. Answered by StreamDrained.
@@ -148,7 +149,7 @@ struct Effects {
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
-                   lacks_store, wake_at);
+                   lacks_store, wake_at, log_reads);
 };
 
 std::string describe(const Effects& effects);

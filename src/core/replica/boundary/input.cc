@@ -8,6 +8,9 @@ struct EventDescriber {
   std::string operator()(const Stopping&) { return "stopping"; }
   std::string operator()(const Envelope& event) { return "peer message: " + describe(event); }
   std::string operator()(const LogWritten& event) { return "log written up to #" + std::to_string(event.id.value()); }
+  std::string operator()(const EntriesRead& event) {
+    return std::to_string(event.entries.size()) + " entries read from " + std::to_string(event.read.first.value());
+  }
   std::string operator()(const ClientRequest& event) {
     return "request #" + std::to_string(event.id.value()) + ": " + std::string(kv::name(event.method)) + ", " +
            std::to_string(event.message.size()) + " bytes";

@@ -75,6 +75,15 @@ struct LogWritten {
   METASTORE_FIELDS(id);
 };
 
+/// The result of a LogRead.
+struct EntriesRead {
+  raft::LogRead read;
+  std::vector<raft::Entry> entries;  ///< All of them, or none.
+  std::string failure;               ///< The reason as a sentence. Empty on success.
+  bool operator==(const EntriesRead&) const = default;
+  METASTORE_FIELDS(read, entries, failure);
+};
+
 /// One unary RPC. It gets exactly one Reply, or one message in chunks.
 struct ClientRequest {
   RequestId id;  ///< Never repeated within one run of the member.
@@ -227,7 +236,7 @@ struct BatchEnded {
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
-                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized>;
+                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead>;
 
 struct Input {
   Instant now;

@@ -16,7 +16,8 @@ raft::Config raft_config(const Config& config) {
           .election_timeout = config.election_timeout,
           .pre_vote = config.pre_vote,
           .limits = config.limits,
-          .advances_first_election = config.advances_first_election};
+          .advances_first_election = config.advances_first_election,
+          .reads_log = config.has_engine};
 }
 
 /// Raises the log's commit index to the checkpoint's entry, since a checkpoint holds only committed entries (law 2).

@@ -24,6 +24,17 @@ void SnapshotExchange::on_reply(Instant now, MemberId from, const raft::Snapshot
   state_.raft.on_snapshot_sent(now, from, true);
 }
 
+void SnapshotExchange::on_entries_read(Instant now, const EntriesRead& event) {
+  // The segments of entries that no peer needs any more may be gone.
+  if (event.entries.empty() && event.read.first > state_.raft.floor_index()) {
+    state_.raft_output.log_lines.push_back(
+        {LogLevel::warn,
+         "failed to read the entries after a snapshot",
+         {{"remote-peer-id", raft::describe(event.read.peer)}, {"error", event.failure}}});
+  }
+  state_.raft.on_log_read(now, event.read, event.entries, state_.raft_output);
+}
+
 void SnapshotExchange::run(Instant now, Effects& effects) {
   send(now);
   receive(now, effects);
@@ -48,6 +59,16 @@ void SnapshotExchange::count_sent(Instant now, MemberId peer) {
   if (state_.counts.snapshots_sent[peer].end(now, true)) log_transfer("sent database snapshot", peer);
 }
 
+void SnapshotExchange::count_wasted(MemberId peer, std::string reason) {
+  SnapshotCounts& counts = state_.counts.snapshots_sent[peer];
+  counts.began.reset();
+  ++counts.failures;
+  state_.raft_output.log_lines.push_back(
+      {LogLevel::warn,
+       "failed to send database snapshot",
+       {{"remote-peer-id", raft::describe(peer)}, {"error", "the transfer was in vain: " + std::move(reason)}}});
+}
+
 void SnapshotExchange::log_transfer(std::string_view message, MemberId peer) {
   state_.raft_output.log_lines.push_back({LogLevel::info, message, {{"remote-peer-id", raft::describe(peer)}}});
 }
@@ -61,7 +82,18 @@ void SnapshotExchange::send(Instant now) {
       count_sent(now, peer.id);
     }
   }
-  for (const MemberId peer : sender_.take_lost(now)) state_.raft.on_snapshot_sent(now, peer, false);
+  for (const auto& [peer, index] : std::exchange(state_.raft_output.snapshots_wasted, {})) {
+    sender_.close(peer);
+    count_wasted(
+        peer,
+        index < state_.raft.floor_index()
+            ? "the entries after the snapshot have exceeded pinned_bytes_max or the free space, or the peer was silent"
+            : "the peer has not installed the snapshot");
+  }
+  for (const MemberId peer : sender_.take_lost(now)) {
+    count_wasted(peer, "the peer has restarted or is silent, or a compaction has freed records of the snapshot");
+    state_.raft.on_snapshot_sent(now, peer, false);
+  }
   for (const MemberId peer : std::exchange(state_.raft_output.snapshots_wanted, {})) {
     if (!state_.raft.on_snapshot_opened(peer, state_.applied_index)) continue;
     state_.counts.snapshots_sent[peer].begin(now);

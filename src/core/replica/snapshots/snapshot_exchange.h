@@ -4,6 +4,7 @@
 #define METASTORE_CORE_REPLICA_SNAPSHOTS_SNAPSHOT_EXCHANGE_H_
 
 #include <optional>
+#include <string>
 
 #include "core/base/fields.h"
 #include "core/replica/boundary/effects.h"
@@ -24,10 +25,13 @@ class SnapshotExchange {
   void on_part(MemberId from, const SnapshotPart& part) { receiver_.on_part(from, part); }
   void on_staged(const ImageStaged& event) { receiver_.on_staged(event); }
   void on_log_written(LogWriteId id) { log_written_ = id; }
+  void on_entries_read(Instant now, const EntriesRead& event);
   /// Sends and receives parts, and begins to install a complete snapshot.
   void run(Instant now, Effects& effects);
 
-  bool is_idle() const { return sender_.empty() && !is_receiving(); }
+  bool is_idle() const {
+    return sender_.empty() && !is_receiving() && state_.raft.floor_index() == state_.raft.compacted_index();
+  }
   /// The memory of the state that is being received.
   std::uint64_t received_bytes() const;
   /// The parts in the windows of both directions.
@@ -50,6 +54,7 @@ class SnapshotExchange {
   /// For metrics: notes which transfers have begun, or ended without being counted.
   void count(Instant now);
   void count_sent(Instant now, MemberId peer);
+  void count_wasted(MemberId peer, std::string reason);
   /// `message` is etcd's, because scripts wait for it.
   void log_transfer(std::string_view message, MemberId peer);
 

@@ -14,6 +14,8 @@ void ExcuseOracle::on_input(const Input& input) {
     --fetches_;
     light_fetches_.erase(fetched->id);
   }
+  if (const auto* result = get_if<EntriesRead>(&input.event); result != nullptr && result->entries.empty())
+    has_lost_entries_ = result->read.first > subject_.replica().raft().floor_index();
   const auto* envelope = get_if<Envelope>(&input.event);
   if (envelope != nullptr && holds_alternative<raft::SnapshotOffer>(envelope->message)) offer_ = *envelope;
   const auto* request = get_if<ClientRequest>(&input.event);
@@ -28,7 +30,7 @@ void ExcuseOracle::on_input(const Input& input) {
 std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   for (const std::string_view wrong :
        {check_workers(effects), check_fetches(status, effects), check_queues(effects), check_snapshots(status, effects),
-        check_offer(status, effects), check_alarms(status), check_removal(effects)}) {
+        check_held_entries(effects), check_offer(status, effects), check_alarms(status), check_removal(effects)}) {
     if (!wrong.empty()) return wrong;
   }
   return {};
@@ -92,6 +94,25 @@ std::string_view ExcuseOracle::check_snapshots(const ReplicaStatus& status, cons
     }
   }
   return {};
+}
+
+std::string_view ExcuseOracle::check_held_entries(const Effects& effects) {
+  if (has_lost_entries_) return "cannot read entries that it keeps on disk for a peer";
+  const Replica& replica = subject_.replica();
+  if (!replica.config().has_engine || replica.config().limits.pinned_bytes_max < Limits().pinned_bytes_max) return {};
+  std::erase_if(offered_, [&](const auto& offer) {
+    return std::ranges::none_of(replica.peers(), [&](const raft::PeerStatus& peer) {
+      return peer.id == offer.first && peer.is_snapshotted && replica.metrics().counts.snapshots_sent[peer.id].began &&
+             subject_.loop->now() < peer.heard + replica.config().election_timeout;
+    });
+  });
+  for (const Envelope& envelope : effects.messages) {
+    const auto* offer = get_if<raft::SnapshotOffer>(&envelope.message);
+    if (offer != nullptr && offer->mark.index >= replica.raft().floor_index())
+      offered_[envelope.to] = offer->mark.index;
+  }
+  const auto is_in_vain = [&](const auto& offer) { return offer.second < replica.raft().floor_index(); };
+  return std::ranges::any_of(offered_, is_in_vain) ? "drops entries that a peer needs after its snapshot" : "";
 }
 
 std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Effects& effects) const {

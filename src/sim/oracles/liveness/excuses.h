@@ -5,6 +5,7 @@
 #define METASTORE_SIM_ORACLES_LIVENESS_EXCUSES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -35,6 +36,8 @@ class ExcuseOracle {
   std::string_view check_fetches(const ReplicaStatus& status, const Effects& effects);
   std::string_view check_queues(const Effects& effects);
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
+  /// A leader keeps the entries after a snapshot for a peer that answers, however little memory it has.
+  std::string_view check_held_entries(const Effects& effects);
   /// No fault damages a message, so a member may refuse only an outdated snapshot.
   std::string_view check_offer(const ReplicaStatus& status, const Effects& effects) const;
   std::string_view check_alarms(const ReplicaStatus& status);
@@ -47,8 +50,10 @@ class ExcuseOracle {
   std::uint64_t fetches_ = 0;              ///< Under way.
   std::set<std::uint64_t> light_fetches_;  ///< Their ids, without the bulk fetches.
   std::uint64_t overflowed_ = 0;
-  std::uint64_t queued_bytes_ = 0;  ///< For all peers, with the messages of the last turn.
-  std::optional<Envelope> offer_;   ///< The last offer of a snapshot to this member.
+  std::uint64_t queued_bytes_ = 0;        ///< For all peers, with the messages of the last turn.
+  std::optional<Envelope> offer_;         ///< The last offer of a snapshot to this member.
+  std::map<MemberId, LogIndex> offered_;  ///< The snapshots that this member is sending.
+  bool has_lost_entries_ = false;
   LogIndex compacted_ = subject_.replica().raft().compacted_index();
 };
 

@@ -136,6 +136,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   if (effects.serve) check_readiness(status);
   half_applied_ += replica.applier().is_half_applied();
   check_level(effects);
+  log_reads_ += effects.log_reads.size();
   raft_.on_turn(status, effects);
   check_backlog(status, effects);
   check_hashes(status, effects);
@@ -227,8 +228,8 @@ void MemberOracles::check_refusals(const ReplicaStatus& status, const Effects& e
 
 void MemberOracles::check_backlog(const ReplicaStatus& status, const Effects& effects) {
   const Instant now = subject_.world.now();
-  // A leader may keep more entries for peers that receive a snapshot, and for some time after that.
-  const bool is_held = status.is_leader && subject_.plan.machines() > 1;
+  // A leader without a disk may keep more entries for peers that receive a snapshot, and for some time after that.
+  const bool is_held = status.is_leader && subject_.plan.is_in_memory;
   const Replica& replica = subject_.replica();
   const raft::Raft& raft = replica.raft();
   oracles_.take(backlog_.on_turn(now, status.applied_index, raft.compacted_index(), raft.persisted_index(), is_held));
@@ -374,6 +375,7 @@ void MemberOracles::count(Counts& counts) const {
   counts.add("judged: O10 proposals that wait", backlogs.proposals);
   if (subject_.plan.machines() == 1) return;
   if (subject_.plan.members > 1) counts.add("judged: O10 queues to peers", backlogs.queues);
+  counts.add("mark: entries for a peer read from disk", log_reads_);
   counts.add("judged: O1 matches that rose", raft_.matches_checked());
   if (subject_.plan.newcomers > 0) counts.add("judged: membership, changes", changes_checked_ + changes_.checked());
 }

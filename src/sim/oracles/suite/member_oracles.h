@@ -96,6 +96,7 @@ class MemberOracles {
   std::uint64_t invariants_due_ = 0;  ///< The turn of the next check of invariants.
   std::uint64_t half_applied_ = 0;    ///< Turns that ended within an entry.
   std::uint64_t overloaded_turns_ = 0;
+  std::uint64_t log_reads_ = 0;
   // The counts of former runs of the member.
   std::uint64_t changes_checked_ = 0;
   std::uint64_t streams_expired_ = 0;
