@@ -15,6 +15,7 @@
 #include "core/replica/stored/state_rows.h"
 #include "server/metrics/debug_variables.h"
 #include "server/startup/directory.h"
+#include "storage/diverged_copy.h"
 #include "storage/marks.h"
 #include "storage/packed_size.h"
 
@@ -187,6 +188,11 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   if (!recovered) return recovered.error();
   if (const auto status = drop_promise(ports_.storage->files); !status) return status.error();
   storage::Recovery& recovery = recovered.value();
+  // A forced cluster goes on with this member's own entries.
+  if (!options.forces_new_cluster) {
+    const auto copied = storage::copy_if_diverged(ports_.storage->files, recovery.recovered.log, ports_.logger);
+    if (!copied) return copied.error();
+  }
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
                                                 options.tuning.defragment_bytes_min, ports_.logger);
   if (!defragmented) return defragmented.error();

@@ -15,7 +15,9 @@ inline constexpr std::string_view outdated_path = "member/outdated";
 inline constexpr std::string_view damaged_path = "member/damaged";
 /// Peers have said that the member is not theirs. The mark only makes the next start ask them again.
 inline constexpr std::string_view removed_path = "member/removed";
-inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path};
+/// The leader lacks entries that are committed here. The member runs again once it has a copy (diverged_copy.h).
+inline constexpr std::string_view diverged_path = "member/diverged";
+inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path, diverged_path};
 
 /// Both are durable when they return.
 port::StorageStatus mark(port::Files& files, std::string_view path);

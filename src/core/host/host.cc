@@ -89,12 +89,7 @@ void Host::execute(Effects effects) {
   loop_.run_at(*this, wake_at_);
   if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
   if (effects.log_loss == LogLoss::own) return storage_failed(port::outdated_error());
-  if (effects.log_loss == LogLoss::of_leader) {
-    return storage_failed(
-        {"other members run on older copies of their data, and only this one may still have some acknowledged writes: "
-         "save them with 'metastore snapshot save', then restore the cluster from that file, or replace this member to "
-         "give them up"});
-  }
+  if (effects.log_loss == LogLoss::of_leader) return storage_failed(port::diverged_error());
   if (effects.lacks_store) {
     return storage_failed(
         {"the store was freed for a snapshot that is too large, or was not completed. The data directory is whole: "

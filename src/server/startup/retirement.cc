@@ -28,6 +28,7 @@ void Retirement::member_failed(const port::StorageError& error) {
   using enum port::StorageError::Kind;
   port::StorageStatus marked = Done{};
   if (error.kind == outdated) marked = mark(storage::outdated_path);
+  if (error.kind == diverged) marked = mark(storage::diverged_path);
   if (error.kind == damage && rejoins() && ports_.host.replica().members().all().size() > 1)
     marked = mark(storage::damaged_path);
   if (!marked)

@@ -28,6 +28,7 @@ struct StorageError {
     possible_damage,  ///< The engine's file is either damaged, or written by a newer version of its library.
     outdated,         ///< The files are whole, but an older copy.
     foreign,          ///< The files are whole, but the cluster has registered another directory at the member's URL.
+    diverged,         ///< The files are whole, and have committed entries that the leader lacks.
   };
 
   std::string cause;        ///< What has failed, such as the operation, the path and the system's error text.

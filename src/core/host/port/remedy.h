@@ -31,6 +31,14 @@ inline StorageError outdated_error() {
       StorageError::Kind::outdated, ':'};
 }
 
+inline StorageError diverged_error() {
+  return {
+      "other members run on older copies of their data, and only this one may still have some acknowledged writes",
+      "save them with 'metastore snapshot save', then restore the cluster from that file, or replace this member to "
+      "give them up. The next start first copies them to member/db.diverged-*",
+      StorageError::Kind::diverged, ':'};
+}
+
 inline StorageError second_cluster_error() {
   return {
       "this member began a new cluster on an empty data directory, but other members with the same cluster id list "

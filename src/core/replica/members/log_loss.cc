@@ -10,8 +10,8 @@ Term known_term(const raft::Raft& raft, LogIndex index) {
 }
 
 bool contradicts_commit(const raft::Raft& raft, LogIndex index, Term term) {
-  if (index > raft.commit_index()) return false;
   // Terms never fall along a log.
+  if (index > raft.commit_index()) return term < known_term(raft, raft.commit_index());
   if (index < raft.compacted_index()) return term > known_term(raft, raft.compacted_index());
   return term != known_term(raft, index);
 }

@@ -36,6 +36,11 @@ TEST_CASE_FIXTURE(Settled, "a follower stops if a later leader has other entries
         LogLoss::of_leader);
 }
 
+TEST_CASE_FIXTURE(Settled, "a follower stops if the leader has an older term after the committed entries") {
+  const raft::AppendRequest heartbeat{raft().term().next(), raft().commit_index().plus(100), Term(1)};
+  CHECK(deliver(leader(), follower(), heartbeat).log_loss == LogLoss::of_leader);
+}
+
 TEST_CASE_FIXTURE(Settled, "a leader names its last entry to a peer that has committed more") {
   const Effects effects =
       deliver(follower(), leader(), raft::AppendReply{raft().term(), true, raft().last_index().next()});
