@@ -11,6 +11,8 @@
 namespace metastore::raft {
 namespace {
 
+constexpr std::uint64_t few_bytes = 16'384;
+
 /// Keeps one Peer for each other member of the present configuration.
 void track_members(State& state) {
   std::map<MemberId, Peer>& peers = state.leading().peers;
@@ -81,17 +83,14 @@ bool needs_answer(const State& state, const AppendRequest& request) {
 }
 
 /// The previous index of an append without entries. A heartbeat may overtake entries that are in flight. So it names
-/// only an index that the peer is known to have, or else the peer would reject it. If entries in flight get no answer
-/// for an election timeout, they may be lost. The heartbeat then names the last one, and a rejection shows the loss.
-/// A few bytes are cheap to send again, so they wait only for a heartbeat interval.
+/// only an index that the peer is known to have, or else the peer would reject it. A few bytes are cheap to send again.
+/// If they get no answer for a heartbeat interval, the heartbeat names the last one, and a rejection shows their loss.
 LogIndex claimed(const State& state, const Peer& peer) {
   const Progress& progress = peer.progress;
   const LogIndex match = progress.match_index();
   const bool is_known = match != LogIndex() && match >= state.log.floor();
-  constexpr std::uint64_t few_bytes = 16'384;
-  const bool has_few_in_flight = progress.can_send_entries(few_bytes);
-  const Duration patience = has_few_in_flight ? state.config.heartbeat_interval : state.config.election_timeout;
-  const bool is_overdue = state.now >= peer.moved_at + patience;
+  const bool is_overdue =
+      progress.can_send_entries(few_bytes) && state.now >= peer.moved_at + state.config.heartbeat_interval;
   const bool claims_all = progress.mode() != Progress::Mode::replicate || !is_known || is_overdue;
   return claims_all ? progress.next_index().previous() : match;
 }
@@ -113,8 +112,19 @@ void send_append(State& state, MemberId to, Peer& peer, std::vector<Entry> entri
        state.vote_write, out);
 }
 
+/// Larger entries that get no answer for an election timeout may be lost, or the link may be slow. A message that
+/// follows them tells the difference. Sending them again on a slow link would keep the peer from ever catching up.
+void check_for_loss(State& state, MemberId to, const Peer& peer, Output& out) {
+  const Progress& progress = peer.progress;
+  if (!progress.has_in_flight() || progress.can_send_entries(few_bytes)) return;
+  if (state.now < peer.moved_at + state.config.election_timeout) return;
+  const LogIndex last = progress.next_index().previous();
+  send(state, to, AppendRequest{state.term, last, state.log.term_at(last)}, state.vote_write, out);
+}
+
 void send_to(State& state, MemberId id, Peer& peer, Output& out) {
   peer.progress.on_compacted(state.log.floor());
+  if (peer.is_owed) check_for_loss(state, id, peer, out);
   const std::uint64_t window = state.config.limits.append_window_bytes_max;
   bool has_sent = false;
   while (peer.progress.next_index() <= state.log.last_index() && peer.progress.can_send_entries(window)) {

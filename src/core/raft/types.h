@@ -107,6 +107,8 @@ struct AppendRequest {
   std::vector<Entry> entries;
   LogIndex commit;
   std::uint64_t read_round = 0;  ///< The leader's newest ReadIndex round (thesis 6.4). The reply repeats it.
+  /// Such a request only asks whether the entries up to `previous_index` have arrived, so it should not overtake them.
+  bool is_loss_check() const { return entries.empty() && commit == LogIndex() && previous_index != LogIndex(); }
   bool operator==(const AppendRequest&) const = default;
   METASTORE_FIELDS(term, previous_index, previous_term, entries, commit, read_round);
 };

@@ -10,7 +10,8 @@ namespace {
 constexpr Duration inquiry_time = Duration::seconds(1);
 
 bool is_ordered(const Envelope& message) {
-  if (const auto* append = get_if<raft::AppendRequest>(&message.message)) return !append->entries.empty();
+  if (const auto* append = get_if<raft::AppendRequest>(&message.message))
+    return !append->entries.empty() || append->is_loss_check();
   return holds_alternative<ProposalForward>(message.message);
 }
 

@@ -58,6 +58,16 @@ TEST_CASE("small entries do not overtake large ones, and later use the urgent co
   }
 }
 
+TEST_CASE("a check for lost entries does not overtake them") {
+  Pair pair(slow);
+  pair.meet();
+  const Envelope check{MemberId(1), MemberId(2), raft::AppendRequest{Term(1), LogIndex(2), Term(1)}};
+  pair.one.link.send({append(1, 2, 1, 1'000'000), append(1, 2, 2, 1'000'000), check});
+  pair.run(Duration::seconds(2));
+  REQUIRE(pair.two->messages.size() == 3);
+  CHECK(pair.two->messages.back() == check);
+}
+
 TEST_CASE("heartbeats are not delayed behind 10 MB of bulk") {
   Pair pair(slow);
   pair.meet();
