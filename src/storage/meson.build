@@ -1,8 +1,8 @@
 # The pure files, which the simulator shares, and the files that use the operating system.
 storage_lib = static_library('storage',
   'checkpointer.cc', 'fetcher.cc', 'identity.cc', 'log_replay.cc', 'log_store.cc', 'marks.cc', 'recovery.cc',
-  'compacted_records.cc', 'diverged_copy.cc', 'entry_reader.cc', 'log_salvage.cc', 'schema.cc', 'scrub.cc', 'segment_window.cc',
-  'upkeep.cc', 'wal.cc', 'wal_reader.cc', 'wal_record.cc', 'wal_segment.cc', 'whole_files.cc',
+  'compacted_records.cc', 'diverged_copy.cc', 'entry_reader.cc', 'log_salvage.cc', 'schema.cc', 'scrub.cc',
+  'segment_window.cc', 'upkeep.cc', 'wal.cc', 'wal_reader.cc', 'wal_record.cc', 'wal_segment.cc', 'whole_files.cc',
   include_directories: root_inc, dependencies: replica_dep)
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: root_inc, dependencies: replica_dep)
 storage_posix_lib = static_library('storage_posix', 'posix/file_posix.cc', 'posix/files_posix.cc',
