@@ -84,6 +84,42 @@ class Copies(unittest.TestCase):
         self.assertEqual(["beside", "kept"], keys(self.member.start()))
 
 
+class LastCopy(unittest.TestCase):
+    def test_writes_that_only_one_member_has_outlast_its_restarts_and_the_leaders_snapshot(self):
+        flags = ["--snapshot-catchup-entries=15", "--limits=checkpoint_bytes=1"]
+        cluster = self.enterContext(Cluster(METASTORE, arguments=flags))
+        last, *others = cluster.members
+        for member in others:
+            member.kill()
+            shutil.copytree(member.data_directory, member.data_directory + ".copy")
+        for member in others:
+            member.start()
+        written = [f"precious/{number}" for number in range(8)]
+        for key in written:
+            self.assertEqual(0, etcdctl(last.endpoint, "put", key, "v")[0])
+        term = cluster.status(last)["raftTerm"]
+        for member in cluster.members:
+            member.kill()
+        for member in others:
+            shutil.rmtree(member.data_directory)
+            os.rename(member.data_directory + ".copy", member.data_directory)
+            member.start(wait=False)
+        # Only a later term reveals the conflict.
+        while cluster.status(leader := cluster.leader(others))["raftTerm"] <= term:
+            leader.kill()
+            leader.start()
+
+        for _ in range(3):
+            self.assertEqual(1, last.start(wait=False).process.wait(READY_SECONDS))
+        for _ in range(40):
+            self.assertEqual(0, etcdctl(leader.endpoint, "put", "other", "v")[0])
+        self.assertEqual(["other"], keys(last.start()))
+        copy, = Path(last.data_directory).glob("member/db.diverged-*")
+        saved = Path(last.directory) / "saved.db"
+        subprocess.run([METASTORE, "snapshot", "save", saved, f"--data-dir={copy}"], check=True, capture_output=True)
+        self.assertEqual(written, [key for key in written if key.encode() in saved.read_bytes()])
+
+
 class Salvage(unittest.TestCase):
     """The checkpoint has the keys a0 to a4, and only the log has b0 to b4."""
 
