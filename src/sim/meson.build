@@ -51,7 +51,7 @@ if part != 'threads'
     'clients/auth_workload.cc', 'clients/backup_call.cc', 'clients/backup_client.cc', 'clients/checkup.cc',
     'clients/client.cc', 'clients/clients.cc', 'clients/lease_client.cc', 'clients/lock_caller.cc',
     'clients/lock_client.cc', 'clients/probe.cc', 'clients/traffic.cc', 'clients/users.cc', 'clients/watcher.cc',
-    'clients/workload.cc',
+    'clients/workload.cc', 'clients/sequential_client.cc',
     'faults/deposed_leader.cc', 'faults/directory_copies.cc', 'faults/disasters.cc', 'faults/disk_losses.cc',
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',

@@ -28,6 +28,9 @@ constexpr std::array<std::string_view, 11> disk_losses = {
     "wipe",    "wipe_member",    "give_back",        "damage", "corrupt",    "wipe_log",
     "unmount", "damage_briefly", "force_by_mistake", "mount",  "undo_damage"};
 
+/// Names in the order of authpb.Permission.Type.
+constexpr std::array<std::string_view, 3> access_names = {"read", "write", "readwrite"};
+
 std::string named(std::string_view name, std::uint64_t number) {
   return " " + std::string(name) + "=" + std::to_string(number);
 }
@@ -36,10 +39,31 @@ std::string flip_text(const Flip& flip) {
   return " flip=" + quoted_word(flip.path) + named("offset", flip.offset) + named("bit", flip.bit);
 }
 
+std::string name_text(std::string_view word, const std::string& name, std::string_view usual = "") {
+  return name == usual ? "" : " " + std::string(word) + "=" + quoted_word(name);
+}
+std::string caller_text(const Caller& caller) {
+  return name_text("user", caller.user, Caller().user) + (caller.token != 0 ? named("token", caller.token) : "");
+}
+bool names_keys(kv::Method method) {
+  return method == kv::Method::role_grant_permission || method == kv::Method::role_revoke_permission;
+}
+
 struct ActionPrinter {
+  std::string operator()(const CallAuth& call) const {
+    std::string out(kv::name(call.method));
+    if (names_keys(call.method)) out += " " + keys_text(call.keys);
+    if (call.method == kv::Method::role_grant_permission) {
+      const auto access = static_cast<std::size_t>(call.access);
+      out += access < access_names.size() ? flag(access_names[access], true) : " access=" + std::to_string(call.access);
+    }
+    return out + name_text("name", call.name) + name_text("role", call.role) +
+           flag("no_password", call.has_no_password) + named("member", call.member) + caller_text(call.caller);
+  }
+  std::string operator()(const Wait&) const { return "wait"; }
   std::string operator()(const Ask& ask) const {
     return request_text(ask.request) + named("client", ask.client) + named("member", ask.member) +
-           " within=" + duration_text(ask.patience);
+           " within=" + duration_text(ask.patience) + caller_text(ask.caller);
   }
   std::string operator()(const Boot& boot) const {
     std::string out = "boot" + named("member", boot.member);
@@ -106,7 +130,7 @@ struct ActionPrinter {
   std::string operator()(const OpenStream& open) const {
     return "open_stream" + named("watcher", open.watcher) + named("member", open.member) +
            flag("eager", open.is_eager) + flag("require_leader", open.requires_leader) +
-           (open.patience > Duration() ? " within=" + duration_text(open.patience) : "");
+           (open.patience > Duration() ? " within=" + duration_text(open.patience) : "") + caller_text(open.caller);
   }
   std::string operator()(const AddWatch& watch) const {
     std::string out = "watch " + keys_text(watch.keys) + named("watcher", watch.watcher);
@@ -127,7 +151,7 @@ struct ActionPrinter {
   std::string operator()(const CloseStream& close) const { return "close_stream" + named("watcher", close.watcher); }
   std::string operator()(const Renew& renew) const {
     return "renew " + std::to_string(renew.lease) + named("keeper", renew.lease_client) +
-           named("member", renew.member) + flag("require_leader", renew.requires_leader);
+           named("member", renew.member) + flag("require_leader", renew.requires_leader) + caller_text(renew.caller);
   }
   std::string operator()(const CloseLeaseClient& close) const {
     return "close_keeper" + named("keeper", close.lease_client);
@@ -139,12 +163,41 @@ struct ActionPrinter {
   }
 };
 
+Caller take_caller(WordReader& words) {
+  return {words.take_value("user").value_or(Caller().user), words.take_count("token", 0)};
+}
+
+std::optional<ActionKind> parse_auth_call(const std::string& verb, WordReader& words) {
+  CallAuth call{kv::Method::auth_enable};
+  while (kv::is_auth(call.method) && kv::name(call.method) != verb)
+    call.method = static_cast<kv::Method>(static_cast<int>(call.method) + 1);
+  if (!kv::is_auth(call.method)) return std::nullopt;
+  if (names_keys(call.method)) call.keys = take_keys(words);
+  call.access = words.take_number("access", 0);
+  for (std::size_t i = 0; i < access_names.size(); ++i) {
+    if (words.take_flag(access_names[i])) call.access = static_cast<std::int64_t>(i);
+  }
+  call.name = words.take_value("name").value_or("");
+  call.role = words.take_value("role").value_or("");
+  call.has_no_password = words.take_flag("no_password");
+  call.member = words.take_count("member", 1);
+  call.caller = take_caller(words);
+  return call;
+}
+
 std::optional<ActionKind> parse_ask(WordReader& words) {
   Ask ask;
   ask.client = words.take_count("client", 1);
   ask.member = words.take_count("member", 1);
-  ask.patience = words.take_duration("within", Duration::seconds(5));
+  ask.patience = words.take_duration("within", usual_patience);
+  // A key may look like the word that names a caller.
+  WordReader unread = words;
   auto request = parse_request(words);
+  if (!request) {
+    words = std::move(unread);
+    ask.caller = take_caller(words);
+    request = parse_request(words);
+  }
   if (!request) return std::nullopt;
   ask.request = std::move(*request);
   return ask;
@@ -211,7 +264,8 @@ std::optional<ActionKind> parse_watch(WordReader& words) {
 std::optional<ActionKind> parse_renew(WordReader& words) {
   const auto lease = parse_integer(words.take());
   if (!lease) return std::nullopt;
-  return Renew{words.take_count("keeper", 1), words.take_count("member", 1), *lease, words.take_flag("require_leader")};
+  return Renew{words.take_count("keeper", 1), words.take_count("member", 1), *lease, words.take_flag("require_leader"),
+               take_caller(words)};
 }
 
 std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words) {
@@ -255,8 +309,12 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   if (verb == "convert") return Convert{};
   if (verb == "mend") return Mend{};
   if (verb == "open_stream") {
-    return OpenStream{words.take_count("watcher", 1), words.take_count("member", 1), words.take_flag("eager"),
-                      words.take_flag("require_leader"), words.take_duration("within", Duration())};
+    return OpenStream{words.take_count("watcher", 1),
+                      words.take_count("member", 1),
+                      words.take_flag("eager"),
+                      words.take_flag("require_leader"),
+                      words.take_duration("within", Duration()),
+                      take_caller(words)};
   }
   if (verb == "watch") return parse_watch(words);
   if (verb == "cancel_watch") return CancelWatch{words.take_count("watcher", 1), words.take_number("id", 0)};
@@ -275,7 +333,8 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
   }
   if (verb == "renew") return parse_renew(words);
   if (verb == "close_keeper") return CloseLeaseClient{words.take_count("keeper", 1)};
-  return std::nullopt;
+  if (verb == "wait") return Wait{};
+  return parse_auth_call(verb, words);
 }
 
 }  // namespace

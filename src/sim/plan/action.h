@@ -15,10 +15,21 @@
 #include "core/base/time.h"
 #include "core/base/variant.h"
 #include "core/host/port/loop.h"
+#include "core/kv/method.h"
 #include "sim/history/operation.h"
 #include "sim/world/files_sim.h"
 
 namespace metastore::sim {
+
+/// The timeout of a request that names none.
+inline constexpr Duration usual_patience = Duration::seconds(5);
+
+/// The user that makes a call. Only a sequential scenario can choose it.
+struct Caller {
+  std::string user = "root";  ///< Proven by a certificate. Empty: anonymous.
+  std::uint64_t token = 0;    ///< If a login had this number too, its token replaces the certificate.
+  bool operator==(const Caller&) const = default;
+};
 
 /// A client sends a request once it has no other one open and the member accepts requests.
 struct Ask {
@@ -26,7 +37,23 @@ struct Ask {
   std::uint64_t member = 0;
   Duration patience;
   Request request;
+  Caller caller = {};
 };
+
+/// A call of the Auth service, in a sequential scenario. All users have the same password.
+struct CallAuth {
+  kv::Method method = kv::Method::auth_status;
+  std::string name = {};  ///< Of the user that the call is about.
+  std::string role = {};
+  KeyRange keys = {};
+  std::int64_t access = 0;  ///< As in authpb.Permission.
+  bool has_no_password = false;
+  std::uint64_t member = 1;
+  Caller caller = {};
+};
+
+/// Does nothing. The run lasts at least until its time.
+struct Wait {};
 
 /// Flips one bit of a file.
 struct Flip {
@@ -185,6 +212,7 @@ struct OpenStream {
   bool is_eager = false;         ///< The watcher asks for progress after every event.
   bool requires_leader = false;  ///< The member must end the stream when it knows of no leader.
   Duration patience = {};        ///< The time until the stream's deadline; zero: no deadline.
+  Caller caller = {};
 };
 
 /// A watcher requests one more watch on its stream.
@@ -226,6 +254,7 @@ struct Renew {
   std::uint64_t member = 0;
   std::int64_t lease = 0;
   bool requires_leader = false;  ///< The member must end a new stream when it knows of no leader.
+  Caller caller = {};
 };
 
 struct CloseLeaseClient {
@@ -247,7 +276,7 @@ struct CallLockService {
 using ActionKind = Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk, StallDisk, Pause, JumpClock,
                            ChangeMembers, MoveLeader, Flood, Admit, CutLinks, Mend, OpenStream, AddWatch, CancelWatch,
                            AskProgress, ReadStream, CloseStream, Renew, CloseLeaseClient, SaveSnapshot, CallLockService,
-                           UseCopy, ForceCluster, Convert, LoseDisk>;
+                           UseCopy, ForceCluster, Convert, LoseDisk, CallAuth, Wait>;
 
 struct Action {
   Instant at;

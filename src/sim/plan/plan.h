@@ -206,6 +206,7 @@ struct Plan {
   /// boot, and so on. Not drawn.
   std::vector<std::uint64_t> crash_operations;
 
+  bool is_sequential = false;    ///< See SequentialClient. Not drawn.
   ForkOrigin* origin = nullptr;  ///< In a fork of a recording. Not drawn.
 
   /// Includes the clients of lock clients and of leader transfers, which have the last numbers.

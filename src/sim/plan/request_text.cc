@@ -34,9 +34,10 @@ std::string get_text(const Get& get) {
          flag_text("serializable", get.is_serializable) + flag_text("count_only", get.is_count_only) +
          flag_text("keys_only", get.is_keys_only) + flag_text("streamed", get.is_streamed) +
          flag_text(orders[static_cast<std::size_t>(get.sorted_by)], get.sorted_by != SortBy::key) +
-         flag_text("descending", get.is_descending) + number_text("created_from", get.create_revision_min) +
-         number_text("created_up_to", get.create_revision_max) + number_text("changed_from", get.mod_revision_min) +
-         number_text("changed_up_to", get.mod_revision_max);
+         flag_text("descending", get.is_descending) +
+         flag_text("no_order", get.lacks_order && get.sorted_by != SortBy::key) +
+         number_text("created_from", get.create_revision_min) + number_text("created_up_to", get.create_revision_max) +
+         number_text("changed_from", get.mod_revision_min) + number_text("changed_up_to", get.mod_revision_max);
 }
 
 std::string put_text(const Put& put) {
@@ -84,6 +85,7 @@ Get take_get(WordReader& words) {
   }
   get.is_streamed = words.take_flag("streamed");
   get.is_descending = words.take_flag("descending");
+  get.lacks_order = words.take_flag("no_order");
   get.create_revision_min = words.take_number("created_from", 0);
   get.create_revision_max = words.take_number("created_up_to", 0);
   get.mod_revision_min = words.take_number("changed_from", 0);

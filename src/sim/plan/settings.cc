@@ -60,6 +60,8 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("undialable", "the machine that does not listen at its peer URL; 0: none", plan.undialable);
   field("member_changes", "membership changes that the operator requests", plan.member_changes);
   field("member_change_interval_max", "between two membership changes", plan.member_change_interval_max);
+  field("sequential", "each action waits for the one before, and only the oracles of a replay check the run",
+        plan.is_sequential);
   field("operations", "requests of all clients together", plan.operations);
   field("clients", "clients that send one request at a time", plan.clients);
   field("watchers", "clients that watch", plan.watchers);
@@ -283,6 +285,8 @@ std::string read_plan(std::string_view lines, Plan& plan) {
   if (!reader.wrong.empty()) return "no such value: " + reader.wrong;
   if (!reader.values.empty()) return "no such setting: " + reader.values.begin()->first;
   if (plan.members == 0 || plan.machines() > 7) return "members and newcomers: 1 to 7";
+  if (plan.is_sequential && (!plan.is_scripted || plan.uses_sockets))
+    return "sequential: only in a scenario without http2";
   return "";
 }
 

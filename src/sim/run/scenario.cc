@@ -315,6 +315,12 @@ std::string Story::act(const std::vector<std::string>& words) {
   const auto action = parse_action(said, reason);
   if (!action) return "wrong: " + reason + "\n";
   if (!simulation_->can_perform(*action)) return "wrong: no such member or client\n";
+  if (plan_.is_sequential) {
+    if (simulation_->has_played()) simulation_->play({{simulation_->now(), *action}});
+    while (!simulation_->has_played() && step()) {
+    }
+    return (simulation_->has_played() ? simulation_->sequential_client().result() : "pending") + "\n";
+  }
   simulation_->perform(*action);
   const auto* ask = get_if<Ask>(&*action);
   if (ask == nullptr || !is_waiting) return "ok\n";

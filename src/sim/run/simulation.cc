@@ -31,7 +31,7 @@ Duration request_timeout(const Plan& plan) {
 Simulation::Simulation(const Plan& plan, bool is_trace_wanted, port::Task* told_of_actions, Diagram* diagram)
     : plan_(plan),
       trace_(is_trace_wanted),
-      history_(plan_.user_clients(), plan_.origin == nullptr),
+      history_(plan_.user_clients(), plan_.origin == nullptr && !plan_.is_sequential),
       workload_(plan_, history_),
       oracles_(plan_, request_timeout(plan_) + reply_patience_beyond_request_timeout),
       actions_(told_of_actions),
@@ -67,6 +67,10 @@ bool Simulation::step() {
   stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
   for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
   clients_.backup_client.on_event();
+  if (plan_.is_sequential) {
+    is_over_ = (is_end_wanted_ && has_played()) || oracles_.violation().has_value();
+    return !is_over_;
+  }
   if (auto violation = liveness_checks_.on_event()) oracles_.fail(final_phase_.with_recoverability(*violation));
   final_phase_.on_event(has_happened);
   begin_final_phase_if_due();
@@ -87,11 +91,12 @@ void Simulation::perform(const ActionKind& action) {
   // Once the faults have ended, no new ones begin.
   if (stage_.is_final) return;
   actions_.add(world_.now(), action);
+  if (plan_.is_sequential && sequential_client_.perform(action)) return;
   const auto at = [](auto& list, std::uint64_t number) -> auto& { return *list[number - 1]; };
   visit(
       Overloaded{[&](const Ask& ask) { clients_.plain[ask.client]->perform(ask); },
-                 [&](const CutLinks& cut) { faults_.partitions.perform(cut); },
-                 [&](const UseCopy& use) { faults_.copies.perform(use); },
+                 [&](const CutLinks& cut) { faults_.partitions.perform(cut); }, [](const CallAuth&) { UNREACHABLE(); },
+                 [](const Wait&) {}, [&](const UseCopy& use) { faults_.copies.perform(use); },
                  [&](const LoseDisk& loss) { faults_.disk_losses.perform(loss); },
                  [&](const ForceCluster& force) { faults_.interventions.perform(force); },
                  [&](const Convert& convert) { faults_.interventions.perform(convert); },
@@ -115,6 +120,7 @@ void Simulation::perform(const ActionKind& action) {
 }
 
 bool Simulation::can_perform(const ActionKind& action) const {
+  if (holds_alternative<CallAuth>(action) && !plan_.is_sequential) return false;
   const auto is_one_of = [](std::uint64_t number, const auto& list) { return number > 0 && number <= list.size(); };
   return visit(Overloaded{[&](const CutLinks& cut) {
                             return std::all_of(cut.links.begin(), cut.links.end(), [&](const auto& link) {
@@ -130,8 +136,11 @@ bool Simulation::can_perform(const ActionKind& action) const {
                               is_known = is_one_of(other.watcher, clients_.watchers);
                             if constexpr (requires { other.lease_client; })
                               is_known = is_one_of(other.lease_client, clients_.lease_clients);
+                            is_known = is_known || plan_.is_sequential;
                             if constexpr (requires { other.lock_client; })
-                              is_known = is_one_of(other.lock_client, clients_.lock_clients);
+                              is_known = !plan_.is_sequential && is_one_of(other.lock_client, clients_.lock_clients);
+                            if constexpr (requires { other.caller; })
+                              is_known = is_known && (plan_.is_sequential || other.caller == Caller());
                             if constexpr (requires { other.member; })
                               is_known = is_known && is_one_of(other.member, machines_);
                             if constexpr (requires { other.target; })
@@ -141,13 +150,24 @@ bool Simulation::can_perform(const ActionKind& action) const {
                action);
 }
 
-void Simulation::play(std::vector<Action> actions) {
+void Simulation::play(std::vector<Action> actions, port::Task* before_each) {
   ASSERT(has_played());
+  before_each_ = before_each;
   actions_ahead_.assign(std::make_move_iterator(actions.begin()), std::make_move_iterator(actions.end()));
   if (!actions_ahead_.empty()) world_.at(actions_ahead_.front().at, playing_);
 }
 
+void Simulation::on_action_completed() {
+  actions_ahead_.pop_front();
+  if (!has_played()) world_.at(next_action().at + delay_, playing_);
+}
+
 void Simulation::play_next() {
+  if (plan_.is_sequential) {
+    if (before_each_ != nullptr) before_each_->run();
+    delay_ = world_.now() - next_action().at;
+    return perform(next_action().kind);
+  }
   // Actions that one event executed are executed in one event again.
   while (!actions_ahead_.empty() && actions_ahead_.front().at <= world_.now()) {
     const Action action = std::move(actions_ahead_.front());
@@ -161,7 +181,7 @@ void Simulation::play_next() {
 void Simulation::conclude() {
   is_end_wanted_ = true;
   // The last action may be done already. Waiting for the next step would then begin the final phase one event late.
-  begin_final_phase_if_due();
+  if (!plan_.is_sequential) begin_final_phase_if_due();
 }
 
 void Simulation::begin_final_phase_if_due() {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/clients/clients.h"
+#include "sim/clients/sequential_client.h"
 #include "sim/clients/workload.h"
 #include "sim/cluster/machine.h"
 #include "sim/faults/faults.h"
@@ -62,10 +63,15 @@ class Simulation {
   /// Runs all events to the end.
   Report run();
 
-  /// Performs an action of a scenario at once. Requires: the plan is scripted, and can_perform(action).
+  /// Performs an action of a scenario at once. Requires: the plan is scripted but not sequential, and
+  /// can_perform(action).
   void perform(const ActionKind& action);
   /// Performs actions at their times. Requires: they are ordered by time.
-  void play(std::vector<Action> actions);
+  /// In a sequential scenario, an action that takes longer delays all later ones. There, `before_each` may change
+  /// next_action().
+  void play(std::vector<Action> actions, port::Task* before_each = nullptr);
+  Action& next_action() { return actions_ahead_.front(); }
+  const SequentialClient& sequential_client() const { return sequential_client_; }
   bool has_played() const { return actions_ahead_.empty(); }
   /// Lets the run end once all actions are performed and all requests answered. Without this call, a scripted run never
   /// ends.
@@ -92,6 +98,7 @@ class Simulation {
 
  private:
   void play_next();
+  void on_action_completed();
   void begin_final_phase_if_due();
   /// Collects the rows of all parts.
   Counts count() const;
@@ -115,6 +122,10 @@ class Simulation {
   bool is_over_ = false;
   std::deque<Action> actions_ahead_;  ///< The remaining actions of a scenario.
   Calling<&Simulation::play_next> playing_{*this};
+  Calling<&Simulation::on_action_completed> completing_{*this};
+  SequentialClient sequential_client_{stage_, transports_, machines_, completing_};
+  port::Task* before_each_ = nullptr;
+  Duration delay_;  ///< Of the last sequential action.
   bool is_end_wanted_ = false;
   Instant workload_deadline_ = Instant::never();
 };

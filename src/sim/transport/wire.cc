@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/kv/auth_messages.h"
 #include "core/proto/election.pb.h"
 #include "core/proto/lock.pb.h"
 #include "core/proto/rpc.pb.h"
@@ -21,7 +22,7 @@ void fill(const Get& get, pb::RangeRequest& out) {
   out.set_count_only(get.is_count_only);
   out.set_keys_only(get.is_keys_only);
   out.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(get.sorted_by));
-  if (get.sorted_by != SortBy::key) out.set_sort_order(pb::RangeRequest::ASCEND);
+  if (get.sorted_by != SortBy::key && !get.lacks_order) out.set_sort_order(pb::RangeRequest::ASCEND);
   if (get.is_descending) out.set_sort_order(pb::RangeRequest::DESCEND);
   out.set_min_create_revision(get.create_revision_min);
   out.set_max_create_revision(get.create_revision_max);
@@ -437,6 +438,30 @@ std::optional<KeepAliveMessage> decode_keep_alive(BytesView bytes) {
   pb::LeaseKeepAliveResponse message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
   return KeepAliveMessage{message.header().revision(), message.id(), message.ttl(), Term(message.header().raft_term())};
+}
+
+std::string encode_auth_call(const CallAuth& call) {
+  if (call.method == kv::Method::role_grant_permission) {
+    pb::AuthRoleGrantPermissionRequest message;
+    message.set_name(call.role);
+    message.mutable_perm()->set_permtype(static_cast<authpb::Permission::Type>(call.access));
+    message.mutable_perm()->set_key(call.keys.begin);
+    message.mutable_perm()->set_range_end(call.keys.end);
+    return message.SerializeAsString();
+  }
+  // Each other request has the layout of the first fields of one of these two.
+  if (call.method >= kv::Method::role_add) {
+    pb::AuthRoleRevokePermissionRequest message;
+    message.set_role(call.role);
+    message.set_key(call.keys.begin);
+    message.set_range_end(call.keys.end);
+    return message.SerializeAsString();
+  }
+  pb::AuthUserAddRequest message;
+  message.set_name(call.name);
+  message.set_password(kv::has_password(call.method) && !call.has_no_password ? "password" : call.role);
+  if (call.has_no_password) message.mutable_options()->set_no_password(true);
+  return message.SerializeAsString();
 }
 
 std::string decode_token(BytesView message) {

@@ -32,6 +32,7 @@ std::string encode_member_promote(MemberId id);
 std::string encode_move_leader(MemberId target);
 std::string encode_member_update(MemberId id, const std::string& peer_url);
 
+std::string encode_auth_call(const CallAuth& call);
 /// The token in an AuthenticateResponse.
 std::string decode_token(BytesView message);
 

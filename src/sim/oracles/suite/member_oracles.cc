@@ -59,13 +59,14 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   memory_.on_booted();
   waiters_.on_booted();
   handover_.on_booted();
-  subject_.replica().check_invariants();
+  if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
   raft_.on_booted();
   oracles_.service().on_started(subject_.world.now(), subject_.id);
 }
 
 void MemberOracles::on_input(const Input& input, BytesView encoded) {
   check_twin(twin_.on_input(input, encoded));
+  if (subject_.plan.is_sequential) return;
   if (subject_.plan.has_users()) oracles_.access().on_input(subject_.machine, input, subject_.replica());
   refusals_->on_input(input);
   raft_.on_input(input);
@@ -115,6 +116,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
 }
 
 void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects) {
+  if (subject_.plan.is_sequential) return check_as_replay(effects);
   const Instant now = subject_.world.now();
   const Replica& replica = subject_.replica();
   check_ends(effects);
@@ -150,15 +152,20 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
     if (line.message == "sending database snapshot to client")
       oracles_.backed_up().emplace(status.applied_index, Fingerprint::of_backup(replica));
   }
-  check_twin(twin_.on_effects(effects, replica, wall_now()));
-  if (const std::optional<Finding>& finding = twin_.finding())
-    oracles_.fail({finding->oracle, now, "member " + std::to_string(subject_.machine) + ": " + finding->text});
+  check_as_replay(effects);
   if (++turns_ >= invariants_due_) {
     replica.check_invariants();
     // The check takes time in proportion to the number of revisions, so it runs less often when there are many.
     const auto revisions = static_cast<std::uint64_t>(status.revision.value());
     invariants_due_ = turns_ + std::max(turns_between_invariants, revisions);
   }
+}
+
+void MemberOracles::check_as_replay(const Effects& effects) {
+  check_twin(twin_.on_effects(effects, subject_.replica(), wall_now()));
+  if (const std::optional<Finding>& finding = twin_.finding())
+    oracles_.fail(
+        {finding->oracle, subject_.world.now(), "member " + std::to_string(subject_.machine) + ": " + finding->text});
 }
 
 void MemberOracles::on_resumed(Duration paused) {

@@ -1,5 +1,6 @@
 // Shows each input and each turn of one machine's member to the oracles, and gives their violations to the run's
-// Verdict. It lives as long as the machine, through all runs of the member.
+// Verdict. It lives as long as the machine, through all runs of the member. A sequential scenario has only the
+// oracles of a replay, because the others assume the workload of a seed.
 #ifndef METASTORE_SIM_ORACLES_SUITE_MEMBER_ORACLES_H_
 #define METASTORE_SIM_ORACLES_SUITE_MEMBER_ORACLES_H_
 
@@ -46,6 +47,7 @@ class MemberOracles {
 
  private:
   void check_twin(std::string complaint);
+  void check_as_replay(const Effects& effects);
   /// The one clock of the run, as a recording's wall clock.
   WallTime wall_now() const { return {(subject_.world.now() - Instant()).nanoseconds()}; }
   Allegiance allegiance() const;
@@ -78,8 +80,9 @@ class MemberOracles {
   MemoryOracles memory_{subject_};
   WaiterOracle waiters_{subject_};
   TransferOracle handover_{subject_};
-  Twin twin_{Prng(subject_.plan.seed, "twin"), subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
-             oracles_.recordings(), subject_.machine};
+  Twin twin_{Prng(subject_.plan.seed, "twin"),
+             !subject_.plan.is_sequential && subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
+             oracles_.recordings(), subject_.machine, !subject_.plan.is_sequential};
   RecipeSteps recipe_steps_{subject_.history, oracles_.durability(), oracles_, subject_.machine};
   std::optional<RefusalOracle> refusals_;
   // A forked member has neither, because its causes lie in the recording.

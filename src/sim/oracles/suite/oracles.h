@@ -136,7 +136,9 @@ class Oracles : public Verdict {
   SharedCauses& causes() { return causes_; }
   AccessOracle& access() { return access_; }
   /// Null unless the plan asks for these oracles.
-  RecordedClusterOracle* recordings() { return plan_.tuning.checks_recordings ? &recordings_ : nullptr; }
+  RecordedClusterOracle* recordings() {
+    return plan_.tuning.checks_recordings || plan_.is_sequential ? &recordings_ : nullptr;
+  }
   void on_crash(MemberId member) {
     replies_of(member).on_crash();
     raft_.on_crash(member);

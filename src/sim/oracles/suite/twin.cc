@@ -59,7 +59,7 @@ std::string Twin::load(const Replica& original, const explain::TracePoint& at) {
   auto loaded = loader.load();
   if (!loaded) return "a saved state cannot be loaded: " + loaded.error();
   replica_ = std::move(loaded).value();
-  replica_->check_invariants();
+  if (checks_invariants_) replica_->check_invariants();
   if (cluster_ == nullptr) return "";
   dialogue_.on_anchor(*replica_, at);
   oracles_.emplace(*replica_, dialogue_, at, *cluster_, source_);

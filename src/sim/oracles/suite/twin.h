@@ -18,8 +18,8 @@ class Twin {
  public:
   /// Unless `is_loaded`, only inputs are checked. With a `cluster`, it is loaded as soon as possible after each boot,
   /// and checked as the recording `source`.
-  Twin(Prng prng, bool is_loaded, RecordedClusterOracle* cluster, std::uint64_t source)
-      : prng_(prng), is_loaded_(is_loaded), cluster_(cluster), source_(source) {}
+  Twin(Prng prng, bool is_loaded, RecordedClusterOracle* cluster, std::uint64_t source, bool checks_invariants)
+      : prng_(prng), is_loaded_(is_loaded), cluster_(cluster), source_(source), checks_invariants_(checks_invariants) {}
 
   /// These return what is wrong, or "".
   std::string on_boot(const Replica& original, const explain::TracePoint& at);
@@ -36,6 +36,7 @@ class Twin {
   const bool is_loaded_;
   RecordedClusterOracle* const cluster_;
   const std::uint64_t source_;
+  const bool checks_invariants_;
   std::unique_ptr<Replica> replica_;
   explain::Dialogue dialogue_;
   std::optional<RecordingOracles> oracles_;
