@@ -296,9 +296,11 @@ constexpr CommandRow commands[] = {
      "scenario. With --seeds it runs them all and prints a table.\n"
      "Exit status: 0 if all passed, 1 if a seed failed or exceeded its time or memory, 2 for a bad command line.",
      "PROGRAM swarm --seeds 1..3 --profile single", {drawing, swarm}},
-    {simulator, "shrink", "", needs_one_run, "Minimize a failing run and save it as a scenario.",
+    {simulator, "shrink", "[DIR...]", "", "Minimize a failing run or trace, and save it as a scenario.",
      "It removes every action and setting that the run does not need to fail in the same way. In the example, a "
      "setting makes the run fail: members refuse all linearizable reads.\n"
+     "Name the run with --seed, --plan or --speed, or give the traces of real members. The first trace whose failure "
+     "comes back in the simulator is used, and its keys, values and names are replaced.\n"
      "Exit status: 0 if the scenario was saved, 1 if the run no longer fails as a scenario, 2 if it does not fail at "
      "all, or for a bad command line.",
      "PROGRAM shrink --seed 4 --profile single --calm --set 'limit reads_pending_max=0'", {one_run, drawing, shrink}},

@@ -74,10 +74,14 @@ if part != 'threads'
     'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
     'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
     'tools/swarm_posix.cc', 'tools/text_file_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
-    'main.cc',
+    'tools/failure_posix.cc', 'main.cc',
     link_with: [times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
-  metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib], link_with: sim_program_lib,
-    dependencies: [sim_dep, playback_dep], install: true)
+  sim_shrink_lib = static_library('sim_shrink',
+    'shrink/anonymize.cc', 'shrink/draft.cc', 'shrink/excerpt.cc', 'shrink/reductions.cc', 'shrink/resolver.cc',
+    'shrink/rules.cc', 'shrink/set_up.cc', 'shrink/shrink_trace_posix.cc', 'shrink/transcriber.cc',
+    dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
+  metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib],
+    link_with: [sim_program_lib, sim_shrink_lib], dependencies: [sim_dep, playback_dep], install: true)
 endif
 # These tests need sim_dep.
 sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',

@@ -33,6 +33,8 @@ void read_which_run(cli::Arguments& flags, Options& options) {
   const int runs = flags.has("seed") + flags.has("plan") + options.is_speed;
   if (runs != 1 && flags.operands.empty() && flags.command->name != "swarm")
     flags.refuse("name one run, with --seed, --plan or --speed");
+  if (runs > 0 && !flags.operands.empty() && flags.command->name == "shrink")
+    flags.refuse("name either a run or traces");
   options.members = flags.number("members", 1, members_max);
   options.profile = flags.text("profile");
   options.is_calm = flags.is_on("calm");

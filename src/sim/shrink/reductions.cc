@@ -1,0 +1,91 @@
+#include "sim/shrink/reductions.h"
+
+#include <algorithm>
+
+#include "sim/plan/words.h"
+#include "sim/tools/simpler_run.h"
+
+namespace metastore::sim {
+namespace {
+
+template <typename Item>
+auto item_at(std::vector<Item>& items, std::size_t index) {
+  return items.begin() + static_cast<std::ptrdiff_t>(index);
+}
+
+void change_pauses(Draft& draft, std::size_t begin, std::size_t end, Duration (*changed)(Duration)) {
+  Instant former;
+  Instant at;
+  for (std::size_t i = 0; i < draft.steps.size(); ++i) {
+    Action& action = draft.steps[i].action;
+    const Duration pause = action.at - std::exchange(former, action.at);
+    action.at = at = at + (i >= begin && i < end ? changed(pause) : pause);
+  }
+}
+
+}  // namespace
+
+void remove_steps(Draft& draft, std::size_t begin, std::size_t end) {
+  draft.steps.erase(item_at(draft.steps, begin), item_at(draft.steps, end));
+}
+
+void remove_requests(Draft& draft, std::size_t begin, std::size_t end) {
+  const auto is_plain = [](DraftStep& step) {
+    return holds_alternative<Ask>(step.action.kind) && !step.is_suspect && request_as<Grant>(step) == nullptr &&
+           request_as<Compact>(step) == nullptr;
+  };
+  const auto last = item_at(draft.steps, end);
+  draft.steps.erase(std::remove_if(item_at(draft.steps, begin), last, is_plain), last);
+}
+
+void remove_pauses(Draft& draft, std::size_t begin, std::size_t end) {
+  change_pauses(draft, begin, end, [](Duration) { return Duration(); });
+}
+
+void round_pauses(Draft& draft, std::size_t begin, std::size_t end) {
+  change_pauses(draft, begin, end,
+                [](Duration pause) { return Duration::milliseconds((pause.milliseconds() + 99) / 100 * 100); });
+}
+
+void remove_settings(Draft& draft, std::size_t begin, std::size_t end) {
+  draft.settings.erase(item_at(draft.settings, begin), item_at(draft.settings, end));
+}
+
+std::vector<ActionKind> simpler_actions(ActionKind action) {
+  std::vector<ActionKind> simpler;
+  const ActionFields fields(action);
+  const auto copy = [&] { return ActionFields(simpler.emplace_back(action)); };
+  for (const bool is_success : {true, false}) {
+    const auto* ask = get_if<Ask>(&action);
+    if (auto branch = ask != nullptr ? unfolded(ask->request, is_success) : std::nullopt)
+      get_as<Ask>(simpler.emplace_back(action)).request = *std::move(branch);
+  }
+  for (std::size_t txn = 0; txn < fields.transactions.size(); ++txn) {
+    const auto without_each = [&](auto list) {
+      for (std::size_t i = 0; i < (fields.transactions[txn]->*list).size(); ++i) {
+        auto& items = copy().transactions[txn]->*list;
+        items.erase(item_at(items, i));
+      }
+    };
+    without_each(&Txn::failure);
+    without_each(&Txn::success);
+    without_each(&Txn::comparisons);
+  }
+  for (std::size_t i = 0; i < fields.values.size(); ++i) {
+    const std::size_t size = fields.values[i]->size();
+    if (size > 1) copy().values[i]->resize(1);
+    if (size > 3) copy().values[i]->resize(size / 2);
+  }
+  // A word that is left out takes its default.
+  const std::vector<std::string> words = split_words(action_text(action));
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    std::vector<std::string> fewer = words;
+    fewer.erase(item_at(fewer, i));
+    std::string reason;
+    std::optional<ActionKind> parsed = parse_action(fewer, reason);
+    if (parsed && split_words(action_text(*parsed)) == fewer) simpler.push_back(*std::move(parsed));
+  }
+  return simpler;
+}
+
+}  // namespace metastore::sim

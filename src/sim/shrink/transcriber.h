@@ -1,0 +1,87 @@
+// Writes the trace of one member down as a draft. Writes come from the applied entries, so those of other members are
+// included, and go to member 2. Reads and streams come from the dialogue. An election becomes a leadership transfer,
+// and a snapshot becomes a partition. Calls that overlapped are put one after the other.
+#ifndef METASTORE_SIM_SHRINK_TRANSCRIBER_H_
+#define METASTORE_SIM_SHRINK_TRANSCRIBER_H_
+
+#include <map>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "explain/dialogue.h"
+#include "sim/shrink/draft.h"
+
+namespace metastore::sim {
+
+class Transcriber {
+ public:
+  /// `failing_call`: see Finding::call.
+  explicit Transcriber(RequestId failing_call) : failing_call_(failing_call) {}
+
+  /// `was_stopped`: the member's last run ended gracefully.
+  void on_anchor(Replica& replica, WallTime wall, bool was_stopped);
+  /// After the turn was stepped.
+  void on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, WallTime wall);
+  /// In place of the turn that fails an assertion. Takes all requests and entries that it may have worked on.
+  void on_fatal_turn(const Replica& replica, std::span<const Input> inputs, WallTime wall);
+  Draft finish(const Replica& replica);
+
+ private:
+  using Call = explain::Dialogue::Call;
+  using Line = explain::Dialogue::Line;
+  /// A place among the steps. Some steps are added later than they happened.
+  struct Place {
+    Instant at;
+    std::int64_t revision = 1;
+    std::size_t order = 0;
+  };
+  struct Stream {
+    std::uint64_t watcher = 0;
+    Place read_at;  ///< When its client last read.
+    bool is_paused = false;
+  };
+
+  Place here() const { return {now_, revision_, steps_.size() * 2}; }
+  /// The reference is valid until the next call.
+  DraftStep& add(ActionKind action, const Call* call = nullptr);
+  void insert(const Place& place, ActionKind action, RequestId call = {});
+  void begin_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, WallTime wall);
+  void wait(Duration time);
+  /// Adds what the replica has beyond the steps so far.
+  void catch_up(const Replica& replica);
+  void on_snapshot(const Replica& replica);
+  void follow_leader(const Replica& replica);
+  void follow_readers(const Replica& replica);
+  Caller caller_of(const Call& call);
+  void on_stream_line(const Line& line);
+  void on_answer(const Replica& replica, const Line& line);
+  /// These return null for a request that has no action.
+  DraftStep* add_entry(const Replica& replica, const raft::Entry& entry, const Call* call);
+  DraftStep* add_request(const Replica& replica, kv::Method method, BytesView message, const Caller& caller,
+                         const Call* call);
+
+  const RequestId failing_call_;
+  explain::Dialogue dialogue_;
+  std::vector<std::pair<std::size_t, DraftStep>> steps_;  ///< With Place::order.
+  std::size_t turn_begin_ = 0;
+  WallTime wall_;
+  Instant now_;
+  std::optional<Incarnation> incarnation_;
+  Place anchor_;
+  // The state to which the steps lead.
+  LogIndex applied_;
+  std::int64_t revision_ = 1;
+  auth::Accounts accounts_;
+  MemberId leader_;
+  std::uint64_t other_leader_ = 3;
+  std::set<std::uint64_t> tokens_;
+  std::map<RequestId, Call> unanswered_;
+  std::map<RequestId, Stream> streams_;
+  std::set<RequestId> touched_;  ///< The streams that got or drained bytes in this turn.
+  std::uint64_t watchers_ = 0;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_SHRINK_TRANSCRIBER_H_
