@@ -1,0 +1,125 @@
+"""Measures `metastore-sim shrink TRACE`. It records each mutant on real members under random load, shrinks the trace,
+and runs the scenario with and without the mutant. Requires: build/gcc."""
+
+import argparse
+import contextlib
+import http.client
+import re
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from random_load import SECRET, Load
+from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from switches import turned_on
+from variants import ROOT, all_variants
+
+sys.path.insert(0, str(ROOT / "tests/integration"))
+from servers import Cluster, Server
+
+# This list was fixed before the shrinker was written. The first six need history, a restart or a stalled watcher.
+MUTANTS = ["MV4", "MV10", "WA7", "LE12", "WA10", "WA30", "MV7", "MV9", "MV12", "TX15", "OWN1", "OWN3", "WA16", "WA17",
+           "LE2", "LE6", "OWN23", "AU5-nested", "AU5-lease", "AU6"]
+ON_A_FOLLOWER = "MV10-compacted-revision-read"
+ACTIONS_MAX = 30
+# Planted text, an IP address, a bcrypt hash in plain or in base64, and the id of a member or a lease.
+LEAK = rf"{SECRET}|\d+\.\d+\.\d+\.\d+|\$2[aby]\$|JDJ[hi5]|\b[1-9a-f][0-9a-f]{{14,}}"
+
+
+def record(mutant: str, folder: Path, seed: int = 1) -> None:
+    """A correct member builds the state. The trace begins at its restart with the mutant."""
+    load = Load(seed)
+    with Server(str(SHARED / "metastore"), ["--trace-size=0", "--bcrypt-cost=4"],
+                environment={"METASTORE_MUTANT": ""}) as member, contextlib.closing(load):
+        load.connect(member.endpoint)
+        load.run(1500)
+        load.enable_auth()
+        member.arguments, member.environment = [], {"METASTORE_MUTANT": mutant}
+        try:
+            for compacts in (False, True):
+                member.terminate()
+                load.connect(member.start().endpoint)
+                load.run(1200)
+                load.stall(compacts)
+                # Short leases expire.
+                time.sleep(2)
+            member.terminate()
+        except (ConnectionError, http.client.HTTPException):
+            # The mutant has crashed the member, which still writes its trace.
+            member.process.wait(60)
+        save(member, folder)
+
+
+def record_follower(mutant: str, folder: Path, seed: int = 1) -> None:
+    """The requests that can show the bug come after the ring has wrapped."""
+    load = Load(seed)
+    cluster = Cluster(str(SHARED / "metastore"), arguments=["--trace-size=50000000"])
+    for member in cluster.members:
+        member.environment = {"METASTORE_MUTANT": mutant}
+    with cluster, contextlib.closing(load):
+        follower = next(member for member in cluster.members if member is not cluster.leader())
+        load.connect(follower.endpoint)
+        first = min(Path(follower.data_directory, "member/trace").glob("*.trace"))
+        while first.exists():
+            for _ in range(5000):
+                load.update()
+                load.get()
+            load.compact(load.revision - 2000)
+            print(f"revision {load.revision}", file=sys.stderr)
+        load.run(1200)
+        follower.terminate()
+        save(follower, folder)
+
+
+def save(member: Server, folder: Path) -> None:
+    subprocess.run([member.binary, "trace", "save", folder, "--data-dir", member.data_directory], check=True,
+                   stdout=subprocess.DEVNULL)
+
+
+def simulate(mutant: str, *words: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([SHARED / "metastore-sim", *words], env=turned_on(mutant), stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
+
+
+def shrink(mutant: str, trace: Path) -> str:
+    """Returns a line that begins with "ok" if the trace has become a short regression test."""
+    scenario = trace.with_suffix(".txt")
+    done = simulate(mutant, "shrink", trace, "-o", scenario, "--jobs", "1")
+    trace.with_suffix(".log").write_text(done.stdout)
+    result = done.stdout.splitlines()[-1]
+    if done.returncode != 0:
+        return result
+    if leak := re.search(LEAK, scenario.read_text()):
+        return f"the scenario reveals {leak[0]}"
+    if simulate(mutant, "run", "--plan", scenario).returncode == 0:
+        return "the scenario passes with the mutant"
+    if simulate("", "run", "--plan", scenario).returncode != 0:
+        return "the scenario fails without the mutant"
+    actions = len(re.findall(r"(?m)^\d", scenario.read_text()))
+    return f"{'ok' if actions <= ACTIONS_MAX else 'too long'}: actions={actions} {result[result.index('runs='):]}"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("mutants", nargs="*", default=MUTANTS, help="the first words of their names")
+    parser.add_argument("--seed", type=int, default=1, help="of the load")
+    arguments = parser.parse_args()
+    names = [one.name for word in arguments.mutants for one in all_variants() if f"{one.name}-".startswith(f"{word}-")]
+    build_mutants(names, [PRODUCT, SIMULATOR])
+    folder = ROOT / "build/mutants/traces"
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
+    shrunk = 0
+    for name in names:
+        (record_follower if name == ON_A_FOLLOWER else record)(name, folder / name, arguments.seed)
+        result = shrink(name, folder / name)
+        print(f"{name}: {result}", flush=True)
+        shrunk += result.startswith("ok")
+    print(f"{shrunk} of {len(names)} traces became regression tests in {folder}")
+    sys.exit(not names or shrunk < len(names))
+
+
+if __name__ == "__main__":
+    main()
