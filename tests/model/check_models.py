@@ -42,6 +42,8 @@ QUORUM = "automation never leaves fewer running voters than a quorum"
 SOUND_DISK = "a member with a sound disk never stops"
 CATCHES_UP = "a member that lost an acknowledged entry never catches up"
 COPY_VOTES = "a copy never votes"
+CUT_OFF = "an update cuts no member off"
+LEFT_BEHIND = "a process that was left behind never returns"
 
 FOUR_MEMBERS: Constants = {"HAS_NEWCOMER": False, "MEMBERS": 4, "ENTRIES": 2}
 
@@ -124,6 +126,18 @@ CASES = [
         "REFUSES_OTHER_RUNS": "the leader hears only the run that it sends to",
         "REFUSED_RUN_NEVER_REVERSES": COPY_VOTES,
         "CLONE_IS_NOTICED": COPY_VOTES,
+    }),
+    Case("move", "two processes", {}, {"UPDATES": 4}, {
+        "KEEPS_CONNECTION": CUT_OFF,
+        "KEEPS_ONLY_IF_REPLICATED": COPY_VOTES,
+        "FOLLOWS_OWN_URL": CUT_OFF,
+        "FOLLOWS_ONLY_IF_REPLICATED": COPY_VOTES,
+        "REFUSES_EARLIER_RUN": LEFT_BEHIND,
+        "LANES_SWITCH_TOGETHER": "a peer talks to one process",
+        "LEARNS_ONLY_COMMITTED": "a peer uses only committed URLs",
+        "LEARNS_ONLY_NEWER": "a peer never returns to an older URL",
+        "REVERSAL_NEEDS_TLS": "no plain connection opens",
+        "PEER_REMEMBERS": LEFT_BEHIND,
     }),
 ]
 

@@ -1,0 +1,151 @@
+-- A member whose peer URL changes, as a leader and a follower see it (decisions: Members that move). Update number N
+-- registers URL number N, so an index of the log also names a URL. The last URL demands TLS.
+--
+-- A process listens at the URL of its flags. The first process runs from the beginning. The second one starts at any
+-- time and any URL, on the member's directory or a copy of it. rollback.m covers what a copy has forgotten.
+
+const
+  -- Bounds
+  UPDATES: 2;
+
+  -- Rules
+  KEEPS_CONNECTION: true;
+  KEEPS_ONLY_IF_REPLICATED: true;
+  FOLLOWS_OWN_URL: true;  -- In a reversal, a process presents the newest URL that it knows, not that of its flags.
+  FOLLOWS_ONLY_IF_REPLICATED: true;
+  REFUSES_EARLIER_RUN: true;
+  LANES_SWITCH_TOGETHER: true;
+  LEARNS_ONLY_COMMITTED: true;
+  LEARNS_ONLY_NEWER: true;
+  REVERSAL_NEEDS_TLS: true;
+
+  -- Assumptions
+  PEER_REMEMBERS: true;  -- A peer that has dialed the second process does not restart while the first one runs.
+
+type
+  Url: 0..UPDATES;
+  Run: 0..2;  -- 0: none.
+  Role: enum { LEADER, FOLLOWER };
+  Lane: 0..1;
+  Process: record
+    state: enum { UNSTARTED, RUNNING, STOPPED };
+    flags: Url;
+    known: Url;
+    has_replicated: boolean;
+    is_misplaced: boolean;  -- For the invariants: it has never run at the registered URL.
+  end;
+  Peer: record
+    known: Url;
+    sends_to: array [Lane] of Run;
+    dialed: Run;              -- The last process that answered a dial.
+    has_met_second: boolean;  -- For the invariants: `dialed` is 2, or was before a restart.
+  end;
+
+var
+  committed: Url;
+  process: array [1..2] of Process;
+  peer: array [Role] of Peer;
+
+function presented(run: 1..2): Url;
+begin
+  alias p: process[run] do
+    return FOLLOWS_OWN_URL & (p.has_replicated | !FOLLOWS_ONLY_IF_REPLICATED) ? p.known : p.flags;
+  end;
+end;
+
+function may_reverse(role: Role; run: 1..2): boolean;
+begin return presented(run) = peer[role].known & (run >= peer[role].dialed | !REFUSES_EARLIER_RUN); end;
+
+procedure learn(role: Role; url: Url);
+var run: Run;
+begin
+  assert url <= committed "a peer uses only committed URLs";
+  assert url >= peer[role].known "a peer never returns to an older URL";
+  peer[role].known := url;
+  for lane: Lane do
+    run := peer[role].sends_to[lane];
+    if run != 0 & (!KEEPS_CONNECTION | (KEEPS_ONLY_IF_REPLICATED & !process[run].has_replicated)) then
+      assert !process[run].has_replicated "an update cuts no member off";
+      peer[role].sends_to[lane] := 0;
+    end;
+  end;
+end;
+
+procedure connect(role: Role; lane: Lane; run: 1..2);
+begin
+  peer[role].sends_to[lane] := run;
+  if LANES_SWITCH_TOGETHER & peer[role].sends_to[1 - lane] != run then peer[role].sends_to[1 - lane] := 0; end;
+end;
+
+startstate "the first process runs"
+begin committed := 0; clear process; clear peer; process[1].state := RUNNING; end;
+
+rule "member update" committed < UPDATES ==>
+begin
+  committed := committed + 1;
+  learn(LEADER, committed);
+  if process[2].flags = committed then process[2].is_misplaced := false; end;
+end;
+
+ruleset url: Url do
+  rule "the second process starts" process[2].state = UNSTARTED & (url != 0 | process[1].state = STOPPED) ==>
+  begin process[2].state := RUNNING; process[2].flags := url; process[2].is_misplaced := url != committed; end;
+
+  rule "a ping brings the table of any member" url <= committed & (url > peer[FOLLOWER].known | !LEARNS_ONLY_NEWER) ==>
+  begin learn(FOLLOWER, url); end;
+end;
+
+ruleset role: Role do
+  rule "a peer restarts" !(PEER_REMEMBERS & peer[role].dialed = 2 & process[1].state = RUNNING) ==>
+  begin clear peer[role].sends_to; peer[role].dialed := 0; end;
+
+  ruleset lane: Lane do
+    rule "a connection breaks" true ==> begin peer[role].sends_to[lane] := 0; end;
+  end;
+end;
+
+ruleset run: 1..2 do alias p: process[run] do
+  rule "a process stops" p.state = RUNNING ==>
+  begin
+    clear p; p.state := STOPPED;
+    for role: Role do for lane: Lane do
+      if peer[role].sends_to[lane] = run then peer[role].sends_to[lane] := 0; end;
+    end; end;
+  end;
+
+  rule "the leader replicates" peer[LEADER].sends_to[0] = run ==> begin p.has_replicated := true; end;
+  rule "a process learns its URL" p.state = RUNNING ==> begin p.known := committed; end;
+
+  rule "a peer believes a caller's flags" !LEARNS_ONLY_COMMITTED & p.flags > peer[FOLLOWER].known ==>
+  begin learn(FOLLOWER, p.flags); end;
+
+  ruleset role: Role; lane: Lane do
+    rule "dial the URL" p.state = RUNNING & p.flags = peer[role].known ==>
+    begin connect(role, lane, run); peer[role].dialed := run; peer[role].has_met_second := run = 2; end;
+
+    -- Any dial may have failed.
+    ruleset has_tls: boolean do
+      rule "reverse a connection"
+        p.state = RUNNING & peer[role].sends_to[lane] = 0 & may_reverse(role, run) &
+        (has_tls | peer[role].known < UPDATES | !REVERSAL_NEEDS_TLS)
+      ==>
+      begin
+        assert has_tls | peer[role].known < UPDATES "no plain connection opens to an https member";
+        assert run = 2 | !peer[role].has_met_second "a process that was left behind never returns";
+        connect(role, lane, run);
+      end;
+    end;
+  end;
+end; end;
+
+invariant "a peer talks to one process"
+  forall role: Role do peer[role].sends_to[0] + peer[role].sends_to[1] != 3 end;
+
+invariant "a copy never votes"
+  forall role: Role do peer[role].known = committed & process[2].is_misplaced -> peer[role].sends_to[0] != 2 end;
+
+invariant "an update cuts no member off"
+  process[1].has_replicated & process[1].known = committed & process[2].state = UNSTARTED -> may_reverse(LEADER, 1);
+
+cover "a restarted peer reaches the member at its former URL"
+  peer[FOLLOWER].known = UPDATES & peer[FOLLOWER].dialed = 0 & peer[FOLLOWER].sends_to[0] = 1;
