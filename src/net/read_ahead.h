@@ -37,6 +37,7 @@ class ReadAhead final : public port::Connection, private port::Task {
   void discard_on_close() override { raw_->discard_on_close(); }
   std::string_view remote_address() const override { return raw_->remote_address(); }
   bool is_encrypted() const override { return raw_->is_encrypted(); }
+  bool has_old_certificates() const override { return raw_->has_old_certificates(); }
   std::string_view common_name() const override { return raw_->common_name(); }
 
  private:

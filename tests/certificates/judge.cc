@@ -27,7 +27,7 @@ std::string verdict(const std::vector<std::string>& words) {
   SSL_set_fd(ssl.get(), 0);
   if (SSL_do_handshake(ssl.get()) != 1) return "refused " + certificate_refusal(ssl.get());
   // Open connections are judged again when the files change.
-  if (const auto refusal = context->judge_again(ssl.get())) return "inconsistent " + *refusal;
+  if (const auto refusal = context->judge_again(presented_chain(ssl.get()))) return "inconsistent " + *refusal;
   return "accepted " + verified_common_name(ssl.get());
 }
 

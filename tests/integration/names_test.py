@@ -5,8 +5,10 @@ never resolved may delay only the member of that name.
 Usage: names_test.py METASTORE"""
 
 import fcntl
+import http.client
 import os
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -15,13 +17,14 @@ import threading
 import time
 import unittest
 
-from servers import HOST, Server, etcdctl, free_ports, ids
+from authority import Authority
+from servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 
 INSIDE = "METASTORE_TEST_NETWORK"
 METASTORE = os.path.abspath(sys.argv[1])
 SILENT = b"c"
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
-TYPE_A, TYPE_SRV = 1, 33
+TYPE_A, TYPE_PTR, TYPE_SRV = 1, 12, 33
 # The SRV records of each name: targets and ports.
 SERVICES = {}
 
@@ -48,15 +51,15 @@ def labels(name):
 
 
 def serve_names():
-    """Resolves every name to this machine, except those that are never answered."""
+    """Resolves every name to this machine, except those that are never answered. Nor is a reverse lookup."""
     server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     server.bind(("127.0.0.1", 53))
     while True:
         query, client = server.recvfrom(2048)
         end = query.index(b"\0", 12)
-        if query[13:14] == SILENT:
-            continue
         kind, = struct.unpack(">H", query[end + 1:end + 3])
+        if query[13:14] == SILENT or kind == TYPE_PTR:
+            continue
         services = [struct.pack(">HHH", 0, 0, port) + labels(host)
                     for host, port in SERVICES.get(query[12:end + 1], [])]
         records = {TYPE_A: [socket.inet_aton(HOST)], TYPE_SRV: services}.get(kind, [])
@@ -83,6 +86,26 @@ class Names(unittest.TestCase):
         began = time.monotonic()
         one.terminate()
         self.assertLess(time.monotonic() - began, 4)
+
+    def test_the_check_of_a_peers_address_needs_only_one_of_the_two_lookups(self):
+        ca = Authority(self.enterContext(tempfile.TemporaryDirectory()))
+        flags = [*ca.flags("peer", "--peer-"), f"--peer-trusted-ca-file={ca.path('ca.pem')}"]
+        ca.issue("peer")
+        # /etc/hosts has the reverse name of 127.0.0.1, and none of HOST.
+        for source, names in (HOST, ["DNS:*.test", "DNS:a.test"]), ("127.0.0.1", ["DNS:c.test", "DNS:localhost"]):
+            ca.issue("caller", names)
+            cluster = Cluster(METASTORE, 1, flags, peer_scheme="https")
+            member, = cluster.members
+            member.environment = {"RES_OPTIONS": "timeout:30 attempts:5"}
+            with self.subTest(source), cluster:
+                context = ssl.create_default_context(cafile=ca.path("ca.pem"))
+                context.load_cert_chain(ca.path("caller.pem"), ca.path("caller.key"))
+                caller = http.client.HTTPSConnection(HOST, member.peer_port, timeout=20, source_address=(source, 0),
+                                                     context=context)
+                caller.request("GET", "/version")
+                self.assertIn(b"etcdserver", caller.getresponse().read())
+                caller.close()
+                self.assertEqual(0, member.terminate())
 
     def test_members_find_each_other_in_srv_records(self):
         flags = ["--initial-cluster=", "--discovery-srv=x.test", "--discovery-srv-name=blue", "--peer-auto-tls",

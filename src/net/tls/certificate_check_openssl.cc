@@ -67,7 +67,7 @@ int on_objection(int is_valid, X509_STORE_CTX* check) {
 
 /// Signatures, validity, the strength of keys, basic constraints, name constraints and policies. It sets no purpose,
 /// because OpenSSL would then demand a key usage of the first certificate, and Go does not.
-Verdict validate_by_openssl(const Chain& chain) {
+Verdict validate_by_openssl(const Chain& chain, bool checks_dates) {
   Certificates stack(sk_X509_new_null());
   for (X509* certificate : chain) ASSERT(X509_add_cert(stack.get(), certificate, X509_ADD_FLAG_UP_REF) == 1);
   const Check check(X509_STORE_CTX_new());
@@ -78,6 +78,7 @@ Verdict validate_by_openssl(const Chain& chain) {
   // flaw_in_use() judges the critical extensions.
   X509_VERIFY_PARAM_set_flags(parameters,
                               X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_POLICY_CHECK | X509_V_FLAG_IGNORE_CRITICAL);
+  if (!checks_dates) X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_NO_CHECK_TIME);
   X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy));
   X509_VERIFY_PARAM_set_hostflags(parameters, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   X509_VERIFY_PARAM_set_auth_level(parameters, strength_level);
@@ -103,7 +104,7 @@ Verdict judge_chain(const Chain& chain, const CertificateRules& rules) {
     if (flaw) return refuse_flaw(*flaw, certificate);
   }
   if (rules.revocations.has_serial_and_issuer_of(*chain.back())) return refuse_revoked(*chain.back());
-  return validate_by_openssl(chain);
+  return validate_by_openssl(chain, rules.checks_dates);
 }
 
 /// Tries every chain from the presented certificate to an authority, until one is valid.

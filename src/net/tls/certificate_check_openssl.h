@@ -20,6 +20,7 @@ struct CertificateRules {
   const TlsSettings& settings;
   bool is_from_caller;
   std::string host;  ///< If not empty, the certificate must name it.
+  bool checks_dates = true;
 };
 
 struct CertificateRefusal {

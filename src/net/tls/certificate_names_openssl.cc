@@ -91,18 +91,6 @@ bool resolves_to(const std::string& name, const std::string& address) {
   return false;
 }
 
-/// By the names that the address has, and by the addresses that the names have. Here a wildcard spans several labels.
-bool is_at(const std::string& address, const std::vector<std::string>& names) {
-  if (address.empty()) return false;
-  for (const std::string& own : names_at(address)) {
-    for (const std::string& name : names) {
-      if (name.starts_with("*.") ? own.ends_with(name.substr(1)) : own == name) return true;
-    }
-  }
-  return std::ranges::any_of(
-      names, [&](const std::string& name) { return !name.starts_with("*.") && resolves_to(name, address); });
-}
-
 std::string name_text(const X509_NAME* name) {
   constexpr std::size_t bytes_max = 256;
   const Bio bio(BIO_new(BIO_s_mem()));
@@ -175,8 +163,27 @@ bool is_named(const X509& certificate, const std::string& host) {
   });
 }
 
+std::vector<std::string> dns_names(const X509& certificate) { return names_of_type(certificate, GEN_DNS); }
+
+bool is_address_of(const std::string& host, const std::vector<std::string>& names) {
+  const std::string address = address_bytes(host);
+  return !address.empty() && std::ranges::any_of(names, [&](const std::string& name) {
+    return !name.starts_with("*.") && resolves_to(name, address);
+  });
+}
+
+bool has_reverse_name(const std::string& host, const std::vector<std::string>& names) {
+  if (!is_ip_address(host)) return false;
+  for (const std::string& own : names_at(address_bytes(host))) {
+    for (const std::string& name : names) {
+      if (name.starts_with("*.") ? own.ends_with(name.substr(1)) : own == name) return true;
+    }
+  }
+  return false;
+}
+
 std::optional<std::string> judge_caller_address(const X509& certificate, const std::string& host) {
-  const std::vector<std::string> names = names_of_type(certificate, GEN_DNS);
+  const std::vector<std::string> names = dns_names(certificate);
   const std::vector<std::string> addresses = names_of_type(certificate, GEN_IPADD);
   if ((names.empty() && addresses.empty()) || is_named(certificate, host)) return std::nullopt;
   std::string list;
@@ -184,7 +191,6 @@ std::optional<std::string> judge_caller_address(const X509& certificate, const s
     for (const std::string& address : addresses) list += (list.empty() ? "" : ", ") + address_text(address);
     return "x509: certificate is valid for " + list + ", not " + host;
   }
-  if (is_at(address_bytes(host), names)) return std::nullopt;
   for (const std::string& name : names) list += (list.empty() ? "\"" : " \"") + name + "\"";
   return "tls: \"" + host + "\" does not match any of DNSNames [" + list + "]";
 }

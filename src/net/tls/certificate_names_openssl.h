@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/tls/pem_openssl.h"
 
@@ -29,8 +30,13 @@ std::string describe(const X509& certificate);
 bool is_ip_address(const std::string& host);
 /// Whether the certificate is valid for this name or IP address. The common name does not count.
 bool is_named(const X509& certificate, const std::string& host);
-/// Why a peer with this certificate may not call from the IP address `host`. Looks up names, and so may take seconds.
+std::vector<std::string> dns_names(const X509& certificate);
+/// Why a peer with this certificate may not call from the IP address `host`, unless DNS ties it to one of dns_names().
 std::optional<std::string> judge_caller_address(const X509& certificate, const std::string& host);
+/// Whether one of the names resolves to the IP address `host`. It may block for seconds.
+bool is_address_of(const std::string& host, const std::vector<std::string>& names);
+/// Whether the reverse lookup of `host` gives one of the names. Here a wildcard spans several labels. It may block too.
+bool has_reverse_name(const std::string& host, const std::vector<std::string>& names);
 
 }  // namespace metastore::net
 

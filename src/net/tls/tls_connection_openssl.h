@@ -34,8 +34,11 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   std::string_view remote_address() const override { return raw_->remote_address(); }
   bool is_encrypted() const override { return true; }
   std::string_view common_name() const override { return common_name_; }
+  bool has_old_certificates() const override { return has_old_certificates_; }
 
   ssl_st* ssl() const { return ssl_.get(); }
+  /// Tells it the newest context.
+  void compare_with(const TlsContext& context) { has_old_certificates_ = generation_of(ssl()) < context.generation(); }
   /// Its user gets on_closed soon.
   void cut_off();
   /// A client may send each record by itself. The requests of one write should still share one sync.
@@ -63,6 +66,7 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   bool is_sending_ = false;  ///< `raw_` has a write under way.
   bool is_shut_down_ = false;
   bool has_ended_ = false;
+  bool has_old_certificates_ = false;
 };
 
 }  // namespace metastore::net

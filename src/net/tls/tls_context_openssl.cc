@@ -3,6 +3,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -126,15 +128,16 @@ SSL_CTX* new_context(const SSL_METHOD* method) {
 /// What a connection carries to the check of the certificate, and back.
 struct Call {
   std::string host;  ///< Empty if the connection was accepted.
+  std::uint64_t generation;
   std::string refusal;
 };
 
 Call& call_of(const SSL* ssl) { return *static_cast<Call*>(SSL_get_app_data(ssl)); }
 
-SslPointer begin(SSL_CTX* context, const std::string& host) {
+SslPointer begin(SSL_CTX* context, const std::string& host, std::uint64_t generation) {
   SslPointer ssl(SSL_new(context));
   ASSERT(ssl != nullptr);
-  SSL_set_app_data(ssl.get(), new Call{host});
+  SSL_set_app_data(ssl.get(), (new Call{host, generation}));
   SSL_set_bio(ssl.get(), BIO_new(BIO_s_mem()), new_output());
   return ssl;
 }
@@ -155,7 +158,32 @@ std::string host_of(std::string_view address) {
   return std::string(address);
 }
 
+WallTime first_expiry(const std::vector<Certificate>& certificates) {
+  constexpr std::int64_t second = 1'000'000'000;
+  // A certificate may be valid until the year 9999, and a WallTime ends in 2262.
+  std::int64_t seconds = INT64_MAX / second;
+  for (const Certificate& certificate : certificates) {
+    std::tm time{};
+    const bool is_read = ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &time) == 1;
+    seconds = std::clamp<std::int64_t>(is_read ? timegm(&time) : 0, 0, seconds);
+  }
+  return {seconds * second};
+}
+
 }  // namespace
+
+std::uint64_t generation_of(const ssl_st* ssl) { return call_of(ssl).generation; }
+
+PresentedChain presented_chain(const ssl_st* ssl) {
+  PresentedChain chain{{}, SSL_is_server(ssl) == 1};
+  X509* own = SSL_get0_peer_certificate(ssl);
+  if (own == nullptr) return chain;
+  for (X509* certificate : all_presented(own, SSL_get_peer_cert_chain(ssl))) {
+    ASSERT(X509_up_ref(certificate) == 1);
+    chain.certificates.emplace_back(certificate);
+  }
+  return chain;
+}
 
 std::string verified_common_name(ssl_st* ssl) {
   X509* certificate = SSL_get0_peer_certificate(ssl);
@@ -187,8 +215,8 @@ Result<TlsContext::Files, std::string> TlsContext::read(const TlsSettings& setti
   return files;
 }
 
-Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const TlsSettings& settings,
-                                                                        const Files& files) {
+Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const TlsSettings& settings, const Files& files,
+                                                                        std::uint64_t generation) {
   const std::shared_ptr<TlsContext> made(new TlsContext(settings));
   made->client_ = new_context(TLS_client_method());
   std::vector<SSL_CTX*> contexts = {made->client_};
@@ -220,19 +248,28 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const Tl
     if (!revocations) return revocations.error();
     made->revocations_ = std::move(revocations).value();
   }
+  made->generation_ = generation;
+  for (const auto& [kind, pem] :
+       {std::pair("server", &files.certificate), std::pair("client", &files.client_certificate),
+        std::pair("ca", &files.authorities)}) {
+    if (pem->empty()) continue;
+    const auto certificates = certificates_in(*pem, kind);
+    if (!certificates) return certificates.error();
+    made->expiries_.push_back({kind, first_expiry(certificates.value())});
+  }
   return std::shared_ptr<const TlsContext>(made);
 }
 
 SslPointer TlsContext::accept() const {
   ASSERT(server_ != nullptr);
-  SslPointer ssl = begin(server_, "");
+  SslPointer ssl = begin(server_, "", generation_);
   SSL_set_accept_state(ssl.get());
   return ssl;
 }
 
 SslPointer TlsContext::connect(const std::string& called) const {
   const std::string& host = settings_.server_name.empty() ? called : settings_.server_name;
-  SslPointer ssl = begin(client_, host);
+  SslPointer ssl = begin(client_, host, generation_);
   SSL_set_connect_state(ssl.get());
   constexpr unsigned char http2[] = {2, 'h', '2'};
   if (settings_.offers_http2) ASSERT(SSL_set_alpn_protos(ssl.get(), http2, sizeof http2) == 0);
@@ -254,23 +291,30 @@ int TlsContext::on_certificates(x509_store_ctx_st* check, void* context) {
   return 0;
 }
 
-std::optional<std::string> TlsContext::judge_again(ssl_st* ssl) const {
-  X509* certificate = SSL_get0_peer_certificate(ssl);
-  const bool is_accepted = SSL_is_server(ssl) == 1;
-  const SSL_CTX* context = is_accepted ? server_ : client_;
-  if (certificate == nullptr || context == nullptr || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
+std::optional<std::string> TlsContext::judge_again(const PresentedChain& chain) const {
+  const SSL_CTX* context = chain.is_from_caller ? server_ : client_;
+  if (chain.certificates.empty() || context == nullptr || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
     return std::nullopt;
   }
-  const auto refusal = judge_certificates(all_presented(certificate, SSL_get_peer_cert_chain(ssl)),
-                                          {*SSL_CTX_get_cert_store(context), revocations_, settings_, is_accepted});
+  std::vector<X509*> presented(chain.certificates.size());
+  std::ranges::transform(chain.certificates, presented.begin(), [](const Certificate& one) { return one.get(); });
+  CertificateRules rules{*SSL_CTX_get_cert_store(context), revocations_, settings_, chain.is_from_caller};
+  rules.checks_dates = false;
+  const auto refusal = judge_certificates(presented, rules);
   return refusal ? std::optional(refusal->reason) : std::nullopt;
 }
 
-std::optional<std::string> TlsContext::judge_address(ssl_st* ssl, std::string_view address) const {
+AddressVerdict TlsContext::judge_address(ssl_st* ssl, std::string_view address) const {
   const X509* certificate = SSL_get0_peer_certificate(ssl);
-  if (certificate == nullptr || !settings_.checks_address || address == unix_socket_address) return std::nullopt;
+  if (certificate == nullptr || !settings_.checks_address || address == unix_socket_address) return {};
   const auto reason = judge_caller_address(*certificate, host_of(address));
-  return reason ? std::optional(*reason + " (" + describe(*certificate) + ")") : std::nullopt;
+  if (!reason) return {};
+  AddressVerdict verdict{*reason + " (" + describe(*certificate) + ")"};
+  const std::vector<std::string> names = dns_names(*certificate);
+  if (names.empty()) return verdict;
+  verdict.check = address_checks_.begin(host_of(address), names);
+  if (verdict.check == nullptr) verdict.refusal = "tls: no thread is free to look up the caller's names";
+  return verdict;
 }
 
 Result<std::unique_ptr<TlsContexts>, std::string> TlsContexts::open(const TlsSettings& settings) {
@@ -291,7 +335,7 @@ std::shared_ptr<const TlsContext> TlsContexts::current() {
   if (!files) {
     warning = files.error();
   } else if (files.value() != files_) {
-    auto context = TlsContext::make(settings_, files.value());
+    auto context = TlsContext::make(settings_, files.value(), context_->generation() + 1);
     if (context) {
       context_ = std::move(context).value();
       files_ = std::move(files).value();

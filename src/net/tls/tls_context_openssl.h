@@ -4,6 +4,7 @@
 #ifndef METASTORE_NET_TLS_TLS_CONTEXT_OPENSSL_H_
 #define METASTORE_NET_TLS_TLS_CONTEXT_OPENSSL_H_
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -12,6 +13,9 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/host/port/network.h"
+#include "net/tls/address_check_posix.h"
+#include "net/tls/pem_openssl.h"
 #include "net/tls/revocations_openssl.h"
 #include "net/tls/tls_settings.h"
 
@@ -32,6 +36,21 @@ const std::string& certificate_refusal(const ssl_st* ssl);
 /// The common name in the other side's certificate. Empty unless the handshake has verified one.
 std::string verified_common_name(ssl_st* ssl);
 
+/// TlsContext::generation() of the context that has made it.
+std::uint64_t generation_of(const ssl_st* ssl);
+
+/// What the other side has presented. Unlike the connection, it may be used by any thread.
+struct PresentedChain {
+  std::vector<Certificate> certificates;
+  bool is_from_caller = false;
+};
+PresentedChain presented_chain(const ssl_st* ssl);
+
+struct AddressVerdict {
+  std::string refusal;                             ///< Empty if the caller is accepted.
+  std::shared_ptr<const AddressCheck> check = {};  ///< If there is one, its success lifts the refusal.
+};
+
 class TlsContext {
  public:
   /// The content of the files that the settings name.
@@ -46,21 +65,26 @@ class TlsContext {
   };
   /// Errors: a sentence that names the file.
   static Result<Files, std::string> read(const TlsSettings& settings);
-  static Result<std::shared_ptr<const TlsContext>, std::string> make(const TlsSettings& settings, const Files& files);
+  static Result<std::shared_ptr<const TlsContext>, std::string> make(const TlsSettings& settings, const Files& files,
+                                                                     std::uint64_t generation = 0);
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
 
-  /// For a connection that was accepted.
+  /// Counts the changes of the files.
+  std::uint64_t generation() const { return generation_; }
+  const std::vector<port::CertificateExpiry>& expiries() const { return expiries_; }
+
+  /// For a connection that was accepted. The context must outlive the handshake, as below.
   SslPointer accept() const;
   /// For a connection to `host`, which the other side's certificate must name.
   SslPointer connect(const std::string& host) const;
 
   /// Judges the certificate of an open connection, which another context has accepted. Returns why it is refused now.
-  std::optional<std::string> judge_again(ssl_st* ssl) const;
-  /// Returns why a connection that was accepted from `address` ("127.0.0.1:2380") is refused: its certificate names
-  /// other hosts. This may look up names, and so take seconds.
-  std::optional<std::string> judge_address(ssl_st* ssl, std::string_view address) const;
+  /// Its dates do not count: they limit when a certificate opens connections. May block.
+  std::optional<std::string> judge_again(const PresentedChain& chain) const;
+  /// Refuses a connection that was accepted from `address` ("127.0.0.1:2380") if its certificate names other hosts.
+  AddressVerdict judge_address(ssl_st* ssl, std::string_view address) const;
 
  private:
   explicit TlsContext(const TlsSettings& settings) : settings_(settings) {}
@@ -72,6 +96,9 @@ class TlsContext {
   ssl_ctx_st* server_ = nullptr;  ///< Null if there is no certificate: then nothing can be accepted.
   ssl_ctx_st* client_ = nullptr;
   Revocations revocations_;
+  std::uint64_t generation_ = 0;
+  std::vector<port::CertificateExpiry> expiries_;
+  mutable AddressChecks address_checks_;
 };
 
 /// The newest context. Files are compared by content, because links to them may be replaced.
@@ -81,7 +108,7 @@ class TlsContexts {
 
   /// Reads the files again. May block.
   std::shared_ptr<const TlsContext> current();
-  /// Why new content was not taken, once for each. The former context stays in force.
+  /// Why new content was not taken, once for each. The former context stays in force. May block.
   std::vector<std::string> take_warnings();
 
  private:

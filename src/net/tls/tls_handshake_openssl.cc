@@ -19,6 +19,7 @@ constexpr const char* not_encrypted =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 /// For the other side to read the alert that says why it was refused. Closing at once could discard it.
 constexpr Duration alert_time = Duration::seconds(1);
+constexpr Duration address_check_poll = Duration::milliseconds(5);
 
 /// Go's words for the alerts of RFC 8446, section 6, which people search logs for.
 std::string describe_alert(int alert) {
@@ -101,15 +102,17 @@ void TlsHandshake::compute_on(port::Worker& worker) {
 void TlsHandshake::compute() {
   ERR_clear_error();
   if (ssl_ == nullptr) {
-    const std::shared_ptr<const TlsContext> context = contexts_.current();
-    ssl_ = options_.server.empty() ? context->accept() : context->connect(options_.server);
+    context_ = contexts_.current();
+    ssl_ = options_.server.empty() ? context_->accept() : context_->connect(options_.server);
   }
   BIO_write(SSL_get_rbio(ssl_.get()), input_.data(), static_cast<int>(input_.size()));
   input_.clear();
   const int status = SSL_do_handshake(ssl_.get());
   is_complete_ = status == 1;
   if (is_complete_) {
-    if (options_.server.empty()) failure_ = contexts_.current()->judge_address(ssl_.get(), address_).value_or("");
+    AddressVerdict verdict = options_.server.empty() ? context_->judge_address(ssl_.get(), address_) : AddressVerdict();
+    failure_ = std::move(verdict.refusal);
+    address_check_ = std::move(verdict.check);
   } else if (SSL_get_error(ssl_.get(), status) != SSL_ERROR_WANT_READ) {
     is_http_ = ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST;
     failure_ = describe_failure(*ssl_);
@@ -125,6 +128,22 @@ void TlsHandshake::on_computed() {
     raw_->write(not_encrypted);
   }
   send();
+  if (address_check_ == nullptr) return proceed();
+  // As in etcd, only the resolver's own timeouts limit the check.
+  loop_.run_at(*this, loop_.now() + address_check_poll);
+  user_.on_waiting();
+}
+
+void TlsHandshake::run() {
+  if (is_computing_ || address_check_ == nullptr) return fail("i/o timeout");
+  const std::optional<bool> is_confirmed = address_check_->result();
+  if (!is_confirmed.has_value()) return loop_.run_at(*this, loop_.now() + address_check_poll);
+  if (*is_confirmed) failure_.clear();
+  address_check_.reset();
+  proceed();
+}
+
+void TlsHandshake::proceed() {
   reason_ = failure_;
   if (!reason_.empty()) {
     raw_->shut_down();

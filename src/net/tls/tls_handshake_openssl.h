@@ -64,11 +64,12 @@ class TlsHandshake final : private port::ConnectionUser, private port::Task {
   void on_bytes(BytesView bytes) override;
   void on_drained() override;
   void on_closed() override { fail("EOF"); }
-  /// The time has passed.
-  void run() override { fail("i/o timeout"); }
+  /// The time has passed, or the check of the address may have ended.
+  void run() override;
 
   void compute();
   void on_computed();
+  void proceed();
   void send();
 
   port::Loop& loop_;
@@ -84,10 +85,12 @@ class TlsHandshake final : private port::ConnectionUser, private port::Task {
   // These belong to the worker while it has the job.
   Step step_;
   std::string input_;  ///< Not yet given to OpenSSL.
+  std::shared_ptr<const TlsContext> context_;
   SslPointer ssl_;
   bool is_complete_ = false;
   bool is_http_ = false;  ///< The caller sent a request without TLS.
   std::string failure_;
+  std::shared_ptr<const AddressCheck> address_check_;  ///< Its success clears `failure_`.
 };
 
 }  // namespace metastore::net

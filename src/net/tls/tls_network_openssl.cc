@@ -17,9 +17,6 @@ constexpr std::size_t unfinished_max = 1'000;
 constexpr std::uint64_t half_open_bytes = 50'000;
 /// So many times more callers may wait for a worker. They take less, and a worker handles about a thousand a second.
 constexpr std::size_t ready_factor = 10;
-constexpr Duration between_reloads = Duration::seconds(10);
-/// Open connections that are judged in one turn of the loop: about a millisecond.
-constexpr int judged_at_once = 8;
 /// Log lines about refused callers in a minute.
 constexpr std::uint64_t lines_max = 10;
 
@@ -162,12 +159,9 @@ TlsNetwork::TlsNetwork(std::unique_ptr<TlsContexts> contexts, const TlsPorts& po
       refusal_(refusal),
       half_open_max_(unfinished_max) {
   for (const auto& worker : workers_) free_workers_.push_back(worker.get());
-  judge_ = contexts_->current();
-  ports_.loop.run_at(*this, ports_.loop.now() + between_reloads);
 }
 
 TlsNetwork::~TlsNetwork() {
-  ports_.loop.cancel(*this);
   if (sockets_ != nullptr) sockets_->remove(*this);
   // The handshakes must outlive the workers' last jobs.
   workers_.clear();
@@ -209,11 +203,8 @@ TlsNetwork::Pending& TlsNetwork::begin(std::unique_ptr<port::Connection> raw, Tl
 std::unique_ptr<port::Connection> TlsNetwork::open(std::unique_ptr<port::Connection> raw, SslPointer ssl,
                                                    bool is_sending) {
   auto connection = std::make_unique<TlsConnection>(ports_.loop, std::move(raw), std::move(ssl), is_sending,
-                                                    [this](TlsConnection& ended) {
-                                                      connections_.erase(&ended);
-                                                      to_judge_.erase(&ended);
-                                                    });
-  connections_.insert(connection.get());
+                                                    [this](TlsConnection& ended) { review_.remove(ended); });
+  review_.add(*connection);
   return connection;
 }
 
@@ -248,33 +239,6 @@ void TlsNetwork::on_refused(const std::string& address, const std::string& why) 
     if (suppressed_ > 0) line.fields.push_back({"more-like-it", std::exchange(suppressed_, 0)});
   }
   ports_.logger.log({std::move(line)});
-}
-
-void TlsNetwork::on_reloaded() {
-  for (const std::string& warning : contexts_->take_warnings()) {
-    ports_.logger.log(
-        {{LogLevel::warn, "kept the former certificates: the new files cannot be used", {{"error", warning}}}});
-  }
-  if (reload_.context != judge_) to_judge_ = connections_;
-  judge_ = std::exchange(reload_.context, nullptr);
-  run_next();
-}
-
-void TlsNetwork::run_next() {
-  if (to_judge_.empty()) return ports_.loop.run_at(*this, ports_.loop.now() + between_reloads);
-  ports_.loop.run_soon(*this);
-}
-
-void TlsNetwork::run() {
-  if (to_judge_.empty()) return workers_.front()->submit(reload_);
-  for (int i = 0; i < judged_at_once && !to_judge_.empty(); ++i) {
-    TlsConnection& connection = *to_judge_.extract(to_judge_.begin()).value();
-    const auto refusal = judge_->judge_again(connection.ssl());
-    if (!refusal) continue;
-    on_refused(std::string(connection.remote_address()), *refusal);
-    connection.cut_off();
-  }
-  run_next();
 }
 
 }  // namespace metastore::net

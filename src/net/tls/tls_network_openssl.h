@@ -1,12 +1,11 @@
 // TLS over another Network: what it accepts and connects is encrypted, and the other side's certificate was judged.
-// When certificates, authorities or revocations change, open connections are judged again. Callers that do not complete
-// their handshake cost bounded memory and no time of the loop.
+// When certificates, authorities or revocations change, trust_review_openssl.h judges open connections again. Callers
+// that do not complete their handshake cost bounded memory and no time of the loop.
 #ifndef METASTORE_NET_TLS_TLS_NETWORK_OPENSSL_H_
 #define METASTORE_NET_TLS_TLS_NETWORK_OPENSSL_H_
 
 #include <list>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +18,7 @@
 #include "net/tls/tls_connection_openssl.h"
 #include "net/tls/tls_context_openssl.h"
 #include "net/tls/tls_handshake_openssl.h"
+#include "net/tls/trust_review_openssl.h"
 
 namespace metastore::net {
 
@@ -30,7 +30,7 @@ struct TlsPorts {
 };
 
 /// Outlives its connections, listeners and attempts.
-class TlsNetwork final : public port::Network, private port::Task, private SocketBudget::Handshakes {
+class TlsNetwork final : public port::Network, private SocketBudget::Handshakes {
  public:
   using Listening = Result<std::unique_ptr<port::Listener>, port::NetworkError>;
 
@@ -45,6 +45,7 @@ class TlsNetwork final : public port::Network, private port::Task, private Socke
     return listen_for(host, port, acceptor, false);
   }
   std::unique_ptr<port::ConnectAttempt> connect(std::string_view host, int port, port::Connector& connector) override;
+  std::vector<port::CertificateExpiry> expiries() const override { return review_.newest().expiries(); }
   /// The same network, but it also accepts connections without TLS.
   port::Network& mixed() { return mixed_; }
   /// Allows fewer unfinished handshakes if they would take more than an eighth of this memory limit.
@@ -70,15 +71,6 @@ class TlsNetwork final : public port::Network, private port::Task, private Socke
     TlsNetwork& owner;
   };
 
-  /// Reads the files again, away from the loop.
-  struct Reload final : port::Job {
-    explicit Reload(TlsNetwork& network) : owner(network) {}
-    void run() override { context = owner.contexts_->current(); }
-    void done() override { owner.on_reloaded(); }
-    TlsNetwork& owner;
-    std::shared_ptr<const TlsContext> context;
-  };
-
   /// The stage with the most handshakes that can be closed at once. In a flood, real clients pass it quickly.
   const Stage& fullest_stage() const;
   std::size_t closable() const override { return fullest_stage().size(); }
@@ -88,12 +80,8 @@ class TlsNetwork final : public port::Network, private port::Task, private Socke
   Pending& begin(std::unique_ptr<port::Connection> raw, TlsHandshake::Options options);
   std::unique_ptr<port::Connection> open(std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending);
   void on_refused(const std::string& address, const std::string& why);
-  void on_reloaded();
-  void run_next();
   /// Gives work to free workers. The newest caller comes first: in a flood, the others may have given up already.
   void dispatch();
-  /// Time to reload, or to judge some more of the open connections.
-  void run() override;
 
   const std::unique_ptr<TlsContexts> contexts_;
   const TlsPorts ports_;
@@ -110,10 +98,8 @@ class TlsNetwork final : public port::Network, private port::Task, private Socke
   Stage computing_;  ///< A worker has them.
   Stage half_open_;  ///< The other side is to answer.
 
-  std::set<TlsConnection*> connections_;
-  std::set<TlsConnection*> to_judge_;  ///< Those that the newest context has not judged yet.
-  Reload reload_{*this};
-  std::shared_ptr<const TlsContext> judge_;
+  TrustReview review_{*contexts_, ports_.loop, *workers_.front(), ports_.logger,
+                      [this](const std::string& address, const std::string& why) { on_refused(address, why); }};
 
   Instant next_line_ = Instant::from_nanoseconds(0);  ///< When refusals are logged again.
   std::uint64_t lines_left_ = 0;

@@ -218,7 +218,8 @@ TEST_CASE("a caller must come from a host that its certificate names, if the set
     TlsNetwork& clients = test.encrypt({.authorities_file = test.file("ca", test.server_pem), .generated = caller});
     test.listen(servers);
     test.connect(clients);
-    test.run(Duration::seconds(2));
+    // Names are looked up by real threads.
+    while (test.server.connection == nullptr && test.log.lines.empty()) test.run(Duration::seconds(1));
     CHECK(names_certificate(test.log.last_error(), refusal));
     CHECK((test.server.connection != nullptr) == refusal.empty());
   }
@@ -275,6 +276,24 @@ TEST_CASE("a client whose certificate is not trusted any more is cut off, others
   test.run(Duration::seconds(30));
   CHECK(test.server.is_closed);
   CHECK(names_certificate(test.log.last_error(), "x509: certificate signed by unknown authority"));
+}
+
+TEST_CASE("a removed CA leaves time to replace a connection, and closes it within ten seconds despite other changes") {
+  for (int earlier = 0; earlier < 6; ++earlier) {
+    Fixture test;
+    test.listen(test.encrypt({.generated = test.server_pem}));
+    test.connect(test.encrypt({.authorities_file = test.file("ca", test.server_pem)}));
+    test.run(Duration::milliseconds(2'100));
+    CHECK_FALSE(test.client.connection->has_old_certificates());
+    for (int second = -earlier; second < 10; ++second) {
+      test.file("ca", (second < 0 ? test.server_pem : "") + test.client_pem +
+                          std::string(static_cast<std::size_t>(10 + second), '\n'));
+      test.run(Duration::seconds(1));
+      CHECK(test.client.connection->has_old_certificates());
+      if (second < 4) CHECK_FALSE(test.client.is_closed);
+    }
+    CHECK(test.client.is_closed);
+  }
 }
 
 TEST_CASE("one port can serve callers with and without TLS") {

@@ -384,6 +384,15 @@ void write_repairs(MetricsPage& page, const MetricsSources& sources) {
       .sample(sources.scrub->finding() ? 1 : 0);
 }
 
+void write_certificates(MetricsPage& page, const MetricsSources& sources) {
+  page.gauge("metastore_certificate_expiry_timestamp_seconds",
+             "When the first certificate of a loaded TLS file expires, in seconds since 1970. Label: kind, use.");
+  for (const auto& [use, network] : {std::pair("client", sources.client_tls), std::pair("peer", sources.peer_tls)}) {
+    if (network == nullptr) continue;
+    for (const auto& [kind, at] : network->expiries()) page.sample(at, {{"kind", kind}, {"use", use}});
+  }
+}
+
 void write_limits(MetricsPage& page, const LimitLog& limits) {
   page.counter("metastore_limit_reached_total",
                "Calls and connections that a limit has refused or closed. Label: limit.");
@@ -433,6 +442,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_recorder(page, sources.recorded);
   if (sources.archiver != nullptr) write_archive(page, sources.archiver->figures());
   write_repairs(page, sources);
+  write_certificates(page, sources);
   write_limits(page, sources.limits);
   write_pages(page, sources.pages);
   write_constant_metrics(page);

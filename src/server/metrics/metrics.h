@@ -40,6 +40,8 @@ struct MetricsSources {
   const storage::Scrub* scrub = nullptr;
   const archive::Archiver* archiver = nullptr;
   const port::Process* process = nullptr;
+  const port::Network* client_tls = nullptr;
+  const port::Network* peer_tls = nullptr;
   std::optional<WallTime> compacted_at;  ///< When the last compaction was done.
   MetricsDetail detail = MetricsDetail::basic;
 };

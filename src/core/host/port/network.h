@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -55,6 +56,8 @@ class Connection {
   virtual bool is_encrypted() const { return false; }
   /// Of the other side's verified TLS certificate. Empty without one.
   virtual std::string_view common_name() const { return {}; }
+  /// Whether this side's TLS files have changed since the handshake.
+  virtual bool has_old_certificates() const { return false; }
 };
 
 class Acceptor {
@@ -106,6 +109,12 @@ class ConnectAttempt {
   virtual std::string waits_for() const = 0;
 };
 
+/// When the first certificate of a TLS file expires.
+struct CertificateExpiry {
+  std::string_view kind;  ///< "server", "client" or "ca".
+  WallTime at;
+};
+
 class Network {
  public:
   virtual ~Network() = default;
@@ -115,6 +124,8 @@ class Network {
   /// `host` is an IP address or a name. The addresses of a name race each other, and no attempt waits for the lookup of
   /// another one. There is no timeout; the caller cancels the attempt.
   virtual std::unique_ptr<ConnectAttempt> connect(std::string_view host, int port, Connector& connector) = 0;
+  /// For metrics. Empty without TLS.
+  virtual std::vector<CertificateExpiry> expiries() const { return {}; }
 };
 
 }  // namespace metastore::port
