@@ -359,6 +359,7 @@ class Server {
                       .crypto = {hashes_, signer_.get()},
                       .network = network_,
                       .peer_tls = encryption_.peers.get(),
+                      .client_tls = encryption_.clients.get(),
                       .logger = logger_,
                       .supervisor = ending_,
                       .process = &process_};

@@ -3,9 +3,9 @@ asio_dep = dependency('boost').as_system().partial_dependency(compile_args: true
 
 # The link to the peers. The simulator uses it too.
 peer_lib = static_library('peer',
-  'peer/incoming_connection.cc', 'peer/peer_acceptor.cc', 'peer/peer_address.cc', 'peer/peer_channel.cc',
-  'peer/peer_codec.cc', 'peer/peer_frame.cc', 'peer/peer_inquiry.cc', 'peer/peer_link.cc', 'peer/peer_reversal.cc',
-  'peer/waiting_port.cc',
+  'peer/incoming_connection.cc', 'peer/outgoing_connection.cc', 'peer/peer_acceptor.cc', 'peer/peer_address.cc',
+  'peer/peer_channel.cc', 'peer/peer_codec.cc', 'peer/peer_context.cc', 'peer/peer_frame.cc', 'peer/peer_inquiry.cc',
+  'peer/peer_link.cc', 'peer/peer_reversal.cc', 'peer/waiting_port.cc',
   include_directories: root_inc, dependencies: [replica_dep, xxhash_dep])
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: replica_dep)
 
@@ -24,13 +24,13 @@ if part != 'pure'
     'tls/tls_context_openssl.cc', 'tls/tls_handshake_openssl.cc', 'tls/tls_network_openssl.cc',
     'tls/tls_output_openssl.cc', 'tls/trust_review_openssl.cc', 'tls/address_check_posix.cc',
     include_directories: root_inc, dependencies: [base_dep, openssl_dep])
-  tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep])
+  tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep, threads_dep])
 endif
 worker_test_source = files('worker_test.cc')
 if part == 'all' or part == 'checked'
   test('net', executable('net_test', worker_test_source,
     'loop_test.cc', 'names_test.cc', 'network_test.cc', 'peer/peer_acceptor_test.cc', 'peer/peer_frame_test.cc',
     'peer/peer_inquiry_test.cc', 'peer/peer_link_asio_test.cc', 'peer/peer_link_test.cc',
-    'peer/peer_reversal_test.cc', 'peer/waiting_port_test.cc', 'tls/tls_network_test.cc',
+    'peer/peer_channel_test.cc', 'peer/peer_reversal_test.cc', 'peer/waiting_port_test.cc', 'tls/tls_network_test.cc',
     dependencies: [peer_dep, net_dep, tls_dep, sim_world_dep, doctest_dep]), suite: 'unit', timeout: 120)
 endif

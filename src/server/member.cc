@@ -270,7 +270,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   }
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
-      config.limits, config.seed, net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger},
+      config.limits, config.seed,
+      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger, this},
       net::PeerFlags{config.name, options.peer_urls, options.token});
   retirement_.watch(scrub_.get(), *peers_.link);
   peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
@@ -457,6 +458,8 @@ std::string LocalMember::metrics() const {
                        .scrub = scrub_.get(),
                        .archiver = archiver_.get(),
                        .process = ports_.process,
+                       .client_tls = ports_.client_tls,
+                       .peer_tls = ports_.peer_tls,
                        .compacted_at = compacted_at,
                        .detail = metrics_detail_}) +
          heaviest;

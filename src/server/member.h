@@ -57,7 +57,8 @@ struct MemberPorts {
   std::optional<StoragePorts> storage;  ///< None: nothing is stored, and each start begins empty (--engine=memory).
   login::CryptoPorts crypto;
   port::Network& network;
-  port::Network* peer_tls = nullptr;  ///< To peers whose URLs have https.
+  port::Network* peer_tls = nullptr;          ///< To peers whose URLs have https.
+  const port::Network* client_tls = nullptr;  ///< For metrics.
   port::Logger& logger;
   port::Supervisor& supervisor;
   port::Observer* observer = nullptr;
@@ -74,7 +75,7 @@ struct MemberPorts {
 /// Why a member cannot start, as a sentence for operators.
 using BootError = port::StorageError;
 
-class LocalMember final : private port::MemberFacts, private port::Meter, private port::Task {
+class LocalMember final : private port::MemberFacts, private port::Meter, private net::MemberTable, private port::Task {
  public:
   /// Listens and recovers. The member serves once the loop runs.
   static Result<std::unique_ptr<LocalMember>, BootError> boot(const MemberOptions& options, MemberPorts ports);
@@ -114,6 +115,8 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   Result<storage::Recovery, BootError> begin_anew(const MemberOptions& options);
   void announce(const MemberOptions& options, const Config& config, const storage::Recovery& recovery);
 
+  LogIndex applied_index() const override { return replica().status().applied_index; }
+  bool has_member(MemberId id) const override { return replica().members().find(id) != nullptr; }
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;

@@ -102,6 +102,7 @@ test('startup', python_test, args: [files('recovery/startup_test.py'), metastore
 test('archive', python_test, args: [files('recovery/archive_test.py'), metastore], suite: 'slow', timeout: 300)
 test('failover', python_test, args: [files('failover_test.py'), metastore], suite: 'integration', timeout: 60)
 test('field', python_test, args: [files('field_test.py'), metastore], suite: 'integration', timeout: 120)
+test('peer changes', python_test, args: [files('peer_changes_test.py'), metastore], suite: 'integration', timeout: 120)
 test('peer names', python_test, args: [files('names_test.py'), metastore], suite: 'integration', timeout: 60)
 test('leader kills', python_test, args: [files('leader_kills_test.py'), metastore, load_client], suite: 'integration',
   timeout: 180)

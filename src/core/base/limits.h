@@ -113,7 +113,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
     "large messages that wait for one peer; beyond it the newest are dropped")                                         \
   X(peer_bulk_bytes, 65'536, "bytes", "larger messages to a peer use a separate bulk connection")                      \
   X(peer_hello_ms, 2'000, "milliseconds",                                                                              \
-    "timeout for sending or responding to the peer handshake; then the connection is closed")                          \
+    "base of the timeouts for connecting to a peer; it grows with --election-timeout")                                 \
   X(peer_silence_ms, 5'000, "milliseconds",                                                                            \
     "idle timeout of a connection to a peer; four times as long for its bulk connection")                              \
   X(connections_refused_max, 100, "connections", "connections beyond connections_max that still get an error")

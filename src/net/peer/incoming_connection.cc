@@ -25,7 +25,7 @@ PeerAcceptor::IncomingConnection::IncomingConnection(PeerAcceptor& acceptor,
       address_(connection_->remote_address()),
       reader_(acceptor.context_.budget, greeting_bytes_max) {
   connection_->set_user(*this);
-  loop().run_at(*this, loop().now() + milliseconds(acceptor_.context_.limits.peer_hello_ms));
+  loop().run_at(*this, loop().now() + hello_patience(acceptor_.context_.limits));
 }
 
 PeerTraffic* PeerAcceptor::IncomingConnection::traffic() const {
@@ -86,9 +86,12 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
     const Ping ping = decode_ping(frame.payload);
     owed_pong_ = ping.number;
     hello_.from.run_id = ping.run_id;
+    urls_index_ = ping.urls_index;
     if (!std::exchange(has_pinged_, true)) review();
-    if (is_admitted()) flush();
-    return;
+    if (!is_admitted()) return;
+    if (ping.number > 0) on_used();
+    acceptor_.context_.learn(ping);
+    return flush();
   }
   refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
 }
@@ -128,16 +131,22 @@ void PeerAcceptor::IncomingConnection::review() {
 }
 
 void PeerAcceptor::IncomingConnection::welcome() {
-  acceptor_.admit(*this, hello_);
+  acceptor_.admit(hello_);
   state_ = State::admitted;
-  admitted_at_ = loop().now();
+  heard_ = admitted_at_ = loop().now();
   reader_.set_payload_bytes_max(frame_bytes_max(acceptor_.context_.limits));
   loop().run_at(*this, heard_ + silence_max());
   append_frame(outgoing_, FrameKind::welcome, encode(Welcome{acceptor_.context_.self}));
   flush();
 }
 
+void PeerAcceptor::IncomingConnection::on_used() {
+  if (!is_in_use_) acceptor_.end_used(hello_);
+  is_in_use_ = true;
+}
+
 void PeerAcceptor::IncomingConnection::reverse(const Reversal& reversal) {
+  loop().run_at(*this, loop().now() + call_patience(acceptor_.context_.limits));
   reversed_for_ = reversal.hello.to;
   append_frame(outgoing_, FrameKind::reversal, encode(reversal));
   flush();
@@ -148,8 +157,10 @@ void PeerAcceptor::IncomingConnection::on_reversal(const Frame& frame) {
   if (!reversal) return refuse({RefusalReason::not_a_peer, "a reversal of another protocol"});
   hello_ = reversal->hello;
   std::optional<Refusal> refusal = acceptor_.judge(hello_);
-  if (!refusal)
-    refusal = judge_reversal(*reversal, acceptor_.peers_.at(hello_.from.member), connection_->is_encrypted());
+  if (!refusal) {
+    refusal = judge_reversal(*reversal, acceptor_.peers_.at(hello_.from.member), channel(Lane::urgent).dialed(),
+                             connection_->is_encrypted());
+  }
   if (refusal) return refuse(*refusal);
   const PeerIdentity* const holder = channel(Lane::urgent).answering();
   const bool is_other = holder != nullptr && holder->run_id != hello_.from.run_id;
@@ -175,6 +186,10 @@ void PeerAcceptor::IncomingConnection::on_message(const Frame& frame) {
   if (message->from != hello_.from.member || message->to != acceptor_.context_.self.member) {
     return refuse({RefusalReason::damaged, "a message from or to another member"});
   }
+  on_used();
+  if (holds_alternative<raft::AppendRequest>(message->message) ||
+      holds_alternative<raft::AppendReply>(message->message))
+    acceptor_.context_.has_replicated = true;
   ++acceptor_.context_.counts.messages_received;
   acceptor_.context_.ports.inbox.post(*std::move(message));
 }
@@ -208,9 +223,9 @@ void PeerAcceptor::IncomingConnection::leave(State state) {
 void PeerAcceptor::IncomingConnection::flush() {
   if (is_writing_ || connection_ == nullptr) return;
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
-    has_asked_reversal_ = wants_reversal();
-    append_frame(outgoing_, FrameKind::pong,
-                 encode(Ping{*number, acceptor_.context_.self.run_id, has_asked_reversal_}));
+    Ping pong = acceptor_.context_.ping(*number, urls_index_);
+    pong.wants_reversal = has_asked_reversal_ = wants_reversal();
+    append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
   if (outgoing_.empty()) return;
   acceptor_.context_.counts.sent_bytes += outgoing_.size();

@@ -23,6 +23,8 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   /// Its hello was accepted.
   bool is_admitted() const { return state_ == State::admitted; }
   bool is_pending() const { return state_ == State::pending; }
+  bool is_in_use() const { return is_in_use_; }
+  Duration age() const { return loop().now() - opened_at_; }
   const Hello& hello() const { return hello_; }
 
   /// Compares the caller with the run that answers at its member's URL. If that is another one, it is pinged. Its pong
@@ -52,6 +54,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   void on_frame(const Frame& frame);
   void on_hello(const Frame& frame);
   void welcome();
+  void on_used();
   void on_reversal(const Frame& frame);
   void on_reversal_refused(const Frame& frame);
   void on_inquiry(const Frame& frame);
@@ -77,9 +80,12 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   std::optional<std::uint64_t> owed_pong_;
   bool has_pinged_ = false;             ///< So its run id is known.
   std::optional<std::uint64_t> probe_;  ///< Of the other run.
+  std::optional<LogIndex> urls_index_;  ///< From the last ping.
+  bool is_in_use_ = false;              ///< The caller has sent more than its handshake.
   bool has_spoken_ = false;
   bool has_asked_reversal_ = false;  ///< In the last pong.
   bool is_writing_ = false;
+  const Instant opened_at_ = loop().now();
   Instant heard_;
   Instant admitted_at_;
   MemberId reversed_for_;  ///< 0 unless this member has opened the connection.

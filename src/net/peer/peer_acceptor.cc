@@ -46,12 +46,16 @@ PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {
 PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
 
 void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
-  const auto strangers = static_cast<std::uint64_t>(
-      std::count_if(connections_.begin(), connections_.end(), [](const auto& other) { return !other->is_admitted(); }));
-  constexpr std::uint64_t strangers_max = 32;
-  if (strangers >= strangers_max) {
-    return on_refused(MemberId(), connection->remote_address(),
-                      {RefusalReason::not_a_peer, "too many connections that do not say who they are"});
+  const auto is_stranger = [](const auto& other) { return !other->is_admitted() && !other->has_ended(); };
+  constexpr std::ptrdiff_t strangers_max = 32;
+  if (std::ranges::count_if(connections_, is_stranger) >= strangers_max) {
+    // Patience with slow callers must not keep the peers out for long.
+    IncomingConnection& oldest = **std::ranges::find_if(connections_, is_stranger);
+    if (oldest.age() < milliseconds(context_.limits.peer_hello_ms)) {
+      return on_refused(MemberId(), connection->remote_address(),
+                        {RefusalReason::not_a_peer, "too many connections that do not say who they are"});
+    }
+    oldest.end();
   }
   connections_.push_back(std::make_unique<IncomingConnection>(*this, std::move(connection)));
 }
@@ -106,14 +110,24 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
   return std::nullopt;
 }
 
-void PeerAcceptor::admit(IncomingConnection& connection, const Hello& hello) {
+void PeerAcceptor::end_used(const Hello& hello) {
   for (const auto& other : connections_) {
-    if (other.get() == &connection || !other->is_admitted() || other->hello().from.member != hello.from.member)
-      continue;
-    // The newest connection of a lane replaces the former. A new run of the member replaces all connections of other
-    // runs.
-    if (other->hello().lane == hello.lane || other->hello().from.incarnation != hello.from.incarnation) other->end();
+    const bool is_of_lane = other->hello().from.member == hello.from.member && other->hello().lane == hello.lane;
+    if (is_of_lane && other->is_admitted() && other->is_in_use()) other->end();
   }
+}
+
+void PeerAcceptor::admit(const Hello& hello) {
+  // The caller may have several calls under way, and picks one. Until then, it still uses its former connection.
+  constexpr std::size_t unused_max = 8;
+  std::vector<IncomingConnection*> unused;
+  for (const auto& other : connections_) {
+    if (!other->is_admitted() || other->hello().from.member != hello.from.member) continue;
+    // A new run of the member replaces all connections of other runs.
+    if (other->hello().from.incarnation != hello.from.incarnation) other->end();
+    if (other->is_admitted() && other->hello().lane == hello.lane && !other->is_in_use()) unused.push_back(other.get());
+  }
+  if (unused.size() >= unused_max) unused.front()->end();
   refusals_.forget(hello.from.member);
   if (context_.peer_called == nullptr) return;
   context_.callers.insert(hello.from.member);

@@ -63,7 +63,9 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
 
   /// Why the caller is refused; nothing if it is accepted.
   std::optional<Refusal> judge(const Hello& hello) const;
-  void admit(IncomingConnection& connection, const Hello& hello);
+  void admit(const Hello& hello);
+  /// The caller has begun to use another connection for this lane. Messages on the former one would come out of order.
+  void end_used(const Hello& hello);
   void on_introduced(Roster roster);
   void on_refused(MemberId from, std::string_view address, const Refusal& refusal);
   /// Ended connections are destroyed in a later turn, since they may be on the call stack.

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/base/encoder.h"
+#include "net/peer/outgoing_connection.h"
 #include "net/peer/peer_acceptor.h"
 
 namespace metastore::net {
@@ -18,11 +18,23 @@ constexpr Duration warm_time = Duration::seconds(10);
 /// Between connection attempts. It doubles at each failure.
 constexpr Duration backoff_min = Duration::milliseconds(20);
 constexpr Duration backoff_max = Duration::seconds(1);
+/// A peer that returns cannot call a moving member to end its backoff.
+constexpr Duration moving_backoff_max = Duration::milliseconds(100);
+/// A call is overdue after this time. A new one succeeds sooner after a partition, because TCP backs off.
+constexpr Duration overdue_time = Duration::seconds(2);
 
 constexpr std::uint64_t message_overhead_bytes = 128;
 constexpr std::uint64_t entry_overhead_bytes = 32;
 /// More doublings exceed every possible limit.
 constexpr std::uint64_t doublings_max = 20;
+constexpr std::string_view other_process = "another process of the peer answers";
+
+void append_message(std::string& out, const Envelope& message) {
+  const std::size_t begin = begin_frame(out);
+  Encoder encoder(out);
+  encode(encoder, message);
+  end_frame(out, begin, FrameKind::message);
+}
 
 }  // namespace
 
@@ -43,40 +55,50 @@ std::uint64_t frame_bytes_max(const Limits& limits) {
 }
 
 PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng)
-    : context_(context),
-      peer_(peer.id),
-      lane_(lane),
-      traffic_(context.counts.peers[peer.id]),
-      data_id_(peer.data_id),
-      prng_(prng),
-      due_(now()) {
-  for (const std::string& url : peer.urls) {
-    const auto address = parse_peer_url(url);
-    if (address && context_.ports.networks.to(*address) != nullptr) {
-      addresses_.push_back(*address);
-    } else {
-      log_line(LogLevel::warn, "cannot use the URL of a peer: https needs the flags for peer TLS", url);
-    }
-  }
-  if (!addresses_.empty()) arm();
+    : context_(context), peer_(peer.id), lane_(lane), traffic_(context.counts.peers[peer.id]), prng_(prng) {
+  update(peer);
 }
 
 PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 
+void PeerChannel::update(const Peer& peer) {
+  data_id_ = peer.data_id;
+  if (std::exchange(urls_, peer.urls) == peer.urls) return;
+  addresses_.clear();
+  for (const std::string& url : urls_) {
+    const auto address = parse_peer_url(url);
+    if (address && context_.ports.networks.to(*address) != nullptr) {
+      addresses_.push_back(*address);
+    } else {
+      log_line(LogLevel::warn, "cannot use the URL of a peer: https needs the flags for peer TLS", url, nullptr);
+    }
+  }
+  for (const auto& connection : connections_) {
+    if (connection.get() != current_) connection->close();
+  }
+  call_ = successor_ = nullptr;
+  failed_call_at_.reset();
+  failures_ = 0;
+  is_loss_logged_ = refuses_data_ = false;
+  logged_refusals_.clear();
+  calls_at_ = pings_at_ = now();
+  arm();
+}
+
+const PeerIdentity* PeerChannel::answering() const { return is_connected() ? &current_->answering() : nullptr; }
+
 void PeerChannel::queue(Envelope message) {
   if (holds_alternative<RejoinReply>(message.message)) {
-    if (state_ != State::judging) return;
-    const std::size_t begin = begin_frame(last_frame_);
-    Encoder encoder(last_frame_);
-    encode(encoder, message);
-    end_frame(last_frame_, begin, FrameKind::message);
-    return part();
+    if (call_ == nullptr || call_->state() != OutgoingConnection::State::judging) return;
+    std::string frame;
+    append_message(frame, message);
+    return call_->part(std::move(frame));
   }
-  const bool knows_reminders = is_connected() && answering_.run_id.is_known();
+  const bool knows_reminders = is_connected() && answering()->run_id.is_known();
   if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
   // Raft repeats its messages, and these would be stale once there is a connection. A forwarded proposal is not
   // repeated, and its peer has been heard from as the leader. So it waits for a call that is made at once.
-  if (state_ == State::waiting) {
+  if (!is_connected() && call_ == nullptr) {
     if (!holds_alternative<ProposalForward>(message.message) || addresses_.empty()) return count_dropped(1);
     call_soon();
   }
@@ -96,12 +118,11 @@ void PeerChannel::queue(Envelope message) {
 }
 
 void PeerChannel::call_soon() {
-  // A call that began before the peer was back may wait for its whole timeout.
-  const bool is_stuck = state_ == State::calling && now() - called_at_ >= ping_interval;
-  if (addresses_.empty() || (state_ != State::waiting && !is_stuck)) return;
-  attempt_.reset();
-  state_ = State::waiting;
-  due_ = std::min(due_, std::max(now(), called_at_ + backoff_min));
+  // A call that began before the peer was back may be stuck in TCP's backoff.
+  if (call_ != nullptr && call_->state() == OutgoingConnection::State::dialing && now() - called_at_ >= ping_interval)
+    set_call_aside();
+  if (call_ != nullptr) return;
+  calls_at_ = std::min(calls_at_, std::max(now(), called_at_ + backoff_min));
   arm();
 }
 
@@ -119,14 +140,11 @@ PeerQueue PeerChannel::waiting() const {
 }
 
 void PeerChannel::flush() {
-  if (state_ != State::connected || is_writing_) return;
+  if (!is_connected() || current_->is_writing()) return;
   std::string out;
-  const bool has_messages = !queue_.empty();
-  while (!queue_.empty() && out.size() < context_.limits.connection_write_bytes) {
-    const std::size_t begin = begin_frame(out);
-    Encoder encoder(out);
-    encode(encoder, queue_.front().message);
-    end_frame(out, begin, FrameKind::message);
+  const bool has_messages = !queue_.empty() && successor_ == nullptr;
+  while (has_messages && !queue_.empty() && out.size() < context_.limits.connection_write_bytes) {
+    append_message(out, queue_.front().message);
     queued_bytes_ -= queue_.front().bytes;
     queue_.pop_front();
     ++context_.counts.messages_sent;
@@ -139,7 +157,7 @@ void PeerChannel::flush() {
       timed_ping_ = settling_ping_;
       pinged_at_ = now();
     }
-    append_frame(out, FrameKind::ping, encode(Ping{settling_ping_, context_.self.run_id}));
+    append_frame(out, FrameKind::ping, encode(context_.ping(settling_ping_, current_->urls_index())));
   } else if (has_messages) {
     // No ping behind these messages has been sent yet; the next one will settle them.
     settling_ping_ = next_ping_;
@@ -147,8 +165,7 @@ void PeerChannel::flush() {
   if (out.empty()) return;
   context_.counts.sent_bytes += out.size();
   traffic_.sent_bytes += out.size();
-  is_writing_ = true;
-  connection_->write(std::move(out));
+  current_->write(std::move(out));
 }
 
 void PeerChannel::count_dropped(std::uint64_t messages) {
@@ -156,186 +173,228 @@ void PeerChannel::count_dropped(std::uint64_t messages) {
   traffic_.messages_dropped += messages;
 }
 
-void PeerChannel::arm() { context_.ports.loop.run_at(*this, due_); }
+void PeerChannel::arm() {
+  const Instant never = Instant::never();
+  context_.ports.loop.run_at(*this, std::min(is_connected() ? pings_at_ : never, wants_call() ? calls_at_ : never));
+}
 
 void PeerChannel::ping_later() {
-  due_ = now() + (now() < warm_until_ ? warm_ping_interval : ping_interval);
+  pings_at_ = now() + (now() < warm_until_ ? warm_ping_interval : ping_interval);
   arm();
 }
 
 void PeerChannel::run() {
-  switch (state_) {
-    case State::waiting:
-      return call();
-    case State::calling:
-      return end(Ending::silent, "no answer in time from " + attempt_->waits_for());
-    case State::greeting:
-      return end(Ending::silent, "the hello was not answered in time");
-    case State::judging:
-    case State::parting:
-      return end(Ending::refused, {});
-    case State::connected: {
-      const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
-      if (now() - heard_ >= silence) return end(Ending::silent, "no word for too long");
-      if (url_check_ && url_check_->has_answer()) return end(Ending::silent, "the peer answers at its URL again");
-      owes_ping_ = true;
-      flush();
-      return ping_later();
-    }
+  std::erase_if(connections_, [](const auto& one) { return one->state() == OutgoingConnection::State::ended; });
+  if (is_connected() && now() >= pings_at_) {
+    const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
+    if (now() - current_->heard_at() >= silence) return current_->end(Ending::silent, "no word for too long");
+    owes_ping_ = true;
+    flush();
+    ping_later();
   }
+  if (!wants_call() || now() < calls_at_) return arm();
+  if (call_ == nullptr) return call();
+  const OutgoingConnection& overdue = *call_;
+  const std::string why = overdue.timeout_text();
+  set_call_aside();
+  back_off();
+  on_failure(overdue, Ending::silent, why);
+}
+
+bool PeerChannel::is_at_url(const OutgoingConnection& connection) const {
+  return connection.address() && std::ranges::count(addresses_, *connection.address()) > 0;
+}
+
+bool PeerChannel::is_provisional() const {
+  // Versions before 0.6 close the former connection at the next hello, which loses the messages in flight.
+  return !is_at_url(*current_) || (current_->has_old_certificates() && current_->urls_index());
+}
+
+bool PeerChannel::wants_call() const {
+  return !addresses_.empty() && successor_ == nullptr && (!is_connected() || is_provisional());
 }
 
 void PeerChannel::call() {
-  state_ = State::calling;
   called_at_ = now();
-  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
+  calls_at_ = now() + std::max(overdue_time, std::exchange(call_time_, Duration()) * 2);
+  const PeerAddress& address = addresses_[next_address_++ % addresses_.size()];
+  call_ = connections_.emplace_back(std::make_unique<OutgoingConnection>(*this, address)).get();
   arm();
-  ++next_address_;
-  attempt_ = context_.ports.networks.to(address())->connect(address().host, address().port, *this);
+}
+
+void PeerChannel::set_call_aside() {
+  const bool has_older = std::ranges::any_of(connections_, [this](const auto& one) {
+    return one.get() != call_ && one.get() != current_ && one->state() != OutgoingConnection::State::ended &&
+           one->address() == call_->address();
+  });
+  if (has_older) call_->close();
+  call_ = nullptr;
+}
+
+void PeerChannel::close_calls(const OutgoingConnection& kept) {
+  for (const auto& connection : connections_) {
+    if (connection.get() != current_ && connection.get() != &kept) connection->close();
+  }
+  call_ = successor_ = nullptr;
+}
+
+void PeerChannel::back_off() {
+  const std::uint64_t doublings = std::min(failures_++, doublings_max);
+  const Duration longest = context_.is_moving && !is_connected() ? moving_backoff_max : backoff_max;
+  const Duration pause = std::min(longest, backoff_min * (std::int64_t{1} << doublings));
+  calls_at_ = now() + prng_.between(pause / 2, pause);
 }
 
 void PeerChannel::take_reversed(std::unique_ptr<port::Connection> connection) {
-  std::vector<std::string> urls;
-  urls.reserve(addresses_.size());
-  for (const PeerAddress& one : addresses_) urls.push_back(to_url(one));
-  url_check_.emplace(context_, peer_, std::move(urls));
-  on_connected(std::move(connection));
+  for (const auto& other : connections_) {
+    if (!other->address()) other->close();
+  }
+  connections_.push_back(std::make_unique<OutgoingConnection>(*this, std::move(connection)));
 }
 
-void PeerChannel::on_connected(std::unique_ptr<port::Connection> connection) {
-  attempt_.reset();
-  connection_ = std::move(connection);
-  connection_->set_user(*this);
-  reader_.emplace(context_.budget, greeting_bytes_max);
-  state_ = State::greeting;
-  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
-  arm();
-  std::string out;
-  append_frame(out, FrameKind::hello, encode(Hello{context_.self, peer_, lane_}));
-  append_frame(out, FrameKind::ping, encode(Ping{0, context_.self.run_id, false, context_.flags.token}));
-  is_writing_ = true;
-  connection_->write(std::move(out));
-}
-
-void PeerChannel::on_connect_failed(const port::ConnectError& error) {
-  const bool is_gone = error.kind == port::ConnectError::Kind::refused;
-  end(is_gone ? Ending::gone : Ending::silent, error.message);
-}
-
-void PeerChannel::on_bytes(BytesView bytes) {
-  context_.counts.received_bytes += bytes.size();
-  const bool is_http = state_ == State::greeting && bytes.starts_with("HTTP/");
-  while (state_ == State::greeting || state_ == State::connected) {
-    const auto frame = reader_->next(bytes);
-    if (!frame && is_http) return refuse(RefusalReason::not_a_peer, "it answers in HTTP, so it probably runs etcd");
-    if (!frame) return refuse(RefusalReason::damaged, std::string(describe(frame.error())));
-    if (!frame.value().has_value()) return;
-    heard_ = now();
-    if (!on_frame(*frame.value())) return;
+void PeerChannel::use(OutgoingConnection& connection) {
+  const bool was_connected = std::exchange(current_, &connection) != nullptr;
+  const bool is_reversed = !connection.address();
+  if (!is_reversed) {
+    close_calls(connection);
+    call_time_ = now() - connection.began_at();
+    calls_at_ = now();
+    failures_ = 0;
+    logged_refusals_.clear();
   }
-}
-
-bool PeerChannel::on_frame(const Frame& frame) {
-  if (frame.kind == FrameKind::refusal) {
-    if (auto refusal = decode_refusal(frame.payload)) {
-      refuse(refusal->reason, refusal->sentence);
-      refuses_data_ = refusal->reason == RefusalReason::other_data;
-      if (refuses_data_ && context_.contradicted != nullptr) context_.ports.loop.run_soon(*context_.contradicted);
-      return false;
-    }
-  } else if (state_ == State::greeting && frame.kind == FrameKind::welcome) {
-    return on_welcome(frame);
-  } else if (state_ == State::connected && frame.kind == FrameKind::pong) {
-    const Ping pong = decode_ping(frame.payload);
-    answering_.run_id = pong.run_id;
-    if (!url_check_) reversal_dialer_.on_pong(pong.wants_reversal, address());
-    if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
-    const bool is_timing = answered_ping_ < timed_ping_;
-    answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));
-    if (is_timing && answered_ping_ >= timed_ping_) {
-      traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
-    }
-    return true;
-  }
-  refuse(RefusalReason::not_a_peer, "it does not speak the protocol of members");
-  return false;
-}
-
-bool PeerChannel::on_welcome(const Frame& frame) {
-  const auto welcome = decode_welcome(frame.payload);
-  if (!welcome || welcome->from.member != peer_ || welcome->from.cluster != context_.self.cluster) {
-    refuse(RefusalReason::wrong_member, "another member answers at its URL");
-    return false;
-  }
-  if (is_waiting(welcome->from)) {
-    // The member itself may still run at another address.
-    failed_call_at_ = called_at_;
-    state_ = State::judging;
-    if (lane_ == Lane::urgent)
-      context_.ports.inbox.post(RejoinAsked{peer_, welcome->from.data_id, context_.acceptor->is_admitted(peer_)});
-    return false;
-  }
-  if (!has_data_id(welcome->from, data_id_)) {
-    refuse(RefusalReason::other_data, other_data_sentence(peer_, context_.self.member));
-    return false;
-  }
-  state_ = State::connected;
-  answering_ = welcome->from;
   ++context_.counts.connections;
-  failures_ = 0;
   failed_call_at_.reset();
   is_loss_logged_ = refuses_data_ = false;
-  logged_refusals_.clear();
   settling_ping_ = answered_ping_ = next_ping_ - 1;
   ping_later();
-  if (lane_ == Lane::urgent) {
+  if (lane_ == Lane::urgent && was_connected) {
+    log_line(LogLevel::info, "replaced the connection to a peer", {}, current_);
+  } else if (lane_ == Lane::urgent) {
     reported_connected_ = true;
-    log_line(LogLevel::info, "peer became active", {});
-    log_line(LogLevel::info, "established TCP streaming connection with remote peer", {});
-    if (url_check_) log_line(LogLevel::warn, "cannot dial a peer; using a connection that it has opened", {});
+    log_line(LogLevel::info, "peer became active", {}, current_);
+    log_line(LogLevel::info, "established TCP streaming connection with remote peer", {}, current_);
+    if (is_reversed)
+      log_line(LogLevel::warn, "cannot dial a peer; using a connection that it has opened", {}, current_);
     context_.ports.inbox.post(PeerConnected{peer_});
   }
   flush();
-  return true;
 }
 
-void PeerChannel::on_drained() {
-  is_writing_ = false;
-  if (state_ != State::parting) return flush();
-  if (last_frame_.empty()) return end(Ending::refused, {});
-  is_writing_ = true;
-  connection_->write(std::exchange(last_frame_, {}));
+void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
+  if (&connection != current_ && &connection != successor_) on_replacement(connection);
+  if (&connection != current_) return;
+  const std::optional<PeerAddress>& address = connection.address();
+  if (is_at_url(connection)) {
+    dialed_ = connection.answering();
+  } else if (address && pong.urls_index && !pong.has_replicated) {
+    return connection.end(Ending::silent, "the process at the peer's former URL may run on a copy");
+  }
+  PeerChannel& other = *context_.channels.at({peer_, lane_ == Lane::bulk ? Lane::urgent : Lane::bulk});
+  if (pong.number == 0 && other.is_connected() && !other.is_at_url(*other.current_) &&
+      other.answering()->run_id.is_known() && *other.answering() != connection.answering())
+    other.current_->end(Ending::silent, other_process);
+  if (address && (address->is_encrypted || !pong.wants_reversal || allows_plain(urls_)))
+    reversal_dialer_.on_pong(pong.wants_reversal, *address);
+  if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
+  const bool is_timing = answered_ping_ < timed_ping_;
+  answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));
+  if (is_timing && answered_ping_ >= timed_ping_) {
+    traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
+  }
+  if (successor_ != nullptr && has_answered(draining_ping_)) return use(*successor_);
+  // A peer that was down may need the URLs to respond.
+  if (pong.number == 0 && pong.urls_index && *pong.urls_index < context_.applied_urls.index) probe();
 }
 
-void PeerChannel::on_closed() {
-  end(state_ == State::parting || state_ == State::judging ? Ending::refused : Ending::gone, "the connection broke");
+void PeerChannel::on_replacement(OutgoingConnection& connection) {
+  if (is_connected() && *answering() != connection.answering()) current_->end(Ending::silent, other_process);
+  if (!is_connected()) return use(connection);
+  close_calls(connection);
+  successor_ = &connection;
+  draining_ping_ = probe();
 }
 
-void PeerChannel::end(Ending ending, std::string_view why) {
-  const bool was_connected = state_ == State::connected;
-  if (!was_connected && ending != Ending::refused) failed_call_at_ = called_at_;
-  url_check_.reset();
-  attempt_.reset();
-  connection_.reset();
-  reader_.reset();
-  is_writing_ = owes_ping_ = refuses_data_ = false;
-  last_frame_.clear();
-  count_dropped(queue_.size());
-  if (was_connected && lane_ == Lane::urgent) ++traffic_.disconnections;
-  queue_.clear();
-  queued_bytes_ = 0;
-  state_ = State::waiting;
+void PeerChannel::on_waiting_process(OutgoingConnection& connection) {
+  if (!connection.address()) return connection.end(Ending::refused, {});
+  // The verdict must reach the process that has asked, so this stays the only dial until it ends.
+  for (const auto& other : connections_) {
+    if (other.get() != current_ && other.get() != &connection && other->address()) other->close();
+  }
+  call_ = &connection;
+  calls_at_ = Instant::never();
+  // The member itself may still run at another address.
+  note_failed_call(connection);
+  if (lane_ != Lane::urgent) return;
+  context_.ports.inbox.post(
+      RejoinAsked{peer_, connection.answering().data_id, is_connected() || context_.acceptor->is_admitted(peer_)});
+}
 
-  const std::uint64_t doublings = std::min(failures_++, doublings_max);
-  const Duration pause = std::min(backoff_max, backoff_min * (std::int64_t{1} << doublings));
-  due_ = now() + prng_.between(pause / 2, pause);
+void PeerChannel::on_refusal(const OutgoingConnection& connection, const Refusal& refusal) {
+  using enum RefusalReason;
+  // While a run of the peer accepts this member, only that run speaks for the peer.
+  if (is_connected() && &connection != current_) return;
+  const RefusalReason reason = refusal.reason;
+  // Another program has the peer's address.
+  if (reason == not_a_peer || reason == wrong_cluster || reason == wrong_member) note_failed_call(connection);
+  if (reason == other_run) context_.is_second_run = true;
+  if (lane_ != Lane::urgent || !logged_refusals_.insert(reason).second) return;
+  // A member that is still starting or catching up does not know all others yet.
+  log_line(reason == unknown_member ? LogLevel::warn : LogLevel::error, "no connection to a peer: refused",
+           refusal.sentence, &connection);
+  if (reason == wrong_cluster) {
+    log_line(LogLevel::warn, "request sent was ignored by remote peer due to cluster ID mismatch",
+             "cluster ID mismatch", &connection);
+  }
+  if (reason == removed_member) context_.ports.inbox.post(Expelled{peer_});
+}
+
+void PeerChannel::on_data_refused() {
+  refuses_data_ = !is_connected();
+  if (context_.contradicted != nullptr) context_.ports.loop.run_soon(*context_.contradicted);
+}
+
+void PeerChannel::on_ended(const OutgoingConnection& connection, Ending ending, std::string_view why) {
+  if (&connection == call_ || &connection == successor_) {
+    call_ = successor_ = nullptr;
+    back_off();
+    flush();
+  } else if (&connection == current_ && call_ == nullptr) {
+    failures_ = 0;
+    back_off();
+  }
+  // A peer before 0.6 closes the former connection at the next hello, and is not gone.
+  const bool is_replaced =
+      &connection == current_ && !connection.urls_index() &&
+      (successor_ != nullptr || (call_ != nullptr && call_->state() != OutgoingConnection::State::dialing));
+  on_failure(connection, is_replaced ? Ending::silent : ending, why);
+  if (!is_connected() && successor_ != nullptr) use(*successor_);
+}
+
+void PeerChannel::on_failure(const OutgoingConnection& connection, Ending ending, std::string_view why) {
+  const bool was_connected = &connection == current_;
+  if (was_connected) current_ = nullptr;
   arm();
-
+  if (is_connected()) {
+    if (lane_ == Lane::urgent && current_->address() && !std::exchange(is_loss_logged_, true))
+      log_line(LogLevel::warn, "cannot replace the connection to a peer; keeping it", why, &connection);
+    return;
+  }
+  if (!was_connected && ending != Ending::refused) note_failed_call(connection);
+  owes_ping_ = refuses_data_ = false;
+  if (was_connected || call_ == nullptr) {
+    count_dropped(queue_.size());
+    queue_.clear();
+    queued_bytes_ = 0;
+  }
   context_.ports.loop.run_soon(*context_.run_checked);
   if (lane_ != Lane::urgent) return;
-  if (was_connected) log_line(LogLevel::warn, "lost TCP streaming connection with remote peer", why);
+  if (was_connected) {
+    ++traffic_.disconnections;
+    is_loss_logged_ = false;
+    log_line(LogLevel::warn, "lost TCP streaming connection with remote peer", why, &connection);
+  }
   if (ending != Ending::refused && !std::exchange(is_loss_logged_, true)) {
-    log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why);
+    log_line(LogLevel::warn, was_connected ? "peer became inactive" : "cannot reach a peer", why, &connection);
   }
   if (ending == Ending::gone && reported_connected_ != false) {
     reported_connected_ = false;
@@ -346,41 +405,18 @@ void PeerChannel::end(Ending ending, std::string_view why) {
   }
 }
 
-void PeerChannel::refuse(RefusalReason reason, const std::string& sentence) {
-  using enum RefusalReason;
-  // Another program has the peer's address.
-  if (reason == not_a_peer || reason == wrong_cluster || reason == wrong_member) failed_call_at_ = called_at_;
-  if (reason == other_run) context_.is_second_run = true;
-  if (lane_ == Lane::urgent && logged_refusals_.insert(reason).second) {
-    // In a normal bootstrap or join, the peer learns of this member a moment later.
-    log_line(reason == unknown_member ? LogLevel::warn : LogLevel::error, "no connection to a peer: refused", sentence);
-    if (reason == wrong_cluster) {
-      log_line(LogLevel::warn, "request sent was ignored by remote peer due to cluster ID mismatch",
-               "cluster ID mismatch");
-    }
-    if (reason == removed_member) context_.ports.inbox.post(Expelled{peer_});
-  }
-  if (lane_ == Lane::urgent && reason == unknown_member) return introduce();
-  end(Ending::refused, sentence);
+void PeerChannel::note_failed_call(const OutgoingConnection& connection) {
+  if (connection.address()) failed_call_at_ = std::max(failed_call_at_.value_or(Instant()), connection.began_at());
 }
 
-void PeerChannel::introduce() {
-  append_frame(last_frame_, FrameKind::roster, encode(Roster{context_.self, context_.members}));
-  part();
-}
-
-void PeerChannel::part() {
-  state_ = State::parting;
-  due_ = now() + milliseconds(context_.limits.peer_hello_ms);
-  arm();
-  if (!is_writing_) on_drained();
-}
-
-void PeerChannel::log_line(LogLevel level, std::string_view fact, std::string_view why) {
+void PeerChannel::log_line(LogLevel level, std::string_view fact, std::string_view why,
+                           const OutgoingConnection* connection) {
   LogLine line{level, fact, {{"remote-peer-id", raft::describe(peer_)}}};
   if (!why.empty()) line.fields.push_back({"error", std::string(why)});
-  // The address that was called last. After a move, only this field shows which address is still in use.
-  if (next_address_ > 0) line.fields.push_back({"remote-peer-url", to_url(address())});
+  // After a move, only this field shows which address is still in use.
+  if (connection != nullptr && (connection->address() || !addresses_.empty()))
+    line.fields.push_back(
+        {"remote-peer-url", to_url(connection->address() ? *connection->address() : addresses_.front())});
   context_.ports.logger.log({std::move(line)});
 }
 

@@ -1,7 +1,14 @@
-// One outgoing connection to one peer. It sends a hello, waits for the welcome, then sends messages in order and pings.
-// The peer's own messages arrive on connections that the peer opens (peer_acceptor). The queue is bounded by its lane's
-// limit: when it is full, the newest messages are dropped, as Raft allows. When the connection ends, it connects again
-// with a random, growing backoff. If the peer cannot be dialed, it opens this connection itself (peer_reversal).
+// The messages of one lane to one peer. They are sent in order, with pings, on one connection at a time. The peer's own
+// messages arrive on connections that the peer opens (peer_acceptor). When the queue is full, the newest messages are
+// dropped, as Raft allows.
+//
+// Without a connection, the channel calls the peer's URLs in turn, with a random, growing backoff. A slow call counts
+// as failed, but stays open beside the next ones, and the first welcome wins. If the peer cannot be dialed, it opens
+// the connection itself (peer_reversal).
+//
+// The channel also calls while its connection is provisional: reversed, to a former URL, or with old certificates. If
+// the same run answers, the channel holds its messages until a pong proves that the peer has read the earlier ones, and
+// then switches. If another run answers, that one is the member, and both lanes leave the former run at once.
 #ifndef METASTORE_NET_PEER_PEER_CHANNEL_H_
 #define METASTORE_NET_PEER_PEER_CHANNEL_H_
 
@@ -20,7 +27,7 @@
 
 namespace metastore::net {
 
-class PeerChannel final : private port::Connector, private port::ConnectionUser, private port::Task {
+class PeerChannel final : private port::Task {
  public:
   PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng);
   ~PeerChannel();
@@ -33,11 +40,13 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   /// The peer is alive: cuts the backoff short.
   void call_soon();
   std::uint64_t queued_bytes() const { return queued_bytes_; }
-  bool is_connected() const { return state_ == State::connected; }
+  bool is_connected() const { return current_ != nullptr; }
   /// Whether the peer has answered the last call by refusing this member's data directory.
   bool refuses_data() const { return refuses_data_; }
-  /// The run that answers at the peer's URL; null without a connection.
-  const PeerIdentity* answering() const { return is_connected() ? &answering_ : nullptr; }
+  /// The run that gets the messages; null without a connection.
+  const PeerIdentity* answering() const;
+  /// The last run that has answered a dial.
+  const PeerIdentity& dialed() const { return dialed_; }
   /// Whether it has no connection, and a call has failed that began at `since` or later.
   bool cannot_dial(Instant since) const { return !is_connected() && failed_call_at_ && *failed_call_at_ >= since; }
   /// Uses a connection that the peer has opened for this channel. Requires: !is_connected().
@@ -49,49 +58,45 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   PeerQueue waiting() const;
   /// The peer has read everything that was queued, so messages on another connection cannot overtake it.
   bool is_settled() const { return queue_.empty() && answered_ping_ >= settling_ping_; }
-  /// The peer's data id, once it has published it.
-  void set_data_id(DataId data_id) { data_id_ = data_id; }
+  /// Takes the peer's present URLs and data id.
+  void update(const Peer& peer);
 
  private:
-  enum class State : std::uint8_t {
-    waiting,
-    calling,
-    greeting,
-    connected,
-    judging,  ///< A process without data has answered, and the replica's verdict is awaited.
-    parting,  ///< A last frame is sent: that verdict, or the roster if this member is unknown there.
-  };
+  class OutgoingConnection;
   enum class Ending : std::uint8_t {
     gone,     ///< Refused or broken by the system: the peer's process has most likely ended.
     silent,   ///< No answer: the peer's state is unknown.
     refused,  ///< One side rejects the other one.
   };
 
-  void on_connected(std::unique_ptr<port::Connection> connection) override;
-  void on_connect_failed(const port::ConnectError& error) override;
-  void on_bytes(BytesView bytes) override;
-  void on_drained() override;
-  void on_closed() override;
-  /// The time `due_` has come.
+  /// A ping or a call may be due.
   void run() override;
-
-  void call();
-  /// False if the frame ended the connection.
-  bool on_frame(const Frame& frame);
-  bool on_welcome(const Frame& frame);
-  void end(Ending ending, std::string_view why);
-  void refuse(RefusalReason reason, const std::string& sentence);
-  /// A peer that has been down does not know members that were added since. It learns them from the roster. A peer of
-  /// an older version discards it.
-  void introduce();
-  /// Ends the connection after `last_frame_`.
-  void part();
   void arm();
   void ping_later();
+  bool is_at_url(const OutgoingConnection& connection) const;
+  bool is_provisional() const;
+  bool wants_call() const;
+  void call();
+  /// Stops waiting for the newest call. It stays open, unless an older one to its address is.
+  void set_call_aside();
+  /// Closes the connections that carry no messages, except `kept`.
+  void close_calls(const OutgoingConnection& kept);
+  void back_off();
+  /// Sends the messages on this connection from now on.
+  void use(OutgoingConnection& connection);
+
+  // Events of the connections.
+  void on_pong(OutgoingConnection& connection, const Ping& pong);
+  void on_replacement(OutgoingConnection& connection);
+  void on_waiting_process(OutgoingConnection& connection);
+  void on_refusal(const OutgoingConnection& connection, const Refusal& refusal);
+  void on_data_refused();
+  void on_ended(const OutgoingConnection& connection, Ending ending, std::string_view why);
+  void on_failure(const OutgoingConnection& connection, Ending ending, std::string_view why);
+
+  void note_failed_call(const OutgoingConnection& connection);
   void count_dropped(std::uint64_t messages);
-  /// The address that was called last. Requires: there was a call.
-  const PeerAddress& address() const { return addresses_[(next_address_ - 1) % addresses_.size()]; }
-  void log_line(LogLevel level, std::string_view fact, std::string_view why);
+  void log_line(LogLevel level, std::string_view fact, std::string_view why, const OutgoingConnection* connection);
   Instant now() const { return context_.ports.loop.now(); }
 
   struct Queued {
@@ -103,24 +108,24 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   const MemberId peer_;
   const Lane lane_;
   PeerTraffic& traffic_;
-  std::vector<PeerAddress> addresses_;
+  std::vector<std::string> urls_;
+  std::vector<PeerAddress> addresses_;  ///< Those of the URLs that can be dialed.
   DataId data_id_;
   Prng prng_;
 
-  State state_ = State::waiting;
+  /// Ended ones are destroyed in a later turn, since they may be on the call stack.
+  std::vector<std::unique_ptr<OutgoingConnection>> connections_;
+  OutgoingConnection* current_ = nullptr;    ///< Carries the messages.
+  OutgoingConnection* successor_ = nullptr;  ///< Takes over at the pong for `draining_ping_`.
+  OutgoingConnection* call_ = nullptr;       ///< The newest call, until it succeeds, fails or is overdue.
   std::size_t next_address_ = 0;
   std::uint64_t failures_ = 0;  ///< Since the last welcome.
-  Instant due_;  ///< Waiting: the next call. Calling and greeting: the timeout. Connected: the next ping.
+  Instant calls_at_;            ///< When `call_` is overdue, or else when the next call is due.
   Instant called_at_;
+  Duration call_time_;                     ///< Of the last call, if it has succeeded.
   std::optional<Instant> failed_call_at_;  ///< Of the last call since the last welcome that did not reach the peer.
-  std::unique_ptr<port::ConnectAttempt> attempt_;
-  std::unique_ptr<port::Connection> connection_;
-  std::optional<FrameReader> reader_;
-  bool is_writing_ = false;
   bool refuses_data_ = false;
-  Instant heard_;
-  PeerIdentity answering_;
-  std::optional<UrlCheck> url_check_;  ///< Exists while the connection is a reversed one.
+  PeerIdentity dialed_;
   ReversalDialer reversal_dialer_{context_, peer_, lane_};
 
   std::deque<Queued> queue_;
@@ -130,10 +135,11 @@ class PeerChannel final : private port::Connector, private port::ConnectionUser,
   std::uint64_t answered_ping_ = 0;
   std::uint64_t probing_ping_ = 0;
   std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
+  std::uint64_t draining_ping_ = 0;
+  Instant pings_at_;
   Instant pinged_at_;
   bool owes_ping_ = false;
   Instant warm_until_;  ///< Until then, pings are more frequent.
-  std::string last_frame_;
 
   std::optional<bool> reported_connected_;   ///< The last report to the replica.
   bool is_loss_logged_ = false;              ///< Since the last welcome.

@@ -79,8 +79,18 @@ std::string encode(const Ping& ping) {
   Encoder out(bytes);
   out.u64(ping.number);
   out.tagged(ping.run_id);
-  if (ping.wants_reversal || ping.token != TokenHash()) out.u64(ping.wants_reversal ? 1 : 0);
-  if (ping.token != TokenHash()) out.tagged(ping.token);
+  out.u64(ping.wants_reversal ? 1 : 0);
+  out.tagged(ping.token);
+  if (!ping.urls_index) return bytes;
+  out.tagged(*ping.urls_index);
+  out.boolean(ping.has_replicated);
+  out.tagged(ping.urls.index);
+  out.u64(ping.urls.members.size());
+  for (const auto& [id, urls] : ping.urls.members) {
+    out.tagged(id);
+    out.u64(urls.size());
+    for (const std::string& url : urls) out.bytes(url);
+  }
   return bytes;
 }
 
@@ -139,8 +149,18 @@ std::optional<Welcome> decode_welcome(BytesView bytes) {
 
 Ping decode_ping(BytesView bytes) {
   Decoder in(bytes);
-  return {in.u64(), in.at_end() ? RunId() : in.tagged<RunId>(), !in.at_end() && in.u64() == 1,
-          in.at_end() ? TokenHash() : in.tagged<TokenHash>()};
+  Ping ping{in.u64(), in.at_end() ? RunId() : in.tagged<RunId>(), !in.at_end() && in.u64() == 1,
+            in.at_end() ? TokenHash() : in.tagged<TokenHash>()};
+  if (in.at_end()) return ping;
+  ping.urls_index = in.tagged<LogIndex>();
+  ping.has_replicated = in.boolean();
+  ping.urls.index = in.tagged<LogIndex>();
+  for (std::uint64_t members = in.u64(); members > 0 && in.ok(); --members) {
+    std::vector<std::string>& urls = ping.urls.members[in.tagged<MemberId>()];
+    for (std::uint64_t count = in.u64(); count > 0 && in.ok(); --count) urls.emplace_back(in.bytes());
+  }
+  if (!in.ok()) ping.urls = {};
+  return ping;
 }
 
 bool is_inquiry(BytesView bytes) {

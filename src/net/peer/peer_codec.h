@@ -4,11 +4,13 @@
 #define METASTORE_NET_PEER_PEER_CODEC_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/replica/boundary/effects.h"
@@ -19,6 +21,11 @@ namespace metastore::net {
 constexpr Duration milliseconds(std::uint64_t count) {
   return Duration::milliseconds(static_cast<std::int64_t>(count));
 }
+
+/// How long a caller waits for a connection, and then for the response. etcd waits for 2 s and 10 s more with TLS.
+constexpr Duration call_patience(const Limits& limits) { return milliseconds(limits.peer_hello_ms) * 6; }
+/// How long the peer port waits for a caller's first frame. etcd waits for 5 s.
+constexpr Duration hello_patience(const Limits& limits) { return milliseconds(limits.peer_hello_ms) * 3; }
 
 /// How a member identifies itself to its peers.
 struct PeerIdentity {
@@ -58,9 +65,15 @@ struct Welcome {
 /// only to a member that has asked for it in a pong.
 struct Reversal {
   Hello hello;  ///< With the run id.
-  // Of the caller's flags. They are hashes, because a greeting is short.
+  // Of the caller's name and URLs. They are hashes, because a greeting is short.
   std::uint64_t name_hash = 0;
   std::uint64_t urls_hash = 0;
+};
+
+/// The peer URLs in a member table that has applied the log up to `index`.
+struct CommittedUrls {
+  LogIndex index;
+  std::map<MemberId, std::vector<std::string>> members;
 };
 
 /// A ping, or its pong. Versions before 0.4 send and read only the number.
@@ -69,6 +82,10 @@ struct Ping {
   RunId run_id;                 ///< The sender's.
   bool wants_reversal = false;  ///< In a pong: the sender cannot dial the caller for this lane.
   TokenHash token = {};         ///< In the ping behind a hello, from 0.5 on: that of the sender's flags.
+  // From 0.6 on.
+  std::optional<LogIndex> urls_index = {};  ///< Of the newest URLs that the sender knows.
+  bool has_replicated = false;              ///< See PeerContext.
+  CommittedUrls urls = {};                  ///< Empty unless the receiver has reported a lower index.
 };
 
 enum class RefusalReason : std::uint8_t {
@@ -80,7 +97,7 @@ enum class RefusalReason : std::uint8_t {
   other_data,      ///< Its data directory is not the one it joined with.
   other_run,       ///< Another run of the same member still answers.
   damaged,         ///< It was accepted, and then sent an invalid frame or message.
-  other_flags,     ///< Answers only a Reversal: the caller's name or peer URLs are not the registered ones.
+  other_flags,     ///< Answers only a Reversal: the caller may be a copy of the member.
 };
 inline constexpr std::uint64_t refusal_reasons = 9;
 

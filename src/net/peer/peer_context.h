@@ -20,12 +20,23 @@
 
 namespace metastore::net {
 
+/// The replica's member table. Its list of peers may also have entries from other sources, which are not passed on.
+class MemberTable {
+ public:
+  virtual LogIndex applied_index() const = 0;
+  virtual bool has_member(MemberId id) const = 0;
+
+ protected:
+  ~MemberTable() = default;
+};
+
 /// All of them outlive the link.
 struct PeerPorts {
   port::Loop& loop;
   PeerNetworks networks;
   port::Inbox& inbox;
   port::Logger& logger;
+  const MemberTable* table = nullptr;  ///< Null: the link tells its peers no URLs.
 };
 
 /// In nanoseconds: from 0.1 ms to 3 s.
@@ -72,6 +83,11 @@ class PeerChannel;
 
 /// Shared by all parts of one link.
 struct PeerContext {
+  /// A ping or pong. `known_there`: the urls_index that the receiver has reported.
+  Ping ping(std::uint64_t number, std::optional<LogIndex> known_there) const;
+  /// Takes the URLs in a peer's ping or pong if they are newer.
+  void learn(const Ping& received);
+
   PeerPorts ports;
   Limits limits;
   PeerIdentity self;
@@ -95,6 +111,13 @@ struct PeerContext {
   port::Task* contradicted = nullptr;
   /// A peer has refused this run, because another run of this member answers.
   bool is_second_run = false;
+  /// This run has received an append or a reply to one. So the cluster has accepted it as the member, and it stays the
+  /// member when its URLs change.
+  bool has_replicated = false;
+  bool is_moving = false;  ///< Its URLs have changed since then, so peers probably cannot dial it.
+  CommittedUrls applied_urls;
+  CommittedUrls learned_urls;  ///< From a peer. They count while their index is the higher one.
+  port::Task* urls_learned = nullptr;
 };
 
 }  // namespace metastore::net

@@ -13,7 +13,7 @@ namespace metastore::net {
 namespace {
 
 constexpr Duration pause = Duration::milliseconds(100);
-/// A question without an answer after this time is asked again.
+/// A question without an answer after this time is asked again. The oldest one stays open, as the path may be slow.
 constexpr Duration question_time = Duration::seconds(1);
 
 /// The answer of etcd's peer port to GET /members: the cluster in a header, and the members as JSON.
@@ -53,6 +53,9 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
   Question(const Question&) = delete;
   Question& operator=(const Question&) = delete;
 
+  bool is_over() const { return is_over_; }
+  bool is_like(const Question& other) const { return url_ == other.url_ && host_ == other.host_; }
+
  private:
   void on_connected(std::unique_ptr<port::Connection> connection) override {
     attempt_.reset();
@@ -78,6 +81,7 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
     const auto welcome =
         frame.value()->kind == FrameKind::welcome ? decode_welcome(frame.value()->payload) : std::nullopt;
     if (welcome) inquiry_.waiting_ = welcome->from;
+    if (welcome && inquiry_.subject_.is_one_process) return inquiry_.end();
     auto roster = frame.value()->kind == FrameKind::roster ? decode_roster(frame.value()->payload) : std::nullopt;
     if (!roster) return inquiry_.on_failed();
     inquiry_.on_answered(*std::move(roster), url_);
@@ -121,7 +125,10 @@ PeerInquiry::PeerInquiry(port::Loop& loop, PeerNetworks networks, Subject subjec
 PeerInquiry::~PeerInquiry() { loop_.cancel(*this); }
 
 void PeerInquiry::ask() {
-  questions_.clear();
+  for (std::unique_ptr<Question>& question : std::exchange(questions_, {})) {
+    const auto is_like = [&](const auto& older) { return older->is_like(*question); };
+    if (!question->is_over() && std::ranges::none_of(questions_, is_like)) questions_.push_back(std::move(question));
+  }
   for (const std::string& url : subject_.urls) {
     if (const auto address = parse_peer_url(url); address && networks_.to(*address) != nullptr) {
       questions_.push_back(std::make_unique<Question>(*this, url, *address, false));

@@ -27,6 +27,7 @@ class PeerInquiry final : private port::Task {
     bool asks_again = true;           ///< False: it ends as soon as every URL has failed.
     /// Also asks for etcd's page /members. Its answer counts only once the other questions of a round have failed.
     bool asks_etcd = false;
+    bool is_one_process = false;  ///< All URLs lead to one process, so it also ends if that process is no member yet.
   };
 
   /// Starts at once, and runs `done` once at the end. The ports and `done` outlive it.

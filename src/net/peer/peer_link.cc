@@ -6,8 +6,8 @@
 namespace metastore::net {
 namespace {
 
-/// How long known peers may take to answer who an unknown member is, and the least time between two inquiries.
-constexpr Duration inquiry_time = Duration::seconds(1);
+/// The least time between two inquiries about unknown members.
+constexpr Duration inquiry_interval = Duration::seconds(1);
 
 bool is_ordered(const Envelope& message) {
   if (const auto* append = get_if<raft::AppendRequest>(&message.message))
@@ -30,12 +30,14 @@ PeerLink::PeerLink(const PeerIdentity& self, const Limits& limits, std::uint64_t
       acceptor_(context_),
       prng_(seed, "peers") {
   context_.peer_called = &call_back_;
+  context_.urls_learned = &reconnect_;
   context_.flags = std::move(flags);
 }
 
 PeerLink::~PeerLink() {
   context_.ports.loop.cancel(*this);
   context_.ports.loop.cancel(call_back_);
+  context_.ports.loop.cancel(reconnect_);
 }
 
 void PeerLink::CallBack::run() {
@@ -71,6 +73,13 @@ void PeerLink::send(std::vector<Envelope> messages) {
 
 void PeerLink::set_peers(std::vector<Peer> peers) {
   replica_peers_ = std::move(peers);
+  // The list of a joining member is not from its table.
+  if (const MemberTable* table = context_.ports.table; table != nullptr && table->has_member(context_.self.member)) {
+    context_.applied_urls = {table->applied_index(), {}};
+    for (const Peer& peer : replica_peers_) {
+      if (table->has_member(peer.id)) context_.applied_urls.members[peer.id] = peer.urls;
+    }
+  }
   connect();
 }
 
@@ -103,10 +112,13 @@ void PeerLink::run() {
     return;
   }
   if (now < asks_again_at_) return;
-  asks_again_at_ = now + inquiry_time;
+  asks_again_at_ = now + inquiry_interval;
   // The cluster is given, because members of another cluster may use these URLs by now.
-  PeerInquiry::Subject subject{
-      .urls = {}, .wanted = {}, .cluster = context_.self.cluster, .patience = inquiry_time, .asks_again = false};
+  PeerInquiry::Subject subject{.urls = {},
+                               .wanted = {},
+                               .cluster = context_.self.cluster,
+                               .patience = call_patience(context_.limits),
+                               .asks_again = false};
   for (const Peer& peer : replica_peers_) {
     if (peer.id == context_.self.member) continue;
     subject.urls.insert(subject.urls.end(), peer.urls.begin(), peer.urls.end());
@@ -122,6 +134,16 @@ void PeerLink::connect() {
                                       [&](const Peer& other) { return other.id == peer.id; });
     if (!is_known) peers.push_back(peer);
   }
+  if (context_.learned_urls.index <= context_.applied_urls.index) context_.learned_urls = {};
+  for (Peer& peer : peers) {
+    const auto learned = context_.learned_urls.members.find(peer.id);
+    if (learned != context_.learned_urls.members.end()) peer.urls = learned->second;
+  }
+  const auto own_urls = [this](const std::vector<Peer>& all) {
+    const auto self = std::ranges::find(all, context_.self.member, &Peer::id);
+    return self == all.end() ? context_.flags.urls : self->urls;
+  };
+  if (context_.has_replicated && own_urls(peers) != own_urls(context_.members)) context_.is_moving = true;
   context_.members = peers;
   std::erase_if(peers, [this](const Peer& peer) { return peer.id == context_.self.member; });
   acceptor_.set_peers(peers);
@@ -130,13 +152,12 @@ void PeerLink::connect() {
     if (peer.is_removed) continue;
     const auto found = peers_.find(peer.id);
     std::unique_ptr<Channels> channels;
-    if (found != peers_.end() && found->second->peer.urls == peer.urls) {
+    if (found != peers_.end()) {
       channels = std::move(found->second);
-      channels->urgent.set_data_id(peer.data_id);
-      channels->bulk.set_data_id(peer.data_id);
+      channels->urgent.update(peer);
+      channels->bulk.update(peer);
     } else {
-      channels.reset(new Channels{peer,
-                                  {context_, peer, Lane::urgent, Prng(prng_.next(), "urgent")},
+      channels.reset(new Channels{{context_, peer, Lane::urgent, Prng(prng_.next(), "urgent")},
                                   {context_, peer, Lane::bulk, Prng(prng_.next(), "bulk")}});
     }
     next.insert_or_assign(peer.id, std::move(channels));

@@ -1,6 +1,10 @@
 // Sends messages to the other members and receives theirs. It opens two connections to each peer (peer_channel) and
 // accepts theirs (peer_acceptor). Received messages go to the inbox; no decision is made here. Pure: it runs on sockets
 // and in the simulator.
+//
+// A member may move (decisions: Members that move). Pings and pongs report the log index of the newest peer URLs that
+// their sender knows. A side with a newer member table responds with its URLs. So a member that was down during a move
+// finds the leader, without which its own log cannot advance.
 #ifndef METASTORE_NET_PEER_PEER_LINK_H_
 #define METASTORE_NET_PEER_PEER_LINK_H_
 
@@ -58,7 +62,6 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   void connect();
 
   struct Channels {
-    Peer peer;
     PeerChannel urgent;
     PeerChannel bulk;
   };
@@ -70,7 +73,14 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
     PeerLink& link;
   };
 
+  struct Reconnect final : port::Task {
+    explicit Reconnect(PeerLink& owner) : link(owner) {}
+    void run() override { link.connect(); }
+    PeerLink& link;
+  };
+
   CallBack call_back_{*this};
+  Reconnect reconnect_{*this};
   PeerContext context_;
   PeerAcceptor acceptor_;
   Prng prng_;

@@ -31,16 +31,23 @@ constexpr NetworkFaults slow = {Duration::milliseconds(1), Duration::millisecond
 constexpr int port_of(std::uint64_t member) { return static_cast<int>(2'380 + member); }
 
 /// One member: records the messages, events and log lines of its link.
-struct Member final : port::Inbox, port::Logger {
+struct Member final : port::Inbox, port::Logger, MemberTable {
   Member(World& world, NetworkSim& network, PeerIdentity self, const Limits& limits = {}, PeerFlags flags = {})
       : network_(network),
         loop(world, Prng(self.incarnation.value(), raft::describe(self.member))),
-        link(self, limits, self.incarnation.value(), {loop, network, *this, *this}, std::move(flags)) {}
+        link(self, limits, self.incarnation.value(), {loop, network, *this, *this, this}, std::move(flags)) {}
 
   void listen(int port) {
     listener = std::move(network_.listen("127.0.0.1", port, link.acceptor())).value();
     listener->accept();
   }
+  /// Its replica has this member table at that index.
+  void apply(std::uint64_t index, std::vector<Peer> peers) {
+    applied = LogIndex(index);
+    link.set_peers(std::move(peers));
+  }
+  LogIndex applied_index() const override { return applied; }
+  bool has_member(MemberId) const override { return true; }
   void post(Event event) override {
     if (auto* message = get_if<Envelope>(&event)) {
       messages.push_back(std::move(*message));
@@ -63,6 +70,7 @@ struct Member final : port::Inbox, port::Logger {
 
   NetworkSim& network_;
   LoopSim loop;
+  LogIndex applied;
   std::vector<Envelope> messages;
   std::vector<Instant> arrived;
   std::vector<Event> events;

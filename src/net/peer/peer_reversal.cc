@@ -9,7 +9,7 @@
 namespace metastore::net {
 namespace {
 
-constexpr Duration url_check_interval = Duration::seconds(3);
+constexpr Duration between_reversals = Duration::seconds(2);
 
 /// The order and the spelling of the URLs do not matter.
 std::uint64_t hash_of_urls(const std::vector<std::string>& urls) {
@@ -28,7 +28,10 @@ bool is_plain(const std::string& url) {
 
 }  // namespace
 
-std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, bool is_encrypted) {
+bool allows_plain(const std::vector<std::string>& urls) { return std::ranges::any_of(urls, is_plain); }
+
+std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerIdentity& dialed,
+                                      bool is_encrypted) {
   const auto refusal = [&](std::string_view cause) {
     return Refusal{RefusalReason::other_flags,
                    "member " + raft::describe(registered.id) + " cannot be dialed, and " + std::string(cause)};
@@ -39,7 +42,11 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
   if (reversal.urls_hash != hash_of_urls(registered.urls)) {
     return refusal("the caller has other --initial-advertise-peer-urls; if the member has moved, run 'member update'");
   }
-  if (!is_encrypted && std::ranges::none_of(registered.urls, is_plain)) {
+  const PeerIdentity& caller = reversal.hello.from;
+  if (dialed.run_id.is_known() && caller.run_id != dialed.run_id && caller.incarnation <= dialed.incarnation) {
+    return refusal("a later process has run at its peer URL, so the caller has an older copy of its data; stop it");
+  }
+  if (!is_encrypted && !allows_plain(registered.urls)) {
     return refusal("its peer URLs demand TLS, which the caller's connection lacks");
   }
   return std::nullopt;
@@ -48,7 +55,8 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
 void ReversalDialer::on_pong(bool wants_reversal, const PeerAddress& address) {
   if (!wants_reversal || context_.is_second_run) return dialed_at_.reset();
   const Instant now = context_.ports.loop.now();
-  if (dialed_at_ && now < *dialed_at_ + milliseconds(context_.limits.peer_hello_ms)) return;
+  if (dialed_at_ && now < *dialed_at_ + (attempt_ != nullptr ? call_patience(context_.limits) : between_reversals))
+    return;
   if (!dialed_at_ && lane_ == Lane::urgent) {
     context_.ports.logger.log({{LogLevel::warn,
                                 "a peer cannot dial this member; check --listen-peer-urls, names and firewalls",
@@ -61,31 +69,12 @@ void ReversalDialer::on_pong(bool wants_reversal, const PeerAddress& address) {
 void ReversalDialer::on_connected(std::unique_ptr<port::Connection> connection) {
   attempt_.reset();
   const PeerFlags& flags = context_.flags;
+  const auto self = std::ranges::find(context_.members, context_.self.member, &Peer::id);
+  // After `member update`, the flags of the running member are out of date.
+  const std::vector<std::string>& urls =
+      context_.has_replicated && self != context_.members.end() ? self->urls : flags.urls;
   context_.acceptor->reverse(std::move(connection),
-                             {{context_.self, peer_, lane_}, mvcc::hash_of(flags.name), hash_of_urls(flags.urls)});
-}
-
-UrlCheck::UrlCheck(PeerContext& context, MemberId peer, std::vector<std::string> urls)
-    : context_(context), peer_(peer), urls_(std::move(urls)) {
-  context_.ports.loop.run_at(*this, context_.ports.loop.now() + url_check_interval);
-}
-
-void UrlCheck::run() {
-  port::Loop& loop = context_.ports.loop;
-  if (inquiry_ == nullptr) {
-    PeerInquiry::Subject subject{.urls = urls_,
-                                 .wanted = {},
-                                 .cluster = context_.self.cluster,
-                                 .patience = milliseconds(context_.limits.peer_hello_ms),
-                                 .asks_again = false};
-    port::Task& ended = *this;
-    inquiry_ = std::make_unique<PeerInquiry>(loop, context_.ports.networks, std::move(subject), ended);
-    return;
-  }
-  const std::optional<Roster>& roster = inquiry_->roster();
-  has_answer_ = roster && roster->from.cluster == context_.self.cluster && roster->from.member == peer_;
-  inquiry_.reset();
-  if (!has_answer_) loop.run_at(*this, loop.now() + url_check_interval);
+                             {{context_.self, peer_, lane_}, mvcc::hash_of(flags.name), hash_of_urls(urls)});
 }
 
 }  // namespace metastore::net

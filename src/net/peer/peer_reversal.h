@@ -10,12 +10,16 @@
 #include <vector>
 
 #include "net/peer/peer_context.h"
-#include "net/peer/peer_inquiry.h"
 
 namespace metastore::net {
 
-/// Why the caller must not get the messages for `registered`; nothing if it may.
-std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, bool is_encrypted);
+/// Whether a connection without TLS may be opened to a member with these URLs.
+bool allows_plain(const std::vector<std::string>& urls);
+
+/// Why the caller must not get the messages for `registered`; nothing if it may. `dialed`: the last run of that member
+/// that has answered a dial.
+std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerIdentity& dialed,
+                                      bool is_encrypted);
 
 /// In the member that cannot be dialed: opens the connections for one lane of one peer, and gives them to the acceptor.
 class ReversalDialer final : private port::Connector {
@@ -35,28 +39,6 @@ class ReversalDialer final : private port::Connector {
   const Lane lane_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
   std::optional<Instant> dialed_at_;  ///< None while the peer wants nothing.
-};
-
-/// In the member that uses a reversed connection: asks from time to time whether the peer answers at its URLs again.
-/// The run that answers there is the member, so it must replace the one on the reversed connection.
-class UrlCheck final : private port::Task {
- public:
-  UrlCheck(PeerContext& context, MemberId peer, std::vector<std::string> urls);
-  ~UrlCheck() { context_.ports.loop.cancel(*this); }
-  UrlCheck(const UrlCheck&) = delete;
-  UrlCheck& operator=(const UrlCheck&) = delete;
-
-  bool has_answer() const { return has_answer_; }
-
- private:
-  /// The pause or the inquiry has ended.
-  void run() override;
-
-  PeerContext& context_;
-  const MemberId peer_;
-  const std::vector<std::string> urls_;
-  std::unique_ptr<PeerInquiry> inquiry_;
-  bool has_answer_ = false;
 };
 
 }  // namespace metastore::net

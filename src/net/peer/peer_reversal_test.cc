@@ -91,8 +91,8 @@ TEST_CASE("a caller with another name or other peer URLs gets no messages, and b
 TEST_CASE("a member with an encrypted URL gets no messages without TLS") {
   const Peer registered{MemberId(2), {"https://127.0.0.1:1"}};
   const Reversal reversal{.urls_hash = mvcc::hash_of("https://127.0.0.1:1")};
-  CHECK(!judge_reversal(reversal, registered, true).has_value());
-  CHECK(judge_reversal(reversal, registered, false).has_value());
+  CHECK(!judge_reversal(reversal, registered, {}, true).has_value());
+  CHECK(judge_reversal(reversal, registered, {}, false).has_value());
 }
 
 TEST_CASE("a second run with the same flags gets no messages, not even after the first one has ended") {

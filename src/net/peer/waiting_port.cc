@@ -78,7 +78,7 @@ class WaitingPort::Caller final : private port::ConnectionUser, private port::Ta
 };
 
 WaitingPort::WaitingPort(port::Loop& loop, const Limits& limits, port::Task& told)
-    : loop_(loop), patience_(milliseconds(limits.peer_hello_ms)), told_(told) {}
+    : loop_(loop), patience_(hello_patience(limits)), told_(told) {}
 
 WaitingPort::~WaitingPort() = default;
 

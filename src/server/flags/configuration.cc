@@ -279,6 +279,8 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   if (flags.trace_size > 0)
     limits.checkpoint_bytes = std::min(limits.checkpoint_bytes, flags.trace_size / recorder::ring_files);
   if (!gates.lease_checkpoint) limits.lease_checkpoint_ms = 0;
+  // Source: etcd's config.go, PeerDialTimeout.
+  limits.peer_hello_ms = std::max(limits.peer_hello_ms, 1'000 + flags.election_timeout);
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());

@@ -13,8 +13,7 @@ namespace {
 
 using DirectoryKind = DirectoryState::Kind;
 
-/// A joining member waits this long until the cluster knows it. Other members only ask once.
-constexpr Duration joining_patience = Duration::seconds(10);
+/// A member with data can run without an answer, so a peer that is down must not delay it for long.
 constexpr Duration asking_patience = Duration::seconds(1);
 /// A member that runs dials this URL at least once a second, also if --initial-cluster does not name it.
 constexpr Duration listening_time = Duration::milliseconds(1'500);
@@ -305,7 +304,9 @@ Decision decide_alone(const Situation& situation) {
                                     "--initial-cluster-state=existing joins them");
   }
   if (has_files && answers.own_clusters.empty() &&
-      answers.listened >= (urls_of_others(flags).empty() ? listening_time : silence_time))
+      answers.listened >= (urls_of_others(flags).empty()
+                               ? listening_time
+                               : std::max(silence_time, net::call_patience(flags.member.config.limits))))
     return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message());
   if (answers_as_empty(situation)) return bootstrap_if_all_are_empty(situation);
   if (has_files || !flags.starts_new_cluster) return wait_for("an answer or a call of a member with data");
@@ -355,9 +356,12 @@ std::optional<net::PeerInquiry::Subject> inquiry_of(const Configuration& flags, 
   subject.asks_etcd = is_empty;
   // Members of other clusters may also answer at these URLs.
   if (!is_joining) subject.cluster = is_empty ? new_cluster_of(flags).cluster : directory.owner.cluster;
+  const Limits& limits = flags.member.config.limits;
+  if (is_empty || flags.member.forces_new_cluster)
+    subject.patience = std::max(asking_patience, net::milliseconds(limits.peer_hello_ms) - asking_patience);
   if (is_joining) {
     subject.wanted = flags.advertise_peer_urls;
-    subject.patience = joining_patience;
+    subject.patience = net::call_patience(limits);
   }
   return subject;
 }

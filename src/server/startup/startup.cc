@@ -10,7 +10,8 @@ namespace metastore::server {
 namespace {
 
 constexpr Duration between_inquiries = Duration::milliseconds(200);
-constexpr Duration inquiry_time = Duration::seconds(1);
+/// The answer of a waiting process expires if the next one is this much later than expected.
+constexpr Duration lateness_max = Duration::seconds(1);
 /// Members that run repeat their answers about once a second.
 constexpr Duration answer_lifetime = Duration::seconds(5);
 /// Callers can invent ids.
@@ -102,15 +103,22 @@ void Startup::ask(Asker& asker) {
   const Instant now = ports_.loop.now();
   if (asker.inquiry != nullptr && asker.inquiry->has_ended()) {
     const std::unique_ptr<net::PeerInquiry> ended = std::move(asker.inquiry);
+    asker.delay = ended->waiting() || ended->roster() ? now - asker.asks_at : Duration();
     asker.asks_at = now + between_inquiries;
     asker.failure = ended->failure();
     answers_.waiting.erase(asker.member.name);
     if (ended->waiting()) answers_.waiting[asker.member.name] = *ended->waiting();
     if (ended->roster()) on_roster(*ended->roster(), {});
   }
+  if (now >= asker.asks_at + asker.delay * 2 + lateness_max) answers_.waiting.erase(asker.member.name);
   if (asker.inquiry != nullptr || now < asker.asks_at) return;
-  net::PeerInquiry::Subject subject{
-      .urls = asker.member.peer_urls, .wanted = {}, .cluster = {}, .patience = inquiry_time, .asks_again = false};
+  asker.asks_at = now;
+  net::PeerInquiry::Subject subject{.urls = asker.member.peer_urls,
+                                    .wanted = {},
+                                    .cluster = {},
+                                    .patience = net::call_patience(flags_.member.config.limits),
+                                    .asks_again = false,
+                                    .is_one_process = true};
   port::Task& ended = *this;
   asker.inquiry = std::make_unique<net::PeerInquiry>(ports_.loop, ports_.networks, std::move(subject), ended);
 }
@@ -138,11 +146,15 @@ void Startup::on_roster(const net::Roster& roster, TokenHash token) {
 
 void Startup::expire_answers() {
   const Instant now = ports_.loop.now();
-  std::erase_if(heard_, [now](const auto& one) { return now >= one.second.at + answer_lifetime; });
+  // The calls of other members are probably as slow as the calls to them.
+  Duration delay;
+  for (const Asker& asker : askers_) delay = std::max(delay, asker.delay);
+  const Duration lifetime = answer_lifetime + delay * 2;
+  std::erase_if(heard_, [&](const auto& one) { return now >= one.second.at + lifetime; });
   answers_.rosters.clear();
   for (const auto& [sender, heard] : heard_) answers_.rosters.push_back(heard.roster);
-  if (answers_.verdict && now >= verdict_at_ + answer_lifetime) answers_.verdict.reset();
-  answers_.listened = now - began_;
+  if (answers_.verdict && now >= verdict_at_ + lifetime) answers_.verdict.reset();
+  answers_.listened = now - began_ - delay;
 }
 
 Status<std::string> Startup::prepare(const Decision& decision) {

@@ -47,6 +47,7 @@ class Startup final : private port::Task {
     std::unique_ptr<net::PeerInquiry> inquiry = {};
     Instant asks_at = Instant::from_nanoseconds(0);
     std::string failure = {};  ///< Of the last inquiry.
+    Duration delay = {};       ///< How long the last inquiry has taken, if it was answered.
   };
   struct Heard {
     net::Roster roster;

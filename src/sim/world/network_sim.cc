@@ -203,6 +203,28 @@ class NetworkSim::AttemptSim final : public port::ConnectAttempt {
   std::uint64_t link_;
 };
 
+class NetworkSim::SlowAttempt final : public port::ConnectAttempt, private port::Task {
+ public:
+  SlowAttempt(NetworkSim& network, Site site, int port, port::Connector& connector, Duration delay)
+      : network_(network),
+        site_(site),
+        port_(port),
+        connector_(connector),
+        ticket_(network.world_.after(delay, *this)) {}
+  ~SlowAttempt() override { network_.world_.cancel(ticket_); }
+  std::string waits_for() const override { return attempt_ != nullptr ? attempt_->waits_for() : "the name servers"; }
+
+ private:
+  void run() override { attempt_ = network_.connect_now(site_, port_, connector_); }
+
+  NetworkSim& network_;
+  Site site_;
+  int port_;
+  port::Connector& connector_;
+  World::Ticket ticket_;
+  std::unique_ptr<port::ConnectAttempt> attempt_;
+};
+
 class NetworkSim::SiteNetwork final : public port::Network {
  public:
   SiteNetwork(NetworkSim& network, Site site) : network_(network), site_(site) {}
@@ -441,6 +463,12 @@ Result<std::unique_ptr<port::Listener>, port::NetworkError> NetworkSim::listen_a
 }
 
 std::unique_ptr<port::ConnectAttempt> NetworkSim::connect_from(Site site, int port, port::Connector& connector) {
+  const Duration longest = (site == 0 ? faults_ : faults_between_machines_).connect_delay_max;
+  if (longest == Duration()) return connect_now(site, port, connector);
+  return std::make_unique<SlowAttempt>(*this, site, port, connector, prng_.between(longest / 2, longest));
+}
+
+std::unique_ptr<port::ConnectAttempt> NetworkSim::connect_now(Site site, int port, port::Connector& connector) {
   Link& link = begin_link(site, port);
   link.connector = &connector;
   return std::make_unique<AttemptSim>(*this, link.id);

@@ -34,6 +34,8 @@ struct NetworkFaults {
   Duration reset_after_max;
   /// The number of bytes on their way to one side, above which the other side's writes wait.
   std::uint64_t window_bytes = 65'536;
+  /// Each attempt to connect first waits for half of this time or more, as for slow DNS or TLS. heal() leaves it.
+  Duration connect_delay_max = {};
 };
 
 struct NetworkCounts {
@@ -64,6 +66,9 @@ class NetworkSim final : public port::Network {
 
   /// The network as seen from `site`. Clients use this object itself.
   std::unique_ptr<port::Network> at(Site site);
+
+  /// Connections to this port lead to `site`, also before it listens there.
+  void assign(int port, Site site) { sites_.insert_or_assign(port, site); }
 
   /// Nothing gets from one site to the other until mend_all().
   void cut(Site from, Site to) {
@@ -105,6 +110,7 @@ class NetworkSim final : public port::Network {
   class ListenerSim;
   class ConnectionSim;
   class AttemptSim;
+  class SlowAttempt;
   class End;
   struct Link;
   struct Listening {
@@ -115,6 +121,7 @@ class NetworkSim final : public port::Network {
 
   Result<std::unique_ptr<port::Listener>, port::NetworkError> listen_at(Site site, int port, port::Acceptor& acceptor);
   std::unique_ptr<port::ConnectAttempt> connect_from(Site site, int port, port::Connector& connector);
+  std::unique_ptr<port::ConnectAttempt> connect_now(Site site, int port, port::Connector& connector);
   Link& begin_link(Site site, int port);
   bool is_open(Site from, Site to) const {
     return !cuts_.contains({from, to}) && !dark_.contains(from) && !dark_.contains(to);
