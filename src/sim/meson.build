@@ -55,7 +55,7 @@ if part != 'threads'
     'faults/deposed_leader.cc', 'faults/directory_copies.cc', 'faults/disasters.cc', 'faults/disk_losses.cc',
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
-    'faults/read_during_install.cc',
+    'faults/member_moves.cc', 'faults/read_during_install.cc',
     'run/final_phase.cc', 'run/liveness_checks.cc', 'run/scenario.cc', 'run/simulation.cc',
     'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],

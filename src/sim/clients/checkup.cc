@@ -130,7 +130,7 @@ std::string Checkup::with_values(std::string line) {
   };
   set("$MEMBER", id(member_));
   set("$NUMBER", std::to_string(member_));
-  set("$URL", peer_url_of(member_));
+  set("$URL", machines_[member_ - 1]->peer_url());
   set("$LEADER", id(leader_));
   set("$SUCCESSOR", id(successor_));
   set("$REVISION", std::to_string(revision_));

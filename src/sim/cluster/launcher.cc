@@ -12,6 +12,9 @@ server::Configuration Launcher::flags(const MemberSettings& settings) const {
     level = around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release;
   server::Configuration flags = configuration_of(
       around_.plan, settings, {number_, !machine_.is_newcomer() && (tuning.rejoins || !disks_.has_data()), level});
+  flags.advertise_peer_urls = {machine_.peer_url()};
+  for (server::ListenAddress& address : flags.member.peer_addresses)
+    address.port = net::parse_peer_url(machine_.peer_url())->port;
   // As in a chart that was scaled up.
   if (tuning.rejoins && around_.plan.seed % 2 == 0) flags.starts_new_cluster = true;
   if (number_ == tuning.stale_flags && disks_.has_ever_run()) {

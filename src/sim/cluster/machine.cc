@@ -49,6 +49,7 @@ Machine::~Machine() {
 
 Status<server::BootError> Machine::boot_member(const server::MemberOptions& options, const MemberSettings& settings) {
   ++boots_;
+  booted_url_ = options.peer_urls.front();
   around_.network.light(number_);
   around_.history.booted(number_, around_.world.now());
   if (around_.diagram != nullptr) around_.diagram->on_boot(number_, id());
@@ -131,6 +132,11 @@ void Machine::start_recorder(const std::string& boot_name) {
       recorder::RecorderPorts{*loop_, trace_files_, trace_files_, *recorder_worker_, workers_.engine(), *this});
   ASSERT(recorder_->start().ok());
   member_->record_with(*recorder_);
+}
+
+void Machine::set_peer_url(const std::string& url) {
+  peer_url_ = url;
+  around_.network.assign(net::parse_peer_url(url)->port, number_);
 }
 
 void Machine::admit(MemberId id) {

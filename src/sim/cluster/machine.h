@@ -52,8 +52,10 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// The member was added to the cluster, and may be started on a disk of its own. Requires: !is_admitted().
   void admit(MemberId id);
   MemberId id() const { return disks_.id(); }
-  /// The URL on which its member listens to peers.
-  std::string peer_url() const { return peer_url_of(number_); }
+  /// The URL at which its member listens to peers from its next start on.
+  const std::string& peer_url() const { return peer_url_; }
+  void set_peer_url(const std::string& url);
+  bool is_at_former_url() const { return !is_down() && booted_url_ != peer_url_; }
   /// Whether it has a member that was not removed, or that has not learned of its removal.
   bool is_admitted() const { return is_admitted_; }
   /// The member was removed, and is asked to stop for good. Requires: !is_down().
@@ -209,6 +211,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   Surroundings around_;
   ClientTransport& transport_;
   std::uint64_t number_;
+  std::string peer_url_ = peer_url_of(number_);
+  std::string booted_url_;
   const std::string name_;
   const std::unique_ptr<port::Network> network_;
   MessageFaults message_faults_;

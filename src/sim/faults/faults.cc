@@ -8,6 +8,7 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
       disasters(stage.plan, stage.world, machines, nemeses, partitions, stage.trace),
       cluster_operator(stage.plan, stage.world, stage.history, machines, nemeses, transports, stage.trace,
                        stage.actions),
+      moves(stage.plan, stage.world, machines, nemeses, cluster_operator, stage.actions),
       leader_transfer(stage, transports, machines, partitions),
       split_brain(stage.plan, stage.world, machines, nemeses, cluster_operator, partitions, stage.actions),
       elect_during_install(stage.plan, stage.world, machines, nemeses, cluster_operator, leader_transfer,
@@ -20,6 +21,7 @@ Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
       read_during_install(stage, transports) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
+  moves.see(machine);
   if (machine.settle()) {
     nemeses[index]->on_down();
   } else if (machine.take_image_step()) {
@@ -38,6 +40,7 @@ void Faults::see(Machine& machine, std::size_t index) {
 void Faults::retire() {
   disasters.retire();
   cluster_operator.retire();
+  moves.retire();
   leader_transfer.retire();
   split_brain.retire();
   elect_during_install.retire();
@@ -53,6 +56,7 @@ void Faults::count(Counts& counts) const {
   partitions.count(counts);
   disasters.count(counts);
   cluster_operator.count(counts);
+  moves.count(counts);
   leader_transfer.count(counts);
   split_brain.count(counts);
   elect_during_install.count(counts);

@@ -14,6 +14,7 @@
 #include "sim/faults/elect_during_install.h"
 #include "sim/faults/interventions.h"
 #include "sim/faults/leader_transfer.h"
+#include "sim/faults/member_moves.h"
 #include "sim/faults/nemesis.h"
 #include "sim/faults/operator.h"
 #include "sim/faults/partitions.h"
@@ -39,6 +40,7 @@ struct Faults {
   Partitions partitions;
   Disasters disasters;
   Operator cluster_operator;
+  MemberMoves moves;
   LeaderTransfer leader_transfer;
   SplitBrain split_brain;
   ElectDuringInstall elect_during_install;

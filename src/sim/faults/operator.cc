@@ -138,6 +138,16 @@ void Operator::perform(const ChangeMembers& change) {
     case ChangeMembers::Kind::update:
       return transport.submit(kv::Method::member_update,
                               Bytes::copy_of(encode_member_update(machine.id(), machine.peer_url())), change_patience);
+    case ChangeMembers::Kind::move: {
+      // The first start derives the member's id from its URL.
+      const Member* const listed = machines_[change.member - 1]->members().find(machine.id());
+      if (listed == nullptr || listed->client_urls.empty()) return;
+      has_asked_for_move_ = true;
+      net::PeerAddress next = *net::parse_peer_url(machine.peer_url());
+      next.port += 1'000;
+      return transport.submit(kv::Method::member_update,
+                              Bytes::copy_of(encode_member_update(machine.id(), to_url(next))), change_patience);
+    }
     case ChangeMembers::Kind::remove:
       return transport.submit(kv::Method::member_remove, Bytes::copy_of(encode_member_remove(machine.id())),
                               change_patience);

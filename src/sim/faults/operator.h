@@ -47,6 +47,7 @@ class Operator final : private port::Task {
   void hurry();
   /// Whether a change that was requested may still take effect.
   bool may_change() const { return world_.now() <= asked_until_; }
+  bool has_asked_for_move() const { return has_asked_for_move_; }
 
  private:
   void run() override;
@@ -79,6 +80,7 @@ class Operator final : private port::Task {
   std::uint64_t changes_left_;
   std::uint64_t admitted_ = 0;
   std::uint64_t during_replacement_ = 0;
+  bool has_asked_for_move_ = false;
   bool is_retired_ = false;
   bool is_shrinking_ = false;  ///< For now it prefers removing members to adding them.
 };

@@ -14,8 +14,8 @@ namespace {
 /// Names in the order of DiskFault.
 constexpr std::array<std::string_view, 5> disk_faults = {"none", "sync", "write", "full", "read"};
 /// Names in the order of ChangeMembers::Kind.
-constexpr std::array<std::string_view, 5> member_changes = {"add_member", "add_learner", "promote", "update_member",
-                                                            "remove_member"};
+constexpr std::array<std::string_view, 6> member_changes = {"add_member",    "add_learner",   "promote",
+                                                            "update_member", "remove_member", "move_member"};
 /// Names in the order of CallLockService::Kind.
 constexpr std::array<std::string_view, 8> lock_calls = {"lock",      "unlock",  "campaign", "proclaim",
                                                         "who_leads", "observe", "resign",   "cancel_call"};

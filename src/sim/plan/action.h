@@ -168,7 +168,7 @@ struct JumpClock {
 
 /// An operator asks a member for a change of members.
 struct ChangeMembers {
-  enum class Kind : std::uint8_t { add, add_learner, promote, update, remove };
+  enum class Kind : std::uint8_t { add, add_learner, promote, update, remove, move };
   std::uint64_t member = 0;  ///< The member that gets the request.
   Kind kind = Kind::add;
   std::uint64_t target = 0;  ///< The member that is added, removed or promoted, or whose URLs are updated.

@@ -276,6 +276,24 @@ void draw_undialable(Plan& plan) {
   if (plan.members > 1 && plan.newcomers == 0 && prng.chance(1, 6)) plan.undialable = 1 + prng.below(plan.members);
 }
 
+/// A crash may undo the knowledge that the last update is committed. Then the other voters must be a quorum.
+void draw_moves(Plan& plan) {
+  Prng prng(plan.seed, "plan moves");
+  const bool has_all_voters =
+      plan.newcomers + plan.undialable + plan.rollbacks + plan.disk_losses + plan.conversions == 0;
+  if (plan.members < 3 || !has_all_voters || plan.uses_sockets || plan.is_in_memory || prng.chance(1, 2)) return;
+  plan.moves = draw_scaled(prng, 2, 12);
+  plan.rest_weights = {};
+  // On an empty disk, the new flags would make another member.
+  plan.relapses = plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
+}
+
+void draw_slow_connects(Plan& plan) {
+  Prng prng(plan.seed, "plan slow connects");
+  if (plan.machines() > 1 && prng.chance(1, 10))
+    plan.peers.network.connect_delay_max = prng.between(Duration::milliseconds(200), Duration::seconds(6));
+}
+
 void draw_backups(Plan& plan) {
   Prng prng(plan.seed, "plan backups");
   if (prng.chance(1, 2)) plan.backups = draw_scaled(prng, 1, 6);
@@ -414,6 +432,8 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_undialable(plan);
   if (prng.chance(profile.short_log_percent, 100)) draw_short_log(plan);
   profile.shape(plan, prng);
+  draw_moves(plan);
+  draw_slow_connects(plan);
   if (prng.chance(1, 3)) fit_requests(plan, prng);
   if (plan.machines() > 1) fit_timeouts(plan);
   if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
@@ -434,6 +454,7 @@ Plan without_faults(Plan plan) {
   plan.disk.stall_chance = 0;
   plan.network.reset_chance = 0;
   plan.peers.network.reset_chance = 0;
+  plan.peers.network.connect_delay_max = {};
   plan.peers.messages = {};
   plan.peers.cut_weights = {};
   plan.disaster_weights = {};
@@ -441,7 +462,7 @@ Plan without_faults(Plan plan) {
   plan.newcomers = plan.member_changes = plan.split_brains = plan.leader_transfers = plan.elections_during_install =
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
-  plan.forced_clusters = plan.conversions = plan.undialable = plan.disk_losses = 0;
+  plan.forced_clusters = plan.conversions = plan.undialable = plan.moves = plan.disk_losses = 0;
   plan.writes_on = plan.reads_during_install = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();

@@ -109,6 +109,7 @@ struct Plan {
   std::uint64_t members = 1;
   std::uint64_t newcomers = 0;       ///< Standby machines, on which added members start.
   std::uint64_t undialable = 0;      ///< The machine that does not listen at its peer URL. 0: none.
+  std::uint64_t moves = 0;           ///< How often a member gets a new peer URL.
   std::uint64_t member_changes = 0;  ///< Additions, promotions and removals that the operator requests.
   Duration member_change_interval_max;
   /// Until the final phase, only the actions of a scenario happen. Disks and networks still behave randomly. Not drawn.

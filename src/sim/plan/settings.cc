@@ -58,6 +58,7 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("members", "initial members", plan.members);
   field("newcomers", "spare machines for added members", plan.newcomers);
   field("undialable", "the machine that does not listen at its peer URL; 0: none", plan.undialable);
+  field("moves", "how often a member gets a new peer URL", plan.moves);
   field("member_changes", "membership changes that the operator requests", plan.member_changes);
   field("member_change_interval_max", "between two membership changes", plan.member_change_interval_max);
   field("sequential", "each action waits for the one before, and only the oracles of a replay check the run",
@@ -133,6 +134,8 @@ void visit_faults(AnyPlan& plan, Field&& field) {
   field("disk_stall", "the length of a stall", plan.disk.stall);
   visit_network("network_", plan.network, field);
   visit_network("peers_", plan.peers.network, field);
+  field("peers_connect_delay_max", "connecting to a peer takes between half of this time and all of it",
+        plan.peers.network.connect_delay_max);
   field("messages_lost_permille", "peer messages that are lost", plan.peers.messages.lost_permille);
   field("messages_repeated_permille", "peer messages that arrive twice", plan.peers.messages.repeated_permille);
   field("messages_late_permille", "peer messages that are late", plan.peers.messages.late_permille);

@@ -87,7 +87,7 @@ bool FinalPhase::are_leases_audited() const {
 bool FinalPhase::have_members_caught_up() {
   if (std::ranges::any_of(machines_, [](const auto& machine) { return machine->is_draining(); })) return false;
   if (machines_.size() == 1) return true;
-  if (!faults_.cluster_operator.has_admitted_all() || stage_.writes_on) return false;
+  if (!faults_.cluster_operator.has_admitted_all() || !faults_.moves.are_complete() || stage_.writes_on) return false;
   if (!owed_) {
     owed_ = LogIndex();
     for (const auto& machine : machines_) {
@@ -220,6 +220,7 @@ std::vector<std::vector<MemberId>> FinalPhase::configurations() const {
 Duration FinalPhase::final_bound() const {
   const Duration slowest = std::max({stage_.plan.election_timeout, stage_.plan.patience_max,
                                      stage_.plan.disk.work_max + stage_.plan.disk.stall, stage_.plan.network.delay_max,
+                                     stage_.plan.peers.network.connect_delay_max,
                                      Duration::seconds(stage_.plan.ttl_seconds_max), Duration::seconds(1)});
   // Requests whose clients have given up still wait for the log, as many as a leader allows. In the worst case, each is
   // written and sent alone. The multiple has room for a series of stalls.

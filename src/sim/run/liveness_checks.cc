@@ -1,6 +1,7 @@
 #include "sim/run/liveness_checks.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace metastore::sim {
@@ -50,9 +51,9 @@ void LivenessChecks::check_connections() {
     for (Site b = a + 1; b <= machines_.size(); ++b) {
       const Machine& one = *machines_[a - 1];
       const Machine& other = *machines_[b - 1];
-      const bool is_owed = !has_clone && must_connect(one, other) && must_connect(other, one) &&
-                           !network_.is_cut(a, b) && !network_.is_cut(b, a);
       const Instant disturbed_at = std::max({one.steady_since(), other.steady_since(), network_.disturbed_at(a, b)});
+      const bool is_owed = !has_clone && must_connect(one, other) && must_connect(other, one) &&
+                           !network_.is_cut(a, b) && !network_.is_cut(b, a) && can_meet(one, other, disturbed_at);
       const auto look = [&](const Machine& from, MemberId to) {
         if (!is_owed) return connections.on_apart({from.id(), to});
         stage_.oracles.defer(
@@ -62,6 +63,21 @@ void LivenessChecks::check_connections() {
       look(other, one.id());
     }
   }
+}
+
+bool LivenessChecks::can_meet(const Machine& one, const Machine& other, Instant disturbed_at) {
+  const auto knows_both = [&](const Machine& knowing) {
+    return std::ranges::all_of(std::array{&one, &other}, [&](const Machine* machine) {
+      return !machine->is_at_former_url() &&
+             knowing.members().find(machine->id())->peer_urls.front() == machine->peer_url();
+    });
+  };
+  Instant& connected_at = connected_at_[{one.id(), other.id()}];
+  if (faults_.cluster_operator.has_asked_for_move() && !knows_both(one) && !knows_both(other))
+    return connected_at > disturbed_at + connection_terms(stage_.plan).noticed;
+  if (one.is_ready() && other.is_ready() && one.is_connected(other.id()) && other.is_connected(one.id()))
+    connected_at = stage_.world.now();
+  return true;
 }
 
 void LivenessChecks::check_promptness() {

@@ -4,6 +4,7 @@
 #define METASTORE_SIM_RUN_LIVENESS_CHECKS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -25,6 +26,9 @@ class LivenessChecks {
 
  private:
   void check_connections();
+  /// During a move, two members must keep the connections that they had. They must open new ones once both run at their
+  /// new URLs, and one of them knows these.
+  bool can_meet(const Machine& one, const Machine& other, Instant disturbed_at);
   void check_promptness();
   std::vector<RunningMember> running_members() const;
 
@@ -34,6 +38,7 @@ class LivenessChecks {
   const Faults& faults_;
   Clients& clients_;
   const Duration silence_bound_ = silence_bound(stage_.plan);
+  std::map<ConnectionOracle::Pair, Instant> connected_at_;
   Instant looks_at_;
   std::uint64_t message_faults_ = 0;  ///< The number of faults of messages between members at the last event.
   std::uint64_t cuts_ = 0;            ///< The same for cuts and repairs of the network.

@@ -77,7 +77,8 @@ inline ConnectionTerms connection_terms(const Plan& plan) {
   // A call and its handshake may time out. Then come a backoff of 1 s and a reversal, which lasts for 3 s. The fifth
   // second covers slow clocks.
   const Duration timeout = Duration::milliseconds(static_cast<std::int64_t>(plan.limits.peer_hello_ms));
-  return {noticed, timeout * 2 + Duration::seconds(5) + noticed * 2};
+  // A slow call may have begun before the fault. A reversal needs a call of each member, and then its own.
+  return {noticed, timeout * 2 + Duration::seconds(5) + noticed * 2 + plan.peers.network.connect_delay_max * 4};
 }
 
 /// The bound of liveness/prompt-responses at a client. A gateway looks for free memory ten times a second.
