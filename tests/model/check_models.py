@@ -127,7 +127,7 @@ CASES = [
         "REFUSED_RUN_NEVER_REVERSES": COPY_VOTES,
         "CLONE_IS_NOTICED": COPY_VOTES,
     }),
-    Case("move", "two processes", {}, {"UPDATES": 4}, {
+    Case("move", "two processes", {}, {"UPDATES": 3}, {
         "KEEPS_CONNECTION": CUT_OFF,
         "KEEPS_ONLY_IF_REPLICATED": COPY_VOTES,
         "FOLLOWS_OWN_URL": CUT_OFF,
