@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -173,12 +174,19 @@ std::size_t Shelf::count_expired() const {
   // time. So a wrong clock expires nothing.
   const std::int64_t distance_max = (options_.mark_interval() * 2 + options_.interval).milliseconds() / 1'000 + 1;
   const std::int64_t retention = (options_.retention.milliseconds() + 999) / 1'000;
-  auto later = static_cast<std::uint64_t>(now_.unix_nanoseconds / second_nanoseconds);
+  const auto counted = [&](std::uint64_t from, std::uint64_t to) {
+    return std::cmp_less_equal(to - from, distance_max) ? static_cast<std::int64_t>(to - from) : 0;
+  };
+  // A restart archives some entries again, so the files are not in the order of their times. Each second counts once.
+  std::set<std::uint64_t> times{static_cast<std::uint64_t>(now_.unix_nanoseconds / second_nanoseconds)};
   std::int64_t age = 0;
   for (std::size_t i = names_.size(); i-- > 0;) {
-    const auto distance = static_cast<std::int64_t>(later - names_[i].unix_seconds);
-    later = names_[i].unix_seconds;
-    if (distance >= -distance_max && distance <= distance_max) age += distance;
+    const auto [time, is_new] = times.insert(names_[i].unix_seconds);
+    if (!is_new) continue;
+    const std::uint64_t earlier = time == times.begin() ? *time : *std::prev(time);
+    const std::uint64_t later = std::next(time) == times.end() ? *time : *std::next(time);
+    age += counted(earlier, *time) + counted(*time, later);
+    if (earlier < *time && *time < later) age -= counted(earlier, later);
     if (age > retention) return i + 1;
   }
   return 0;

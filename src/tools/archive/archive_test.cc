@@ -466,6 +466,20 @@ TEST_CASE("archive: a wrong clock expires nothing, and marks expire an earlier h
   CHECK(member.shelf.take_findings().warnings.empty());
 }
 
+TEST_CASE("archive: files that a restart has written again do not make a base older") {
+  const ArchivedLog log(20);
+  ArchiveFolder folder;
+  ArchivingMember member(folder, log, {"m1", DataId(7)}, {.retention = Duration::seconds(600)});
+  member.base(0);
+  member.base(1);
+  // Three runs pass the same entries within 200 seconds. In the order of the log, their times alternate.
+  for (std::size_t run = 0; run < 3; ++run) {
+    const auto second = static_cast<std::int64_t>(1 + 100 * run);
+    for (std::size_t index = 2 + run; index <= 20; index += 3) member.note(FileKind::late, index, second, second);
+  }
+  CHECK(member.shelf.stock().oldest_unix_seconds == archive_epoch + 1);
+}
+
 TEST_CASE("archive: a member notices each file that vanishes, and a directory that is not its own") {
   const ArchivedLog log(9);
   for (std::size_t lost = 0; lost <= 3; ++lost) {
