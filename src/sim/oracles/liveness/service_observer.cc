@@ -46,7 +46,11 @@ void ServiceObserver::on_turn(const ReplicaStatus& status, const Effects& effect
   }
   const bool served = std::exchange(serves_, is_serving(status));
   if (serves_ && !served) service_.on_serving(now);
-  if (serves_) has_resigned_ = false;
+  if (serves_) {
+    has_resigned_ = false;
+    // A second transfer in this term has its own entries for the followers to catch up with.
+    unserved_ = {};
+  }
   if (served && !serves_) {
     const std::vector<MemberId>& voters = raft.conf_state().voters;
     const bool is_removed = std::find(voters.begin(), voters.end(), subject_.id) == voters.end() &&
