@@ -48,6 +48,16 @@ LEFT_BEHIND = "a process that was left behind never returns"
 FOUR_MEMBERS: Constants = {"HAS_NEWCOMER": False, "MEMBERS": 4, "ENTRIES": 2}
 
 CASES = [
+    Case("reconfiguration", "fixed voters",
+         {"HAS_NEWCOMER": False, "CHANGES": False, "INITIAL_VOTERS": 3, "TERMS": 4, "ENTRIES": 3},
+         {"TERMS": 5}, {
+        "VOTES_ONCE_A_TERM": ONE_LEADER,
+        "VOTE_COMPARES_LAST_TERM": LOST_ENTRY,
+        "VOTE_COMPARES_LENGTH": LOST_ENTRY,
+        "REJECTS_OLDER_TERM": ONE_LEADER,
+        "APPEND_COMPARES_TERM": "logs with an equal entry",
+        "COMMITS_ONLY_OWN_TERM": LOST_ENTRY,
+    }),
     Case("reconfiguration", "second voter", {}, {"ENTRIES": 5, "WIPES": 2}, {
         "ADMITS_ONLY_IF_COMMITTED": WIPED_ID,
         "ADMITS_ONLY_IF_UNPUBLISHED": WIPED_ID,

@@ -11,10 +11,19 @@ const
   TERMS: 3;
   ENTRIES: 4;
   HAS_NEWCOMER: true;  -- The last member has no data id yet, and waits with --auto-rejoin.
+  CHANGES: true;       -- Of the voters.
   WIPES: 1;            -- Of the newcomer. Any other wiped member never returns, which is a crash for good.
   TORN_LOGS: 0;        -- Crashes of a leader that has sent an entry, but not written it.
 
-  -- Rules
+  -- Raft's rules
+  VOTES_ONCE_A_TERM: true;
+  VOTE_COMPARES_LAST_TERM: true;
+  VOTE_COMPARES_LENGTH: true;
+  REJECTS_OLDER_TERM: true;
+  APPEND_COMPARES_TERM: true;
+  COMMITS_ONLY_OWN_TERM: true;
+
+  -- Rules for changes
   FORMER_QUORUM_ENDS_AT_CHANGE: true;
   ONE_CHANGE_AT_A_TIME: true;
   CHANGE_NEEDS_COMMIT_IN_TERM: true;
@@ -100,7 +109,8 @@ end;
 function would_vote(m: Member; candidate: Member): boolean;
 begin
   alias own: log[m][last[m]].term; theirs: log[candidate][last[candidate]].term do
-    return runs[m] & (theirs > own | (theirs = own & last[candidate] >= last[m]));
+    if VOTE_COMPARES_LAST_TERM & theirs != own then return runs[m] & theirs > own; end;
+    return runs[m] & (last[candidate] >= last[m] | !VOTE_COMPARES_LENGTH);
   end;
 end;
 
@@ -109,7 +119,7 @@ var members: Members;
 begin
   members := 0;
   for m: Member do
-    if term[m] = term[leader] & holds(m, k, term[leader]) then members := members + (1 << m); end;
+    if term[m] = term[leader] & holds(m, k, log[leader][k].term) then members := members + (1 << m); end;
   end;
   return members;
 end;
@@ -181,7 +191,7 @@ ruleset candidate: Member; electors: Members do
   begin
     -- The new term is above those of the electors. If none of them knows the highest term, it can be won again.
     assert exists m: Member do has(electors, m) & term[m] = highest_term end "one leader per term";
-    highest_term := highest_term + 1;
+    if VOTES_ONCE_A_TERM | term[candidate] = highest_term then highest_term := highest_term + 1; end;
     for m: Member do
       if has(electors, m) then follow(m, highest_term); end;
     end;
@@ -202,15 +212,16 @@ ruleset leader: Member do
   begin append(leader); log[leader][last[leader]].data_id := wipes + 1; end;
 
   ruleset m: Member do
-    rule "add or remove a voter" leads[leader] & last[leader] < ENTRIES & may_change(leader, m) ==>
+    rule "add or remove a voter" CHANGES & leads[leader] & last[leader] < ENTRIES & may_change(leader, m) ==>
     begin append(leader); log[leader][last[leader]].voters := voters(leader) ^ (1 << m); end;
 
-    rule "copy an entry" leads[leader] & m != leader & runs[m] & term[m] <= term[leader] ==>
+    rule "copy an entry" leads[leader] & m != leader & runs[m] & (term[m] <= term[leader] | !REJECTS_OLDER_TERM) ==>
     var agreed: Index;
     begin
       follow(m, term[leader]);
       agreed := 0;
       while agreed < last[leader] & holds(m, agreed + 1, log[leader][agreed + 1].term) do agreed := agreed + 1; end;
+      if !APPEND_COMPARES_TERM then agreed := last[m]; end;
       if agreed < last[leader] then
         truncate(m, agreed);
         last[m] := agreed + 1;
@@ -221,7 +232,8 @@ ruleset leader: Member do
 
   ruleset k: 1..ENTRIES do
     rule "commit"
-      leads[leader] & k > commit[leader] & holds(leader, k, term[leader]) &
+      leads[leader] & k > commit[leader] & k <= last[leader] &
+      (log[leader][k].term = term[leader] | !COMMITS_ONLY_OWN_TERM) &
       (is_quorum(acknowledgements(leader, k), voters(leader)) |
        (last_change(leader) > commit[leader] & (k <= last_change(leader) | !FORMER_QUORUM_ENDS_AT_CHANGE) &
         is_quorum(acknowledgements(leader, k), log[leader][last_change(leader) - 1].voters)))
@@ -259,6 +271,15 @@ end;
 
 rule "wipe the newcomer" HAS_NEWCOMER & runs[NEWCOMER] & wipes < WIPES ==>
 begin wipes := wipes + 1; runs[NEWCOMER] := false; truncate(NEWCOMER, 0); follow(NEWCOMER, 0); end;
+
+-- These two are slow to check, so they are left to the bounds with fixed voters.
+invariant "one leader per term"
+  CHANGES | forall a: Member do forall b: Member do (leads[a] & leads[b] & term[a] = term[b]) -> a = b end end;
+
+invariant "logs with an equal entry are equal up to it"
+  CHANGES | forall a: Member do forall b: Member do forall k: 1..ENTRIES do
+    (k <= last[a] & holds(b, k, log[a][k].term)) -> holds(b, k - 1, log[a][k - 1].term)
+  end end end;
 
 invariant "no committed entry is lost"
   forall m: Member do (leads[m] & term[m] >= committed.in_term) -> holds_all_committed(m) end;
