@@ -177,7 +177,7 @@ class Auth(unittest.TestCase):
                 ("opaque", "'simple' or 'jwt'"), ("jwt,ttl", "NAME=VALUE"), ("jwt,ttl=1m,ttl=2m", "twice"),
                 ("jwt,ttl=soon", "duration"), ("jwt,sign-method=none", "signature method"),
                 ("jwt,sign-method=RS256", "missing key"), (f"jwt,sign-method=ES384,priv-key={key}", "does not fit"),
-                (f"jwt,sign-method=ES256,priv-key={self.folder}", "cannot read"),
+                (f"jwt,sign-method=ES256,priv-key={self.folder}", f"cannot read {self.folder}: Is a directory"),
                 (f"jwt,sign-method=ES256,priv-key={key}.pub", "no private key"),
                 (f"jwt,sign-method=ES256,priv-key={key},pub-key={self.ca.path('ca.pem')}", "don't match")):
             command = Server(METASTORE, [f"--auth-token={value}"], directory=self.folder).command()

@@ -159,7 +159,7 @@ class Tls(unittest.TestCase):
         for flags, sentence in (
                 ([f"--key-file={edwards}"], "edwards.key is not the key of"),
                 ([f"--trusted-ca-file={damaged}"], "damaged.pem has a damaged block"),
-                ([f"--cert-file={self.ca.path('no.pem')}"], "cannot read " + self.ca.path("no.pem")),
+                ([f"--cert-file={self.ca.path('no.pem')}"], f"cannot read {self.ca.path('no.pem')}: No such file"),
                 ([f"--cert-file={empty}"], "empty.pem has no certificate in PEM format"),
                 ([f"--key-file={self.ca.path('client.key')}"], "client.key is not the key of"),
                 ([f"--trusted-ca-file={empty}"], "empty.pem has no certificate in PEM format"),

@@ -3,7 +3,9 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include <cerrno>
 #include <fstream>
+#include <system_error>
 
 namespace metastore::net {
 
@@ -17,7 +19,10 @@ Status<std::string> read_key_file(const std::string& path, std::string& content)
     content.append(block, static_cast<std::size_t>(file.gcount()));
   }
   if (content.size() > bytes_max) return path + " is larger than 64 MiB";
-  if (!file.is_open() || file.bad()) return "cannot read " + path;
+  if (!file.is_open() || file.bad()) {
+    const std::string reason = std::generic_category().message(errno);
+    return "cannot read " + path + ": " + reason;
+  }
   return Done{};
 }
 
