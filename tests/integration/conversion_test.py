@@ -430,6 +430,23 @@ class Directories(unittest.TestCase):
         self.assertEqual({(65532, 65532)},
                          {(path.stat().st_uid, path.stat().st_gid) for path in Path(server.directory).rglob("*")})
 
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
+    def test_root_writes_as_the_owner_below_a_directory_that_is_closed_to_the_owner(self):
+        server = self.written(METASTORE)
+        server.kill()
+        closed = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.succeeds("mv", server.data_directory, closed / "old")
+        self.succeeds("mkdir", closed / "empty", closed / "parent")
+        self.succeeds("chown", "-R", "65532:65532", *closed.iterdir())
+        self.succeeds(METASTORE, "snapshot", "save", closed / "saved.db", f"--data-dir={closed}/old")
+        self.succeeds(METASTORE, "revert", f"--data-dir={closed}/old", "--etcd-version=3.6")
+        self.succeeds(METASTORE, "migrate", f"--from={closed}/old", f"--data-dir={closed}/parent/missing")
+        self.succeeds(METASTORE, "snapshot", "restore", closed / "saved.db", f"--data-dir={closed}/empty",
+                      f"--wal-dir={closed}/wal")
+        for path in closed.rglob("*"):
+            owner = 0 if path.name == "saved.db" else 65532
+            self.assertEqual((owner, owner), (path.stat().st_uid, path.stat().st_gid), path)
+
     def test_a_stopped_member_gives_a_snapshot(self):
         server = self.written(METASTORE, "--backend-batch-interval=1h")
         folder = self.enterContext(tempfile.TemporaryDirectory())

@@ -29,6 +29,7 @@
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
+#include "tools/backup/as_owner_posix.h"
 #include "tools/backup/stopped_member_posix.h"
 #include "tools/terminal/progress_lines_posix.h"
 
@@ -105,6 +106,8 @@ Printed write_member(const backup::Database& database, const server::Configurati
   std::uint64_t random = 0;
   ASSERT(::getentropy(&random, sizeof random) == 0);
   restored.data_id = DataId(random);
+  // The parent of a new --wal-dir may belong to root.
+  const AsOwner owner(configuration.data_dir, AsOwner::Keeps::reading_and_writing);
   const auto files = PosixFiles::open_exclusively(configuration.data_dir);
   if (!files) return files.error();
   // A member may have run here while the source was read.

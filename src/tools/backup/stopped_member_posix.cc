@@ -1,9 +1,5 @@
 #include "tools/backup/stopped_member_posix.h"
 
-#include <sys/fsuid.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -20,6 +16,7 @@
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
 #include "storage/whole_files.h"
+#include "tools/backup/as_owner_posix.h"
 
 namespace metastore::tools {
 namespace {
@@ -28,33 +25,6 @@ using port::StorageError;
 using port::StorageResult;
 using port::StorageStatus;
 using storage::PosixFiles;
-
-/// While it exists, root creates files as the owner of a member's files.
-class AsOwner {
- public:
-  explicit AsOwner(const std::string& data_dir) {
-    struct stat status{};
-    // A reverted directory has no identity.
-    const bool is_found = ::stat((data_dir + "/" + std::string(storage::identity_path)).c_str(), &status) == 0 ||
-                          ::stat((data_dir + "/member").c_str(), &status) == 0;
-    if (::geteuid() != 0 || !is_found || status.st_uid == 0) return;
-    // Unlike seteuid(2), these calls change only the access to files. Without the capability they do nothing.
-    group_ = static_cast<gid_t>(::setfsgid(status.st_gid));
-    ::setfsuid(status.st_uid);
-    is_changed_ = true;
-  }
-  ~AsOwner() {
-    if (!is_changed_) return;
-    ::setfsuid(0);
-    ::setfsgid(group_);
-  }
-  AsOwner(const AsOwner&) = delete;
-  AsOwner& operator=(const AsOwner&) = delete;
-
- private:
-  bool is_changed_ = false;
-  gid_t group_ = 0;
-};
 
 /// Locks the directory, and creates none.
 StorageResult<std::unique_ptr<PosixFiles>> open_stopped(const server::Configuration& member) {
@@ -86,7 +56,7 @@ StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const serve
 /// The directory stays locked as long as `files` lives.
 StorageResult<backup::StoppedMember> read_for_snapshot(const server::Configuration& member,
                                                        std::unique_ptr<PosixFiles>& files, ProgressLines& progress) {
-  const AsOwner owner(member.data_dir);
+  const AsOwner owner(member.data_dir, AsOwner::Keeps::reading);
   auto opened = open_stopped(member);
   if (!opened) return opened.error();
   files = std::move(opened).value();
@@ -205,7 +175,7 @@ Printed salvage(const server::Configuration& configuration, const SnapshotTarget
 
 Printed run_revert(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
   const std::string& data_dir = configuration.data_dir;
-  const AsOwner owner(data_dir);
+  const AsOwner owner(data_dir, AsOwner::Keeps::reading);
   const auto opened = open_stopped(configuration);
   if (!opened) return opened.error();
   PosixFiles& files = *opened.value();
