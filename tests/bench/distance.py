@@ -13,7 +13,9 @@ WINDOW_BYTES = 4 << 20  # Linux's largest buffer for sending, by default.
 
 
 class Distance:
-    def __init__(self, round_trip_seconds: float) -> None:
+    def __init__(self, round_trip_seconds: float, bytes_per_second: int | None = None) -> None:
+        """The rate applies to each connection and direction."""
+        self.bytes_per_second = bytes_per_second
         self.round_trip = round_trip_seconds
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever)
@@ -62,6 +64,8 @@ class Distance:
                     await asyncio.sleep(due - self.loop.time())
                     unacknowledged -= size
                 chunk = await reader.read(CHUNK_BYTES)
+                if self.bytes_per_second:
+                    await asyncio.sleep(len(chunk) / self.bytes_per_second)
                 unacknowledged += len(chunk)
                 under_way.put_nowait((self.loop.time() + self.round_trip / 2, chunk))
 

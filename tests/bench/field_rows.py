@@ -1,5 +1,5 @@
-"""The benchmark's rows for conditions in the field: distant members and clients, slow disks, a member that cannot be
-dialed, a stop under load, and a lost disk. The products take turns, and a row has the median of its rounds."""
+"""The benchmark's rows for conditions in the field: distant members and clients, slow disks, and a lost disk. The
+products take turns, and a row has the median of its rounds."""
 
 import base64
 import concurrent.futures
@@ -8,7 +8,6 @@ import functools
 import http.client
 import json
 import shutil
-import signal
 import statistics
 import subprocess
 import time
@@ -65,8 +64,6 @@ class FieldRows:
         rounds = self.bench.settings.rounds
         rows: list[tuple[str, str, int, Callable[[str], float]]] = [
             ("every sync takes 1.5 s: puts that succeed", "%", 1, self.on_slow_disks),
-            ("SIGTERM while puts need 3 s more: puts that succeed", "%", 1, self.during_a_stop),
-            ("a member that cannot be dialed: start to first put", "s", rounds, self.without_being_dialed),
             (f"{megabytes} MB to a joining member, 80 ms away", "s", rounds,
              functools.partial(self.join, ROUND_TRIP, 0)),
             (f"{megabytes} MB to a joining member, syncs of 20 ms", "s", rounds, functools.partial(self.join, 0, 0.02)),
@@ -119,26 +116,6 @@ class FieldRows:
                 puts.append(pool.submit(put, cluster.members[number % 3]))
                 time.sleep(0.2)
             return 100 * statistics.mean(one.result() for one in puts)
-
-    def during_a_stop(self, side: str) -> float:
-        with self.server(side) as server, server.start().slow_syncs(1.75):
-            # The first put has one sync to itself, and the others share the next one.
-            command = ["--command-timeout=20s", "put", "key", "value"]
-            with concurrent.futures.ThreadPoolExecutor(4) as pool:
-                puts = [pool.submit(etcdctl, server.endpoint, *command) for _ in range(4)]
-                time.sleep(0.5)
-                server.signal(signal.SIGTERM)
-                return 100 * statistics.mean(one.result()[0] == 0 for one in puts)
-
-    def without_being_dialed(self, side: str) -> float:
-        with self.cluster(side) as cluster:
-            leader = cluster.leader()
-            hidden = next(member for member in cluster.members if member is not leader)
-            hidden.terminate()
-            seconds_until(lambda: put(leader))
-            [hidden.peer_listen_port] = free_ports(1)
-            hidden.start(wait=False)
-            return seconds_until(lambda: put(hidden))
 
     def join(self, round_trip: float, sync_seconds: float, side: str) -> float:
         """From the start of a learner until it has applied the snapshot. etcd may serve only seconds later."""

@@ -185,7 +185,7 @@ class Dev(unittest.TestCase):
 
     def test_help_of_a_command_needs_no_package_and_no_build(self):
         for command in ("run", "cluster", "build", "verify", "test", "hunt", "fuzz", "mutants", "crash", "kills",
-                        "bench", "fix", "bless", "release", "systems", "demo"):
+                        "bench", "fix", "bless", "release", "systems", "demo", "drill"):
             for words in (["--help"], ["-h"], ["--quick", "--help"]):
                 status, output, calls = self.dev(command, *words, MISSING="g++ meson")
                 self.assertEqual((status, calls), (0, []))

@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import time
 
 from servers import HOST
 
@@ -22,25 +23,30 @@ class Authority:
     def path(self, file):
         return os.path.join(self.directory, file)
 
-    def issue(self, name, hosts=(f"IP:{HOST}",)):
+    def issue(self, name, hosts=(f"IP:{HOST}",), seconds=2 * 86_400):
         """The files appear at once, as a tool for certificates replaces them."""
         self.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "new.key",
                      "-out", "new.csr", "-subj", f"/CN={name}")
         with open(self.path("extensions"), "w", encoding="ascii") as extensions:
             extensions.write(f"subjectAltName={','.join(hosts)}\n")
-        self.openssl("x509", "-req", "-in", "new.csr", "-CA", f"{self.name}.pem", "-CAkey", f"{self.name}.key",
-                     "-CAcreateserial", "-out", "new.pem", "-days", "2", "-extfile", "extensions")
+        self.sign("issued", "-in", "new.csr", "-out", "new.pem", "-notext", "-preserveDN", "-extfile", "extensions",
+                  "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + seconds)))
         os.replace(self.path("new.key"), self.path(f"{name}.key"))
         os.replace(self.path("new.pem"), self.path(f"{name}.pem"))
 
     def revoke(self, name):
         """Writes crl.pem."""
+        self.sign("revoked", "-revoke", f"{name}.pem")
+        self.sign("revoked", "-gencrl", "-out", "crl.pem")
+
+    def sign(self, database, *words):
         with open(self.path("ca.conf"), "w", encoding="ascii") as settings:
-            settings.write("[ca]\ndefault_ca=own\n[own]\ndatabase=revoked\ndefault_md=sha256\ndefault_crl_days=1\n")
-        open(self.path("revoked"), "a", encoding="ascii").close()
-        own = ("-config", "ca.conf", "-cert", f"{self.name}.pem", "-keyfile", f"{self.name}.key")
-        self.openssl("ca", *own, "-revoke", f"{name}.pem")
-        self.openssl("ca", *own, "-gencrl", "-out", "crl.pem")
+            settings.write(f"[ca]\ndefault_ca=own\n[own]\ndatabase={database}\ndefault_md=sha256\ndefault_crl_days=1\n"
+                           "new_certs_dir=.\nrand_serial=yes\nunique_subject=no\npolicy=any\n"
+                           "[any]\ncommonName=optional\n")
+        open(self.path(database), "a", encoding="ascii").close()
+        self.openssl("ca", "-batch", "-config", "ca.conf", "-cert", f"{self.name}.pem", "-keyfile", f"{self.name}.key",
+                     *words)
 
     def flags(self, name, prefix="--"):
         return [f"{prefix}cert-file={self.path(name + '.pem')}", f"{prefix}key-file={self.path(name + '.key')}"]

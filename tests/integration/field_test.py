@@ -1,5 +1,5 @@
 """Conditions in the field: a member that cannot be dialed, a stop during slow calls, and a client that waits for the
-progress of a watch. Usage: field_test.py METASTORE. `./dev bench field` measures them."""
+progress of a watch. Usage: field_test.py METASTORE."""
 
 import contextlib
 import functools

@@ -16,6 +16,7 @@ import unittest
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 READY_SECONDS = 30
 # Both engines behave the same, so tests that need no storage run on both.
@@ -82,7 +83,7 @@ class Server:
         self.peer_listen_port = self.peer_port
         self.client_scheme = self.peer_scheme = "http"
         self.initial_cluster = f"{name}={self.peer_url}"
-        self.process = None
+        self.process: Any = None
 
     @property
     def endpoint(self):
