@@ -286,6 +286,24 @@ TEST_CASE("connections past the limit get an error, further ones are closed, and
   CHECK(member.inbox.requests.size() == 1);
 }
 
+TEST_CASE("a client may repeat a call elsewhere only if a stopping member has not processed it") {
+  TestMember member;
+  TestClient client(member);
+  for (int call = 0; call < 3; ++call) client.http2.call(put, Bytes(), std::nullopt);
+  client.exchange();
+  const auto outcome_of = [&](std::uint64_t call, ErrorCode error) {
+    member.answer(RequestId(call), error);
+    client.exchange();
+    REQUIRE(client.results.size() == call);
+    return client.results.back().outcome;
+  };
+  CHECK(outcome_of(1, ErrorCode::no_leader) == Outcome::unknown);
+  member.gateway.begin_shutdown();
+  CHECK(outcome_of(2, ErrorCode::stopped) == Outcome::unknown);
+  CHECK(outcome_of(3, ErrorCode::no_leader) == Outcome::refused);
+  CHECK(client.socket.shut_down);
+}
+
 TEST_CASE("a shutdown sends GOAWAY to all clients and ends when all answers are sent") {
   TestMember member;
   TestClient busy(member);

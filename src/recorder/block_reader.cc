@@ -24,8 +24,8 @@ std::string_view newer_name(std::string_view name) {
 }
 
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",   "keeps_erases_", "credit",      "is_paused_",         "is_ready",  "undrained_bytes",
-    "undrained_bytes_", "keys_left_",    "bytes_left_", "watches_have_more_", "recovered_"};
+    "txn_keys_read_",   "keeps_erases_", "credit",      "is_paused_",         "is_ready",   "undrained_bytes",
+    "undrained_bytes_", "keys_left_",    "bytes_left_", "watches_have_more_", "recovered_", "is_expelled_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {

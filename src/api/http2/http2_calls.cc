@@ -126,7 +126,11 @@ void Http2Calls::send(port::CallTag call, std::optional<std::uint64_t> message_b
 }
 
 void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error) {
-  http2_.finish(stream_of(call), error.has_value() ? calls_.status_for(*error) : GrpcStatus{});
+  if (error == ErrorCode::no_leader) {
+    http2_.finish_unprocessed(stream_of(call), calls_.status_for(*error));
+  } else {
+    http2_.finish(stream_of(call), error.has_value() ? calls_.status_for(*error) : GrpcStatus{});
+  }
   context_.flush.run();
 }
 

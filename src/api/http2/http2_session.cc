@@ -348,6 +348,14 @@ void Http2Session::finish(StreamId id, const GrpcStatus& status) {
   end_answer(stream, status);
 }
 
+void Http2Session::finish_unprocessed(StreamId id, const GrpcStatus& status) {
+  Stream& stream = find_call(id);
+  if (!transport_.is_shutting_down() || stream.is_stream() || stream.has_answer_begun()) return finish(id, status);
+  end_call(stream);
+  stream.is_request_ignored = true;
+  transport_.reset(stream, http2::Code::refused_stream);
+}
+
 void Http2Session::end_answer(Stream& stream, const GrpcStatus& status) {
   // Trailers after half a message would reach the client as "unexpected EOF".
   if (!stream.body.is_complete()) {

@@ -97,6 +97,9 @@ class Http2Session final : private http2::TransportUser {
   void send(StreamId stream, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts);
   /// Ends the answer. Requires: the call has not ended; if `status` is ok, all messages are complete.
   void finish(StreamId stream, const GrpcStatus& status);
+  /// The same for a call that has had no effect. During a shutdown, a unary call gets REFUSED_STREAM instead of
+  /// `status`, and gRPC clients repeat it at another address (RFC 9113, 8.7).
+  void finish_unprocessed(StreamId stream, const GrpcStatus& status);
   /// Begins, continues or ends the response to an HttpReceived. Requires: it has not ended.
   void respond(StreamId stream, const ResponseParts& parts);
   /// The connection has ended: cancels all calls that have not.

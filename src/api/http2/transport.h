@@ -81,6 +81,7 @@ class Transport {
   void begin_shutdown();
   /// Later streams are ignored. Open ones get their answers.
   void end_shutdown();
+  bool is_shutting_down() const { return shutdown_ != Shutdown::none; }
   bool is_announcing_shutdown() const { return shutdown_ == Shutdown::announced && !has_failed_; }
   /// Sends GOAWAY and stops reading. Answers are still sent, as far as the windows allow.
   void fail(const Failure& failure);

@@ -108,6 +108,8 @@ void Host::execute(Effects effects) {
     executors_->clients.serve();
     executors_->supervisor.member_ready();
   }
+  // Clients must learn of the shutdown first, so that they repeat refused calls at another member.
+  if (effects.leave) executors_->supervisor.member_removed();
   if (archive_ != nullptr) std::erase_if(effects.replies, [&](const Reply& reply) { return archive_->claim(reply); });
   if (!effects.replies.empty()) executors_->clients.reply(std::move(effects.replies));
   if (!effects.chunks.empty() || !effects.stream_ends.empty()) {
@@ -115,7 +117,6 @@ void Host::execute(Effects effects) {
   }
   if (!effects.password_checks.empty()) executors_->passwords.check(std::move(effects.password_checks));
   if (const auto applied = replica_->take_applied(); !applied.empty()) archive_->take(applied);
-  if (effects.leave) executors_->supervisor.member_removed();
   if (effects.lost_record) {
     storage_failed(port::damage_error("member/db is damaged: it lacks a record of revision " +
                                       std::to_string(effects.lost_record->main.value())));

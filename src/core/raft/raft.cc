@@ -208,6 +208,10 @@ Result<LogIndex> Raft::propose(Instant now, EntryType type, Bytes data, Output& 
 
 bool Raft::accepts_proposals() const { return state_->role == Role::leader && transferee() == MemberId(); }
 
+Instant Raft::informs_removed_until() const {
+  return state_->leadership ? state_->leadership->informs_removed_until : Instant();
+}
+
 bool Raft::accepts_changes() const {
   return accepts_proposals() && state_->membership.index() <= state_->commit &&
          state_->leading().first_index <= state_->commit;

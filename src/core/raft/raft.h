@@ -134,6 +134,8 @@ class Raft {
   bool transfer_leadership(Instant now, MemberId to, Output& out);
   /// The target of the leader transfer that is under way, or 0.
   MemberId transferee() const;
+  /// Until then, this leader needs its connection to the member that it has removed last.
+  Instant informs_removed_until() const;
   /// The connection to `peer` was refused or reset. If `peer` is its leader, a follower forgets it, and asks for
   /// pre-votes after one to two heartbeat intervals. A leader assumes that the entries in flight to `peer` are lost.
   void on_peer_unreachable(Instant now, MemberId peer, Output& out);

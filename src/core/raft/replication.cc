@@ -17,6 +17,11 @@ constexpr std::uint64_t few_bytes = 16'384;
 void track_members(State& state) {
   std::map<MemberId, Peer>& peers = state.leading().peers;
   const std::vector<MemberId> members = all_members(state.conf());
+  for (const auto& [id, peer] : peers) {
+    const bool is_following =
+        peer.progress.mode() == Progress::Mode::replicate && state.now < peer.heard + state.config.election_timeout;
+    if (is_following && !contains(members, id)) state.leading().departure = Departure{id, peer.progress.next_index()};
+  }
   std::erase_if(peers, [&members](const auto& peer) { return !contains(members, peer.first); });
   for (const MemberId id : members) {
     if (id != state.config.id) peers.try_emplace(id, Peer{Progress(state.log.last_index().next()), state.now});
@@ -42,6 +47,21 @@ void truncate_from(State& state, LogIndex first, Output& out) {
   if (state.membership.truncate_from(first)) {
     log_configuration(state, "configuration change replaced -> the previous one is in force", out);
   }
+}
+
+/// Sends a removed member its committed removal, once, so that it learns the outcome of its proposals
+/// (decisions: Calls at a removed member).
+void inform_removed(State& state, Output& out) {
+  Leadership& leading = state.leading();
+  if (!leading.departure || state.membership.index() > state.commit) return;
+  const auto [member, next] = *leading.departure;
+  leading.departure.reset();
+  if (next <= state.log.compacted()) return;
+  leading.informs_removed_until = state.now + state.config.heartbeat_interval;
+  send(state, member,
+       AppendRequest{state.term, next.previous(), state.log.term_at(next.previous()),
+                     state.log.slice(next, state.config.limits.append_message_bytes_max), state.commit},
+       state.vote_write, out);
 }
 
 /// A leader steps down once a configuration without it is committed (thesis 4.2.2).
@@ -240,6 +260,7 @@ void advance_commit(State& state, Output& out) {
   }
   if (reached <= state.commit || reached < state.leading().first_index) return;
   state.commit = reached;
+  inform_removed(state, out);
   leave_if_removed(state, out);
 }
 

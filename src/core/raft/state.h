@@ -49,6 +49,13 @@ struct Handover {
   METASTORE_FIELDS(to, ends_at, is_told);
 };
 
+/// A member whose removal this leader has appended, and not yet committed.
+struct Departure {
+  MemberId member;
+  LogIndex next_index;  ///< The first entry that was not sent to it.
+  METASTORE_FIELDS(member, next_index);
+};
+
 /// The state that exists only while this member leads.
 struct Leadership {
   LogIndex first_index;  ///< The first entry of the term. Entries before it are not committed by counting.
@@ -59,7 +66,10 @@ struct Leadership {
   LogIndex raced_index;                     ///< Compares this member's disk with the others (see compare_disks).
   Instant raced_at;                         ///< When that entry was sent to all disks.
   Instant overtaken_at = Instant::never();  ///< When the others committed that entry without this member.
-  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover, raced_index, raced_at, overtaken_at);
+  std::optional<Departure> departure;
+  Instant informs_removed_until;
+  METASTORE_FIELDS(first_index, heartbeat_at, peers, reads, handover, raced_index, raced_at, overtaken_at, departure,
+                   informs_removed_until);
 };
 
 struct State {

@@ -138,7 +138,7 @@ void Replica::step(const Input& input, Effects& effects) {
         parts_.changes.on_disconnected(event.peer);
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
-      [&](const Expelled&) { parts_.peers.on_expelled(); },
+      [&](const Expelled&) { parts_.peers.on_expelled(now); },
       [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
@@ -187,9 +187,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   state_.raft.flush(now, state_.raft_output);
   parts_.publication.advance_round(now);
   take_raft_output(effects);
-  parts_.peers.announce(effects);
+  parts_.peers.announce(now, effects);
   parts_.changes.report_missing_majority(now, effects);
-  parts_.peers.leave_if_removed(effects);
+  parts_.peers.leave_if_removed(now, effects);
   parts_.leader.observe(now);
   parts_.defragmentation.run(now, effects);
   parts_.backups.run(now, effects);
@@ -444,9 +444,12 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
 void Replica::refuse_late(Instant now, Effects& effects) {
   bool any = false;
   // A removed member learns the outcome of no more requests.
+  if (parts_.peers.has_left()) parts_.proposals.refuse_lost(effects);
   while (parts_.peers.has_left() && !calls_.waiting.empty()) {
     any = true;
-    calls_.refuse(calls_.waiting.take_expired(Instant::never())->request, ErrorCode::stopped, effects);
+    const RequestId id = calls_.waiting.take_expired(Instant::never())->request;
+    const bool has_not_begun = calls_.admissions.holds(id) && !calls_.streams.find(id).has_value();
+    calls_.refuse(id, has_not_begun ? ErrorCode::no_leader : ErrorCode::stopped, effects);
   }
   while (const auto expired = calls_.waiting.take_expired(now)) {
     any = true;

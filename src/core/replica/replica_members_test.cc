@@ -252,6 +252,33 @@ TEST_CASE("a leader that removes itself replies and stops, and its id is never u
   CHECK(cluster.at(other).error(3) == ErrorCode::member_not_found);
 }
 
+TEST_CASE("a removed member answers the writes before its removal, and refuses the later ones without effect") {
+  Cluster cluster(3, unchecked());
+  cluster.begin();
+  std::uint64_t removed = cluster.follower();
+  SUBCASE("a follower") {}
+  SUBCASE("the leader") { removed = cluster.leader(); }
+  SUBCASE("a peer's report comes first") { cluster.post(removed, Expelled{MemberId(cluster.leader())}); }
+  // As in the peer link, no message goes to a member that is announced as removed.
+  cluster.loses = [&](const Envelope& message) {
+    return std::ranges::any_of(cluster.at(message.from.value()).peers,
+                               [&](const Peer& peer) { return peer.id == message.to && peer.is_removed; });
+  };
+  cluster.ask(removed, 1, Method::put, put("before", "v"));
+  cluster.ask(removed, 2, Method::member_remove, remove(MemberId(removed)));
+  cluster.ask(removed, 3, Method::put, put("after", "v"));
+  REQUIRE(has_answered(cluster, removed, 3));
+  CHECK_FALSE(cluster.at(removed).error(1).has_value());
+  CHECK_FALSE(cluster.at(removed).error(2).has_value());
+  CHECK(cluster.at(removed).error(3) == ErrorCode::no_leader);
+  cluster.crash(removed);
+  cluster.run(Duration::seconds(5));
+  for (const std::uint64_t n : cluster.up()) {
+    CHECK(cluster.at(n).replica.status().revision == Revision(2));
+    CHECK(std::ranges::any_of(cluster.at(n).peers, &Peer::is_removed));
+  }
+}
+
 TEST_CASE("a member that a peer has expelled ends each waiting call") {
   Cluster cluster(3, unchecked());
   cluster.begin();

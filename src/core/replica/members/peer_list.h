@@ -17,21 +17,21 @@ class PeerList {
   explicit PeerList(ReplicaState& state) : state_(state) {}
 
   /// Emits the peers if the member table has changed.
-  void announce(Effects& effects);
-  void leave_if_removed(Effects& effects);
+  void announce(Instant now, Effects& effects);
+  void leave_if_removed(Instant now, Effects& effects);
   /// A peer reports that this member was removed. This member's own log may never show it.
-  void on_expelled() { is_expelled_ = true; }
+  void on_expelled(Instant now);
   /// A snapshot has replaced the member table.
   void on_replaced() { announced_.reset(); }
   bool has_left() const { return has_left_; }
-  Instant wake_at(Instant) const { return Instant::never(); }
+  Instant wake_at(Instant now) const;
 
  private:
   ReplicaState& state_;
   std::optional<std::uint64_t> announced_;  ///< The Members::version() that was announced last.
-  bool is_expelled_ = false;
+  Instant leaves_at_ = Instant::never();
   bool has_left_ = false;
-  METASTORE_FIELDS(announced_, is_expelled_, has_left_);
+  METASTORE_FIELDS(announced_, leaves_at_, has_left_);
 };
 
 }  // namespace metastore

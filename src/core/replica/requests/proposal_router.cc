@@ -8,6 +8,7 @@
 #include "core/base/limit_line.h"
 #include "core/kv/command.h"
 #include "core/kv/origin.h"
+#include "core/raft/quorum.h"
 
 namespace metastore {
 namespace {
@@ -21,13 +22,19 @@ std::uint64_t backlog(const raft::Raft& raft, std::uint64_t appended) {
   return has_inherited ? all : appended;
 }
 
+/// No proposal of a member follows its removal in the log. So the removal proves all its remaining proposals lost.
+bool accepts_from(const raft::Raft& raft, MemberId origin) {
+  const raft::ConfState& conf = raft.conf_state();
+  return raft.accepts_proposals() && (raft::contains(conf.voters, origin) || raft::contains(conf.learners, origin));
+}
+
 }  // namespace
 
 void ProposalRouter::append(Instant now, Proposal proposal, Effects& effects) {
   if (proposal.type != raft::EntryType::normal) return append_change(now, std::move(proposal), effects);
   // Without a leader, a proposal waits for one until its deadline, as in etcd. It also waits while leadership is being
   // transferred.
-  if (state_.raft.accepts_proposals()) {
+  if (accepts_from(state_.raft, state_.config.member)) {
     const LogIndex index = append_as_leader(now, proposal.command);
     proposals_.add(index, state_.raft.term(), std::move(proposal));
   } else if (state_.has_leader() && !state_.is_leader()) {
@@ -70,7 +77,7 @@ void ProposalRouter::append_held(Instant now, Effects& effects) {
     for (Proposal& proposal : std::exchange(deferred_, {})) held_.push_back(std::move(proposal));
   }
   const bool is_follower = state_.has_leader() && !state_.is_leader();
-  if (held_.empty() || (!state_.raft.accepts_proposals() && !is_follower)) return;
+  if (held_.empty() || (!accepts_from(state_.raft, state_.config.member) && !is_follower)) return;
   const std::uint64_t backlog_max = allowance(true) * state_.config.limits.proposals_pending_max;
   for (Proposal& proposal : std::exchange(held_, {})) {
     // A proposal whose client was told of a timeout must not be appended any more.
@@ -123,7 +130,7 @@ void ProposalRouter::repeat_forward(Instant now) {
 
 void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForward& forward) {
   // A proposal can only be appended in its own term. Later entries of the log show its member that it was lost.
-  if (!state_.raft.accepts_proposals() || forward.term != state_.raft.term()) return;
+  if (!accepts_from(state_.raft, from) || forward.term != state_.raft.term()) return;
   if (forwarded_in_ != state_.raft.term()) forwarded_.clear();
   forwarded_in_ = state_.raft.term();
   auto& newest = forwarded_[kv::sender_of(from, forward.data.view())];
@@ -187,6 +194,14 @@ void ProposalRouter::forget_late() {
   const auto is_late = [this](const Proposal& proposal) { return !calls_.waiting.contains(proposal.key); };
   std::erase_if(held_, is_late);
   std::erase_if(deferred_, is_late);
+}
+
+void ProposalRouter::refuse_lost(Effects& effects) {
+  for (const Proposal& proposal : std::exchange(held_, {})) calls_.answer(proposal.key, ErrorCode::no_leader, effects);
+  if (!state_.members.removed().contains(state_.config.member)) return;
+  for (const auto& forwarded : proposals_.handed_on())
+    calls_.answer(forwarded.proposal.key, ErrorCode::no_leader, effects);
+  proposals_.forget_all();
 }
 
 Instant ProposalRouter::wake_at(Instant) const {

@@ -53,6 +53,8 @@ class ProposalRouter {
   /// Called when a snapshot is installed: the log can no longer show the outcome of earlier proposals.
   void forget_all() { proposals_.forget_all(); }
   void forget_late();
+  /// For a removed member: refuses the proposals that can never be applied, so that clients may repeat them elsewhere.
+  void refuse_lost(Effects& effects);
 
   /// The limit for which proposals of clients must be refused: too many are uncommitted, or applying or checkpoints are
   /// too far behind. Null if there is none.

@@ -97,6 +97,8 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::stopped:
       return (is_stopping_ && is_endless(call.method)) || has_run_ || !had_store_ || !replica_.has_store() ||
              replica_.status().is_removed;
+    case ErrorCode::no_leader:
+      return kv::kind(call.method) == kv::Kind::stream || replica_.status().is_removed;
     case ErrorCode::deadline_exceeded:
       return now_ >= call.deadline;
     case ErrorCode::timeout:

@@ -381,6 +381,11 @@ class SerializabilityCheck {
     if (operation.ending != Ending::refused) return std::nullopt;
     const std::string_view error = operation.error;
     if (is_about_load(error)) return std::nullopt;
+    // The oracle calls/no-needless-refusal checks that the member stops because it was removed.
+    if (error == "etcdserver: no leader" &&
+        history_.was(History::Spell::stopping, operation.member, operation.invoked, operation.returned)) {
+      return std::nullopt;
+    }
     if (history_.is_of_user(operation) && is_denial(error)) return std::nullopt;
     if (error == learner_error) {
       if (!is_for_learners(operation.request) &&
