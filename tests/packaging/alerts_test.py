@@ -17,8 +17,9 @@ from pathlib import Path
 ROOT, METASTORE = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 
+from authority import Authority
 from http_client import HttpClient, wait_until
-from servers import HOST, Cluster, Server, free_ports
+from servers import HOST, Cluster, free_ports
 
 RULES = Path(ROOT, "packaging/helm/metastore/alerts.yaml")
 ALERTS = re.findall(r"- alert: MetaStore(\w+)", RULES.read_text())
@@ -42,6 +43,9 @@ CASES = [
     ("ReplacementStuck", {'metastore_replacement,stage="waiting"': "1x7 stale 1x9"}, [15], [14]),
     ("ScrubFailed", {"metastore_scrub_failed": "0 1 0"}, [1], [0, 2]),
     ("LoopNearCeiling", {"metastore_loop_busy_seconds_total": "0+45x19 900+57x19 2040+6x9"}, [35], [19, 28, 45]),
+    ("CertificateExpiring", {"metastore_certificate_expiry_timestamp_seconds": f"{14 * 86_400 + 300}x9 9000000"},
+     [6], [4, 10]),
+    ("CertificateExpiring", {"metastore_certificate_expiry_timestamp_seconds": "60x9"}, [5], []),
 ]
 
 
@@ -76,8 +80,11 @@ class Rules(unittest.TestCase):
                           Path(ROOT, "docs/operating/monitoring.md").read_text())
 
     def test_a_member_has_every_metric_that_the_rules_read(self):
-        with Server(METASTORE, ["--archive-dir=archive"]) as member:
-            page = HttpClient(self, member.endpoint).request("GET", "/metrics")[1].decode()
+        authority = Authority(self.enterContext(tempfile.TemporaryDirectory()))
+        authority.issue("peer")
+        flags = ["--archive-dir=archive", *authority.flags("peer", "--peer-")]
+        with Cluster(METASTORE, 1, flags, peer_scheme="https") as cluster:
+            page = HttpClient(self, cluster.members[0].endpoint).request("GET", "/metrics")[1].decode()
         read = set(re.findall(r"\b(?:metastore|process|etcd)_\w+", RULES.read_text()))
         self.assertEqual(set(), read - set(re.findall(r"^\w+", page, re.MULTILINE)))
 

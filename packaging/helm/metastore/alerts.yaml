@@ -60,3 +60,11 @@ groups:
         annotations:
           summary: "The event loop of {{ $labels.instance }} is busy more than 80% of the time."
           runbook_url: docs/operating/incidents.md#the-loop-is-near-its-ceiling
+      - alert: MetaStoreCertificateExpiring
+        expr: metastore_certificate_expiry_timestamp_seconds{job!=""} - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.kind }} certificate of {{ $labels.instance }} for {{ $labels.use }} traffic has less than
+            14 days left.
+          runbook_url: docs/operating/incidents.md#a-certificate-expires
