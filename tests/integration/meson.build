@@ -85,6 +85,8 @@ test('command line', python_test, args: [files('command_line_test.py'), metastor
 test('http', python_test, args: [files('http_test.py'), metastore], suite: 'integration', timeout: 300)
 test('traces', python_test, args: [files('trace_test.py'), metastore, metastore_sim, load_client], suite: 'slow',
   timeout: 180)
+test('shrink', python_test, args: [files('shrink_test.py'), metastore, metastore_sim], suite: 'integration',
+  timeout: 120)
 test('explain', python_test, args: [files('explain_test.py'), metastore, metastore_sim, load_client],
   suite: 'integration', timeout: 300)
 test('values on disk', python_test, args: [files('values_test.py'), metastore, metastore_sim], suite: 'integration',

@@ -103,6 +103,14 @@ def main() -> None:
     heading("6. Replay the trace that the member recorded. The same oracle names the lost event.")
     simulate("replay trace", r"^violation .*\n.* misses the delete of key pods/a (.*\n)+VIOLATED .*", status=1)
 
+    heading("7. Shrink the trace to a regression test. It has none of the real keys, so it is safe to post.")
+    simulate("shrink trace -o bug.txt", r"^SHRUNK .*", status=0)
+    show((FOLDER / "bug.txt").read_text())
+
+    heading("8. The test fails with the bug, and passes without it.")
+    simulate("run --plan bug.txt", r"^FAIL .*\n.* misses the delete .*", status=1)
+    simulate("run --plan bug.txt", r"^PASS .*", status=0, mutant="")
+
     heading(f"Open {FOLDER / 'run.html'} in a browser. To repeat the simulator's commands:")
     show(f"cd {FOLDER}\nexport PATH={SHARED}:$PATH METASTORE_MUTANT={LOST_EVENT}")
 

@@ -6,14 +6,16 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 from pathlib import Path
 from unittest import mock
 
 import demo
+import shrunk_traces
 from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
-from variants import EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
+from variants import CRASH, EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
 
 sys.path.insert(0, str(ROOT / "tests/integration"))
 from http_client import wait_until
@@ -76,6 +78,11 @@ class SilentBugs(unittest.TestCase):
         with Server(str(SHARED / "metastore"), ENGINES["memory"]) as member:
             demo.lose_an_event(member)
             self.check_lost_event(trace_of(member))
+
+    def test_a_crash_under_random_load_becomes_a_short_test_without_secrets(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            shrunk_traces.record(CRASH, Path(folder, "trace"))
+            self.assertRegex(shrunk_traces.shrink(CRASH, Path(folder, "trace")), "^ok")
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=EARLY_EXPIRY)
     def test_a_lease_that_ends_early(self) -> None:

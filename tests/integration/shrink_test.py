@@ -1,0 +1,55 @@
+"""`metastore-sim shrink TRACE` on a correct build. tests/mutants/silent_bugs.py has traces with bugs.
+
+Usage: shrink_test.py METASTORE SIMULATOR"""
+
+import contextlib
+import os
+import re
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from servers import Cluster
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/mutants"))
+from random_load import Load
+
+METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+
+
+class Shrink(unittest.TestCase):
+    def refusal(self, *words):
+        done = subprocess.run([SIMULATOR, "shrink", *words], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 2, done.stderr)
+        return done.stderr
+
+    def test_a_correct_trace_passes_as_a_scenario_and_makes_the_same_revisions(self):
+        with Cluster(METASTORE, arguments=["--bcrypt-cost=4"]) as cluster, contextlib.closing(Load(1)) as load:
+            recorded, other, _ = cluster.members
+            load.connect(other.endpoint)
+            load.run(200)
+            load.enable_auth()
+            recorded.terminate()
+            load.connect(recorded.start().endpoint)
+            load.run(400)
+            recorded.terminate()
+            scenario = Path(recorded.directory, "shrunk.txt")
+            self.assertRegex(self.refusal(recorded.data_directory, "-o", scenario),
+                             r"it passes too: its \d+ actions make (\d{3}) of \1 recorded revisions")
+            self.assertFalse(scenario.exists())
+
+    def test_bad_operands_are_named(self):
+        self.assertRegex(self.refusal("no-such-trace"), r"\n.*no-such-trace")
+        self.assertIn("either a run or traces", self.refusal("trace", "--seed", "1"))
+
+    def test_the_oracles_have_each_phrase_that_tells_their_rules_apart(self):
+        table, = re.findall(r"(?s)rule_phrases\[\] = \{(.*?)\};", (ROOT / "src/sim/shrink/rules.cc").read_text())
+        oracles = "".join(path.read_text() for path in (ROOT / "src/sim/oracles").rglob("*.cc")
+                          if not path.stem.endswith("_test"))
+        self.assertEqual([phrase for phrase in re.findall(r'"(.+?)"', table) if phrase not in oracles], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
