@@ -1,14 +1,14 @@
-# What `meson install` adds to the two programs: the systemd unit, its settings, a unit that can replace etcd's, the
-# alert rules, the manual pages and the completion scripts.
+# What `meson install` adds to the two programs: the systemd unit, its user and settings, a unit that can replace
+# etcd's, the alert rules, the manual pages and the completion scripts.
 prefix = get_option('prefix')
 settings = prefix / get_option('sysconfdir') / 'default/metastore'
-configure_file(input: 'metastore.service.in', output: 'metastore.service', install: true,
-  install_dir: prefix / 'lib/systemd/system',
-  configuration: {'PROGRAM': prefix / get_option('bindir') / 'metastore', 'SETTINGS': settings})
-configure_file(input: 'etcd.service.in', output: 'etcd.service', install: true,
-  install_dir: get_option('datadir') / 'metastore',
-  configuration: {'PROGRAM': prefix / get_option('bindir') / 'metastore'})
-install_data('helm/metastore/alerts.yaml', install_dir: get_option('datadir') / 'metastore')
+share = prefix / get_option('datadir') / 'metastore'
+unit_paths = {'PROGRAM': prefix / get_option('bindir') / 'metastore', 'SETTINGS': settings, 'SHARE': share}
+configure_file(input: 'metastore.service.in', output: 'metastore.service', configuration: unit_paths,
+  install_dir: prefix / 'lib/systemd/system')
+configure_file(input: 'etcd.service.in', output: 'etcd.service', configuration: unit_paths, install_dir: share)
+install_data('helm/metastore/alerts.yaml', 'prepare_directories', install_dir: share)
+install_data('sysusers.conf', rename: 'metastore.conf', install_dir: prefix / 'lib/sysusers.d')
 meson.add_install_script('install_settings', files('settings'), settings)
 
 # The programs print these files. In a cross build, Meson runs them with the cross file's exe_wrapper.

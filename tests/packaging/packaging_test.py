@@ -46,12 +46,20 @@ class Packaging(unittest.TestCase):
     def install(self):
         run("meson", "install", "-C", BUILD, "--no-rebuild", f"--destdir={self.place}")
 
+    def verify(self, name, unit, **options):
+        self.write(name, re.sub(r"^(Exec\w+=\+?)/", rf"\1{self.place}/", unit, flags=re.MULTILINE))
+        return run("systemd-analyze", "verify", "--man=no", os.path.join(self.place, name), **options)
+
+    def prepare_directories(self):
+        """Runs the unit's ExecStartPre for the user `nobody`."""
+        run("sh", "-c", 'systemctl() { echo nobody; }; . "$0"', f"{PACKAGING}/prepare_directories",
+            "metastore.service", f"{self.place}/var/lib")
+
     def test_an_installed_service_starts_as_an_ordinary_user_and_reports_ready(self):
         self.install()
         unit = self.read("usr/lib/systemd/system/metastore.service")
         program = os.path.join(self.place, re.search(r"^ExecStart=/(.*)$", unit, re.MULTILINE)[1])
-        self.write("metastore.service", re.sub(r"^ExecStart=", f"ExecStart={self.place}", unit, flags=re.MULTILINE))
-        run("systemd-analyze", "verify", "--man=no", os.path.join(self.place, "metastore.service"))
+        self.verify("metastore.service", unit)
 
         state = os.path.join(self.place, "state")
         os.mkdir(state)
@@ -79,32 +87,27 @@ class Packaging(unittest.TestCase):
     def test_the_documented_archive_is_writable_and_the_unit_waits_for_its_disk(self):
         self.install()
         unit = self.read("usr/lib/systemd/system/metastore.service")
-        page = Path(ROOT, "docs/reference/service.md").read_text(encoding="utf-8")
+        page = Path(ROOT, "docs/reference/service.md").read_text(encoding="utf-8").partition("## The archive")[2]
         mount, enable, status = (re.sub(r"(?<=[ =>])/(?=etc/|var/)", f"{self.place}/", block)
                                  for block in re.findall(r"```bash\n(.*?)```", page, re.DOTALL))
         shell = {"env": {"PATH": f"{self.place}/usr/bin:{os.environ['PATH']}", "uuid": "1234-ABCD"}}
         run("bash", "-ec", "systemctl() { :; }\n" + (mount + enable) * 2, **shell)
         self.assertEqual(1, self.read("etc/fstab").count("UUID="))
 
-        self.write("metastore.service", unit.replace("\nExecStart=", f"\nExecStart={self.place}"))
         # In a container, the generator would skip devices.
         self.write("etc/fstab", self.read("etc/fstab").replace(self.place, "").replace("UUID=", "disk"))
         run("/lib/systemd/system-generators/systemd-fstab-generator", *[self.place] * 3,
             env={"SYSTEMD_FSTAB": f"{self.place}/etc/fstab", "SYSTEMD_PROC_CMDLINE": "",
                  "SYSTEMD_LOG_TARGET": "console"})
-        loaded = run("systemd-analyze", "verify", "--man=no", f"{self.place}/metastore.service",
-                     env={**os.environ, "SYSTEMD_LOG_LEVEL": "debug"})
+        loaded = self.verify("metastore.service", unit, env={**os.environ, "SYSTEMD_LOG_LEVEL": "debug"})
         for dependency in "Requires", "After":
-            self.assertIn(dependency + r": var-lib-private-metastore\x2darchive.mount", loaded)
+            self.assertIn(dependency + r": var-lib-metastore\x2darchive.mount", loaded)
 
-        # The layout of systemd.exec(5) for a dynamic user, as the service sees it. Root owns everything else.
         state = Path(self.place, "var/lib")
-        (state / "private").chmod(0o755)
-        for name in re.search(r"^StateDirectory=(.*)", unit, re.MULTILINE)[1].split():
-            run("install", "-d", "-m700", "-o65532", state / "private" / name)
-            (state / name).symlink_to(f"private/{name}")
+        state.mkdir(parents=True)
+        self.prepare_directories()
         member = Server(f"{self.place}/usr/bin/metastore", directory=self.place,
-                        wrapper=["setpriv", "--reuid=65532", "--regid=65532", "--clear-groups"],
+                        wrapper=["setpriv", "--reuid=nobody", "--regid=65532", "--clear-groups"],
                         environment=dict(re.findall(r"^(\w+)=(.*)", self.read("etc/default/metastore"), re.MULTILINE)))
         member.data_directory = state / "metastore"
         with member:
@@ -113,12 +116,24 @@ class Packaging(unittest.TestCase):
             member.terminate()
         self.assertIn("to revision 2", run("bash", "-ec", status, **shell))
 
+    @needs_root
+    def test_the_service_takes_over_its_former_data_in_place_and_no_other_files(self):
+        state = Path(self.place, "var/lib")
+        for path in "metastore", "private/metastore/member", "metastore-archive/other":
+            (state / path).mkdir(parents=True)
+        (state / "private/metastore/link").symlink_to(state / "metastore-archive/other")
+        self.prepare_directories()
+        self.assertEqual(Path("private/metastore"), (state / "metastore").readlink())
+        self.assertEqual("nobody", (state / "metastore/member").owner())
+        self.assertEqual("root", (state / "metastore-archive/other").owner())
+        shutil.rmtree(state / "private")
+        self.assertRaisesRegex(AssertionError, "links to a missing directory", self.prepare_directories)
+
     def test_the_unit_in_place_of_etcd_reads_the_settings_of_etcd_and_serves_its_data(self):
         self.install()
         self.assertEqual(["metastore.service"], os.listdir(os.path.join(self.place, "usr/lib/systemd/system")))
         unit = self.read("usr/share/metastore/etcd.service")
-        self.write("etcd.service", re.sub(r"^ExecStart=", f"ExecStart={self.place}", unit, flags=re.MULTILINE))
-        run("systemd-analyze", "verify", "--man=no", os.path.join(self.place, "etcd.service"))
+        self.verify("etcd.service", unit)
         debian = os.path.join(ROOT, "build/etcd")
         if not os.path.isdir(debian):
             self.skipTest("it needs build/etcd")
@@ -166,9 +181,11 @@ class Packaging(unittest.TestCase):
             if version == "1.0":
                 self.assertIn("\nMETASTORE_AUTO_DISARM_NOSPACE=true\n", self.read("root/etc/default/metastore"))
                 self.write("root/etc/default/metastore", "ETCD_NAME=mine\n")
-                self.assertFalse(drop_in.exists())
-                os.mkdir(os.path.join(root, "var/lib/metastore-archive"))
-        self.assertIn("StateDirectory=\nStateDirectory=metastore\n", drop_in.read_text(encoding="utf-8"))
+                # The package of 0.5 may have written this file. With it, systemd would move the data.
+                drop_in.parent.mkdir()
+                drop_in.write_text("[Service]\nStateDirectory=\nStateDirectory=metastore\n", encoding="utf-8")
+        self.assertFalse(drop_in.exists())
+        self.assertRegex(self.read("root/etc/passwd"), r"(?m)^metastore:x:\d{3}:")
         self.assertIn("Version: 2.0\n", run(*dpkg, "--status", "metastore"))
         self.assertTrue(os.path.lexists(
             os.path.join(root, "etc/systemd/system/multi-user.target.wants/metastore.service")))
