@@ -49,7 +49,7 @@ TEST_CASE("a diverged member has a durable copy before it runs, wherever a kill 
 TEST_CASE("a diverged member without room for a copy stays down, and changes nothing") {
   MemoryFiles files;
   Diverged member(files);
-  files.free = disk_reserve_bytes;
+  files.disk_bytes = disk_reserve_bytes;
   const auto before = files.contents;
   const port::StorageStatus status = member.start();
   REQUIRE_FALSE(status.ok());

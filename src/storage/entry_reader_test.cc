@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "storage/disk_reserve.h"
 #include "storage/written_log_test.h"
 
 namespace metastore::storage::entry_reader_test {
@@ -63,7 +62,7 @@ TEST_CASE_FIXTURE(ReplacedLog, "segments that only a peer needs stay until the d
   const raft::LogWrite marked{.mark = raft::Mark{LogIndex(40), Term(3), {}}, .release_to = LogIndex(2)};
   append(marked);
   CHECK(reads(2, 3, 10));
-  files.free = disk_reserve_bytes;
+  files.disk_bytes = 0;
   append(marked);
   CHECK(extent.segments.size() == 1);
   CHECK_FALSE(reads(2, 3, 10));

@@ -20,9 +20,6 @@ namespace metastore::storage {
 class MemoryFiles final : public port::Files {
  public:
   /// Path to contents. Tests read and damage the contents here.
-  port::StorageResult<std::uint64_t> free_bytes(std::string_view) override { return free; }
-
-  std::uint64_t free = UINT64_MAX;
   std::map<std::string, std::string, std::less<>> contents;
   /// How many bytes can still be written. The write that needs more writes this many and fails.
   std::uint64_t room = std::numeric_limits<std::uint64_t>::max();

@@ -141,7 +141,9 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
     // Only a peer needs the entries up to the mark, and it can get another snapshot.
     const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
     if (!free) return free.error();
-    if (spare_bytes(free.value()) == 0) release_to_ = write.mark->index;
+    // The next mark comes about a segment later.
+    const std::uint64_t reserve = reserve_while_borrowing(segments_.size() * segment_size_, 2 * segment_size_);
+    if (free.value() < reserve) release_to_ = write.mark->index;
   }
   return Done{};
 }
