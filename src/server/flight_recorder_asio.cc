@@ -1,8 +1,10 @@
 #include "server/flight_recorder_asio.h"
 
+#include <pthread.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <boost/asio/post.hpp>
 #include <csignal>
 #include <filesystem>
@@ -11,6 +13,8 @@
 
 namespace metastore::server {
 namespace {
+
+constexpr const char* recorder_thread = "recorder";
 
 FlightRecorder* running_recorder = nullptr;
 
@@ -64,7 +68,7 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
     if (error) return port::StorageError{"cannot remove " + entry.path().string() + ": " + error.message()};
   }
   if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
-  worker_ = std::make_unique<net::WorkerAsio>(loop_, "recorder");
+  worker_ = std::make_unique<net::WorkerAsio>(loop_, recorder_thread);
   engine_worker_ = directory != nullptr ? &member.engine_worker() : worker_.get();
   recorder_ = std::make_unique<recorder::Recorder>(
       member.replica(), bytes_max, recorder::RecorderPorts{loop_, *files_, data, *worker_, *engine_worker_, log_});
@@ -108,6 +112,10 @@ void FlightRecorder::on_fatal_signal(int number) {
     exit_by_signal(number);
   };
   if (std::this_thread::get_id() == running_recorder->loop_thread_) return keep_and_end();
+  // Keeping the trace waits for the recorder's thread, so it is impossible after a crash of that thread.
+  std::array<char, 16> thread{};
+  ::pthread_getname_np(::pthread_self(), thread.data(), thread.size());
+  if (std::string_view(thread.data()) == recorder_thread) return;
   boost::asio::post(running_recorder->loop_.context(), keep_and_end);
   for (;;) ::pause();
 }
