@@ -15,6 +15,8 @@ namespace metastore::server {
 namespace {
 
 constexpr const char* recorder_thread = "recorder";
+/// How long a crashed thread waits for the loop to begin the copy. That thread may hold a lock that the loop needs.
+constexpr unsigned loop_patience_seconds = 10;
 
 FlightRecorder* running_recorder = nullptr;
 
@@ -108,6 +110,7 @@ void FlightRecorder::on_fatal_signal(int number) {
   // None of this is safe in a signal handler. An assertion raises the signal between two statements, so it works there.
   // After a crash it is an attempt, which the exit's deadline or a second crash ends.
   const auto keep_and_end = [number] {
+    exit_within(failing_seconds_max, 128 + number);
     running_recorder->finish(number == SIGABRT ? "assertion" : "crash", true);
     exit_by_signal(number);
   };
@@ -116,6 +119,7 @@ void FlightRecorder::on_fatal_signal(int number) {
   std::array<char, 16> thread{};
   ::pthread_getname_np(::pthread_self(), thread.data(), thread.size());
   if (std::string_view(thread.data()) == recorder_thread) return;
+  exit_within(loop_patience_seconds, 128 + number);
   boost::asio::post(running_recorder->loop_.context(), keep_and_end);
   for (;;) ::pause();
 }
