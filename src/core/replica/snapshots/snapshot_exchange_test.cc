@@ -129,6 +129,23 @@ TEST_CASE("the size of parts, the bytes under way and the work per step are boun
   CHECK(exchange.receiver.take().applier->hash() == exchange.applier.hash());
 }
 
+TEST_CASE("a large part is not repeated while a slow link may still be carrying it") {
+  Exchange exchange(4'000, {.snapshot_part_bytes = 1'000'000});
+  const auto sent_within = [&](int seconds) {
+    std::uint64_t sent = 0;
+    for (int step = 0; step < 10 * seconds; ++step) {
+      exchange.send();
+      sent += exchange.sent_bytes;
+      exchange.receive(false);
+      exchange.now = exchange.now + Duration::milliseconds(100);
+    }
+    return sent;
+  };
+  CHECK(sent_within(1) > 4'000 * value_bytes);
+  CHECK(sent_within(2) == 0);
+  CHECK(sent_within(5) > 0);
+}
+
 TEST_CASE("no more is under way than may wait for one peer") {
   Limits limits = small_limits();
   limits.peer_bulk_bytes_max = 4'000;

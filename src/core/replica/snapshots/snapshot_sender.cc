@@ -12,6 +12,13 @@ mvcc::Holder snapshot_holder(MemberId peer) { return {mvcc::Holder::Kind::snapsh
 
 Duration milliseconds(std::uint64_t count) { return Duration::milliseconds(static_cast<std::int64_t>(count)); }
 
+/// The whole seconds that the next part to be acknowledged takes at 1 Mbit/s. All timeouts wait so much longer, because
+/// repeated parts would crowd out the new ones on a slow link.
+Duration transit_time(const SnapshotSender::Transfer& transfer) {
+  constexpr std::size_t bytes_a_second = 128 << 10;
+  return milliseconds(transfer.parts.empty() ? 0 : transfer.parts.front().rows.size() / bytes_a_second * 1'000);
+}
+
 }  // namespace
 
 std::uint64_t checksum_of(std::uint64_t checksum_before, BytesView rows) {
@@ -83,7 +90,7 @@ void SnapshotSender::run(Instant now, const mvcc::Store& store, std::vector<Enve
   bytes_left_ = 2 * limits_.snapshot_part_bytes;
   keys_left_ = limits_.snapshot_keys_a_step;
   for (auto& [peer, transfer] : transfers_) {
-    if (now >= transfer.offer_at) {
+    if (now >= transfer.offer_at + transit_time(transfer)) {
       transfer.offer_at = now + offer_interval_;
       transfer.may_go_back = true;
       out.push_back(
@@ -133,7 +140,7 @@ bool SnapshotSender::read(MemberId peer, Transfer& transfer, const mvcc::Store& 
 std::vector<MemberId> SnapshotSender::take_lost(Instant now) {
   std::vector<MemberId> lost;
   for (const auto& [peer, transfer] : transfers_) {
-    if (transfer.is_lost || now >= transfer.heard_at + silence_max()) lost.push_back(peer);
+    if (transfer.is_lost || now >= transfer.heard_at + silence_max() + transit_time(transfer)) lost.push_back(peer);
   }
   for (const MemberId peer : lost) close(peer);
   return lost;
@@ -161,7 +168,7 @@ std::vector<MemberId> SnapshotSender::peers() const {
 Instant SnapshotSender::wake_at() const {
   Instant at = Instant::never();
   for (const auto& [peer, transfer] : transfers_) {
-    at = std::min({at, transfer.offer_at, transfer.heard_at + silence_max()});
+    at = std::min(at, std::min(transfer.offer_at, transfer.heard_at + silence_max()) + transit_time(transfer));
   }
   return at;
 }
