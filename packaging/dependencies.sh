@@ -88,6 +88,15 @@ need_prometheus() {
   [[ -x $promtool ]] || unpack promtool build/prometheus
 }
 
+# For programs that Debian lacks. If one is not on the path, micromamba installs it from conda-forge into build/. It is
+# then on the path until the stage ends.
+want_program() {  # PROGRAM PACKAGE
+  local prefix=$PWD/build/$1
+  ! has "$1" || return 0
+  PATH=$PATH:$prefix/bin
+  has "$1" || { has micromamba && micromamba create -qy -p "$prefix" --override-channels -c conda-forge "$2"; }
+}
+
 # Prints the path of the etcd to compare with: the newest release where there is a Go toolchain, else Debian's.
 bench_etcd() {
   local newest=$PWD/build/etcd/newest

@@ -4,8 +4,16 @@
 verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration docs)
 deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
-  long_runs mutants production_bug models upgrade ecosystem console crash)
-systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image)
+  long_runs mutants production_bug models upgrade chart ecosystem console crash)
+systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet)
+
+# With CI=true, any other skip is a failure. Each pattern matches the end of a line `SKIPPED NAME: REASON`.
+allowed_skips=(
+  'it needs .*kube-apiserver.* on the path'  # CI has no time for a control plane.
+  'this etcdctl cannot bump'                 # The run with the current etcd has that test.
+  'a known failure.*'                        # See tests/sim/known.
+  '.* no transparent huge pages'             # A setting of the host's kernel.
+)
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
 python_linters=(ruff==0.17.5 mypy==2.4.1)
@@ -31,6 +39,11 @@ check() {  # NAME COMMAND...: one test. A failure ends the stage.
   echo "PASSED $1"
 }
 
+fail_unexpected_skips() {  # LOG
+  local IFS='|'
+  LC_ALL=C sed -Ei "/: (${allowed_skips[*]})\$/! s/^SKIPPED (.*)/FAILED \\1 (CI does not allow this skip)/" "$1"
+}
+
 # Prints the end of a stage's log every 15 seconds, until the standard input ends.
 show_progress() {  # NAME LOG BEGAN
   while read -rt 15; (($? > 128)); do
@@ -47,6 +60,7 @@ stage() {  # NAME
   status=${PIPESTATUS[0]}
   set -e
   if ((status != 0 && $(count FAILED "$log") == 0)); then echo "FAILED $name" >>"$log"; fi
+  [[ ${CI:-} != true ]] || fail_unexpected_skips "$log"
   grep -aE '^(PASSED|FAILED|SKIPPED) ' "$log" >>"$results" || true
   if (($(count SKIPPED "$log") > 0 && $(count PASSED "$log") == 0)); then verdict=skipped; fi
   if (($(count FAILED "$log") > 0)); then verdict=FAILED; fi
@@ -98,9 +112,7 @@ hashes() {  # DIRECTORY SEEDS OUT [FLAG]
   grep '^seed=' "$table" >"$3"
 }
 
-report_missing_linter() {  # NAME
-  echo "$([[ ${CI:-} == true ]] && echo FAILED || echo SKIPPED) $1: it could not be installed"
-}
+report_missing_linter() { echo "SKIPPED $1: it could not be installed"; }
 
 stage_format() {
   has clang-format-19 || { report_missing_linter clang-format-19; return; }
@@ -110,7 +122,8 @@ stage_format() {
 stage_lint_shell() {
   has shellcheck || { report_missing_linter shellcheck; return; }
   shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh} \
-    tests/systems/{image,in_debian_13,newest_toolchain} tests/packaging/kubectl \
+    tests/systems/{image,in_debian_13,newest_toolchain} tests/systems/guest/* tests/packaging/{chart,kubectl} \
+    packaging/debian/{postinst,postrm,prerm} packaging/prepare_directories \
     packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,root_filesystem}
 }
 
@@ -216,6 +229,17 @@ stage_mutants() {
 
 stage_models() { python3 tests/model/check_models.py; }
 
+compile_release() {  # COMMIT TARGET...
+  local tree=build/released/$1
+  if [[ ! -f $tree/build/build.ninja ]]; then
+    mkdir -p "$tree"
+    git archive "$1" | tar x -C "$tree"
+    CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
+      -Dcpp_args="['-ffile-prefix-map=$PWD/$tree/build/=']"
+  fi
+  compile "released/$1/build" "${@:2}"
+}
+
 # Three members of a release become this version, one after the other and under load. Each release must be built first,
 # so they take turns, as the mutants do. METASTORE_RELEASES=all takes all.
 stage_upgrade() {
@@ -228,13 +252,7 @@ stage_upgrade() {
       continue
     fi
     tree=build/released/$release
-    if [[ ! -f $tree/build/build.ninja ]]; then
-      mkdir -p "$tree"
-      git archive "$release" | tar x -C "$tree"
-      CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g \
-        -Dcpp_args="['-ffile-prefix-map=$PWD/$tree/build/=']"
-    fi
-    compile "released/$release/build" src/metastore
+    compile_release "$release" src/metastore
     check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
       build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
     if [[ $release == 5bf2ccc || $release == 1067928 ]]; then
@@ -255,6 +273,10 @@ stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
 stage_slow() { processes=$((3 * $(nproc))) tests_in gcc slow; }
 # Clients and tools that need other toolchains. A missing one is a skip.
 stage_ecosystem() { tests_in gcc ecosystem; }
+stage_chart() {
+  want_program helm kubernetes-helm || { report_missing_linter helm; return; }
+  check 'the chart renders and lints' tests/packaging/chart
+}
 stage_console() {
   # Another build of Node than Debian's does not look there.
   NODE_PATH=/usr/share/nodejs /usr/bin/eslint -f unix -c src/api/console/eslintrc.json src/api/console/page
@@ -303,6 +325,46 @@ stage_image() {
   tests/systems/image build/debian-12 "${flags[@]}"
 }
 
+# Puts the files that both guests need into build/guest/files. The programs are those of the development build.
+prepare_guest() {
+  local release etcd
+  need_packages qemu-system-x86 mmdebstrap e2fsprogs debhelper podman
+  has go || die "the current etcd needs a Go toolchain"
+  configure_product
+  compile gcc shipped
+  rm -rf build/guest/files
+  mkdir -p build/guest/files
+  etcd=${ETCD:-$(bench_etcd)}
+  install -s "$etcd" build/guest/files/etcd
+  release=$(packaging/release.py build/gcc build/systems)
+  tests/systems/guest/images "$release" build/guest/files
+}
+
+stage_guest() {
+  local old=build/guest/metastore_0.5.0_amd64.deb tree=build/released/1067928 version
+  export DPKG_DEB_COMPRESSOR_TYPE=none
+  prepare_guest
+  if [[ ! -f $old ]]; then
+    compile_release 1067928 shipped
+    $tree/packaging/debian_package $tree/build build/guest 0.5.0
+  fi
+  cp $old build/guest/files
+  for version in 1 2; do packaging/debian_package build/gcc build/guest/files $version; done
+  tests/systems/guest/run build/guest service.sh
+}
+
+stage_kubelet() {
+  if ! want_program helm kubernetes-helm || ! want_program kubelet kubernetes-node=1.34 || ! has kubeadm; then
+    echo "SKIPPED pods under a kubelet: it needs helm, kubelet and kubeadm, or micromamba to install them"
+    return
+  fi
+  need_packages python3-yaml
+  prepare_guest
+  cp "$(command -v kubelet)" "$(command -v kubeadm)" build/guest/files
+  /usr/bin/python3 tests/systems/chart_pod.py >build/guest/files/chart.json
+  tests/systems/guest/run build/guest kubelet.sh
+}
+
 command_systems() {
   local name
   [[ ${1:-} != --list ]] || { printf '%s\n' "${systems_stages[@]}"; return; }
@@ -333,6 +395,8 @@ command_test() {
   # The documents are tested by running their commands, and this one would run that test again.
   [[ -z $is_list ]] || { printf '%s\n' "${stages[@]}"; return; }
   $need
+  # Some quick tests use it if it is there.
+  [[ ${CI:-} != true ]] || need_packages chromium
   want_linters
   run_stages "${stages[@]}"
 }

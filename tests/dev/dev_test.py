@@ -121,6 +121,14 @@ class Dev(unittest.TestCase):
             self.assertEqual(status, expected[0], output)
             self.assertIn(expected[1], output)
 
+    def test_ci_fails_on_a_skip_that_is_not_listed(self):
+        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
+            file.write("verify_stages=(chart unit)\nstage_unit() { echo 'SKIPPED seed 7: a known failure of O8'; }\n")
+        for ci, expected, summary in ("", 0, "0 failed, 2 skipped"), ("true", 1, "1 failed, 1 skipped"):
+            status, output, _ = self.dev("verify", CI=ci)
+            self.assertEqual(status, expected, output)
+            self.assertIn(summary, output)
+
     def test_a_stage_fails_at_its_first_failing_command(self):
         with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
             file.write("verify_stages=(unit)\nstage_unit() { check one false; check two true; }\n")
