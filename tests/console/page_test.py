@@ -167,6 +167,18 @@ class Console(unittest.TestCase):
         self.page.sees("big/", f".stale {panel('Largest prefix')}")
         self.page.sees("NOSPACE", f".stale {panel('State')}")
 
+    def test_a_user_who_has_not_signed_in_on_the_page_sees_its_prefixes(self):
+        self.start()
+        # As with a certificate, the browser sends credentials that the page does not know.
+        self.page.call("Network.enable")
+        self.page.call("Network.setExtraHTTPHeaders", headers=self.http.enable_auth("app/"))
+        try:
+            self.visit()
+            self.page.go("keys")
+            self.page.column("Your keys", 1, ["app/"])
+        finally:
+            self.page.call("Network.setExtraHTTPHeaders", headers={})
+
     def test_a_user_with_few_rights_sees_and_changes_only_what_its_roles_permit(self):
         self.start()
         self.http.put_all(["secret/plans", "app/a", "app/z", *(f"app/many/{key}" for key in range(120))], "v")
