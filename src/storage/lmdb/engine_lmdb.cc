@@ -388,7 +388,8 @@ class EngineLmdb final : public port::Engine {
     const std::uint64_t copied = size_of(full_path(file_before));
     const std::uint64_t room = std::min<std::uint64_t>(free.value(), INT64_MAX) + copied;
     copy_->taken_bytes += left_of(std::exchange(copy_->room_bytes, room), room);
-    const std::uint64_t reserve = reserve_while_borrowing(copy_->bytes, copy_->taken_bytes);
+    // Checkpoints have taken about half of that space. They need no reserve, because each of them calls this first.
+    const std::uint64_t reserve = reserve_while_borrowing(copy_->bytes, copy_->taken_bytes / 2);
     if (bytes + reserve <= free.value()) return Done{};
     const std::uint64_t needed = std::max(copy_->bytes, copied + bytes) + reserve;
     return StorageError{"the copy needs " + std::to_string((needed >> 20) + 1) + " MiB of free disk space, and " +
