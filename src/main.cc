@@ -405,6 +405,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   const auto refuse = [&](const Exit& exit) { return leave(after_warnings(configuration.warnings, exit)); };
   if (!mistake.empty() && !has_begun(configuration)) return refuse(bad_configuration(mistake));
   guard_member_exits(remove_locks);
+  fit_pages_to(configuration.member.config.limits.memory_bytes_max);
   Server server(configuration, environment);
   for (const auto step :
        {&Server::open_log, &Server::read_token_keys, &Server::start_member, &Server::start_recorder}) {

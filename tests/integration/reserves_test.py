@@ -132,17 +132,12 @@ class Descriptors(unittest.TestCase):
 
 
 class HugePages(unittest.TestCase):
-    def test_the_heap_does_not_leave_huge_pages_to_the_default_of_the_system(self):
-        setting = Path("/sys/kernel/mm/transparent_hugepage/enabled")
-        if not setting.exists() or "[never]" in setting.read_text():
-            self.skipTest("this system has no transparent huge pages")
-        with Server(METASTORE) as member:
-            for key in range(16):
-                HttpClient(self, member.endpoint).put_all([str(key)], "v" * MIB)
-            maps = re.findall(r"(?s)Anonymous: +(\d+) kB.*?VmFlags:([^\n]*)",
-                              Path(f"/proc/{member.process.pid}/smaps").read_text())
-        # The flag nh forbids huge pages. Source: proc_pid_smaps(5).
-        self.assertGreater(sum(int(size) << 10 for size, flags in maps if "nh" in flags.split()), 12 * MIB)
+    def test_only_a_large_member_gets_huge_pages(self):
+        if "THP_enabled:\t1" not in Path("/proc/self/status").read_text():
+            self.skipTest("this process has no transparent huge pages")
+        for limit, is_enabled in ("512MiB", 0), ("1GiB", 1):
+            with Server(METASTORE, [f"--memory-limit={limit}"]) as member:
+                self.assertIn(f"THP_enabled:\t{is_enabled}", Path(f"/proc/{member.process.pid}/status").read_text())
 
 
 if __name__ == "__main__":

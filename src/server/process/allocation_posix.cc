@@ -16,9 +16,8 @@
 #include "storage/posix/thread_posix.h"
 
 /// A thread of the allocator returns freed pages to the system within five seconds. Until then, they can be used again
-/// without a page fault. Only memory that asks for huge pages gets them, because otherwise each arena of the
-/// allocator takes megabytes. The variable MALLOC_CONF overrides this.
-const char* malloc_conf = "background_thread:true,dirty_decay_ms:5000,thp:never";
+/// without a page fault. The variable MALLOC_CONF overrides this.
+const char* malloc_conf = "background_thread:true,dirty_decay_ms:5000";
 
 namespace {
 

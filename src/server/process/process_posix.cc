@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -193,6 +194,12 @@ Status<std::string> lock_memory() {
   if (::setrlimit(RLIMIT_MEMLOCK, &limit) == 0 && ::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0)
     return Done{};
   return std::string("--memory-mlock needs 'ulimit -l unlimited' (systemd: LimitMEMLOCK=infinity) or CAP_IPC_LOCK");
+}
+
+void fit_pages_to(std::uint64_t memory_limit_bytes) {
+  constexpr std::uint64_t small_limit_bytes = 512 << 20;
+  // If a sandbox refuses this, the ledger counts the pages as Use::other.
+  if (memory_limit_bytes <= small_limit_bytes) static_cast<void>(::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL));
 }
 
 }  // namespace metastore::server

@@ -55,6 +55,11 @@ void open_standard_descriptors();
 /// Keeps all memory from being swapped out, now and later. Errors: a sentence that says what to allow.
 Status<std::string> lock_memory();
 
+/// Switches transparent huge pages off if the limit is small. Where the system enables them for all memory, each arena
+/// of the allocator takes megabytes. A large member keeps them, because they save CPU time. Call it before any thread
+/// starts.   Source: PR_SET_THP_DISABLE in prctl(2).
+void fit_pages_to(std::uint64_t memory_limit_bytes);
+
 }  // namespace metastore::server
 
 #endif  // METASTORE_SERVER_PROCESS_PROCESS_POSIX_H_
