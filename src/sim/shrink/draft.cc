@@ -42,6 +42,7 @@ void ActionFields::add(Part& part) {
     keys.push_back(&part.key);
     values.push_back(&part.value);
   } else if constexpr (std::is_same_v<Part, Get>) {
+    list_limits.push_back(&part.limit);
     first_revisions.insert(first_revisions.end(), {&part.create_revision_min, &part.mod_revision_min});
     last_revisions.insert(last_revisions.end(), {&part.create_revision_max, &part.mod_revision_max});
   } else if constexpr (std::is_same_v<Part, std::vector<Txn>>) {

@@ -47,6 +47,7 @@ struct ActionFields {
   std::vector<std::int64_t*> leases;
   std::vector<std::int64_t*> last_revisions;   ///< Each means "up to this revision".
   std::vector<std::int64_t*> first_revisions;  ///< Each means "from this revision on".
+  std::vector<std::int64_t*> list_limits;
   std::vector<Comparison*> comparisons;
   std::vector<Txn*> transactions;
   std::uint64_t* member = nullptr;

@@ -62,14 +62,21 @@ std::vector<ActionKind> simpler_actions(ActionKind action) {
   }
   for (std::size_t txn = 0; txn < fields.transactions.size(); ++txn) {
     const auto without_each = [&](auto list) {
-      for (std::size_t i = 0; i < (fields.transactions[txn]->*list).size(); ++i) {
+      const std::size_t size = (fields.transactions[txn]->*list).size();
+      const std::size_t part = size / 8 + 1;
+      for (std::size_t i = 0; i < size; i += part) {
         auto& items = copy().transactions[txn]->*list;
-        items.erase(item_at(items, i));
+        items.erase(item_at(items, i), item_at(items, std::min(i + part, size)));
       }
     };
     without_each(&Txn::failure);
     without_each(&Txn::success);
     without_each(&Txn::comparisons);
+  }
+  // Each result is a copy, so a large transaction must lose operations first.
+  if (fields.ranges.size() > 16) return simpler;
+  for (std::size_t i = 0; i < fields.list_limits.size(); ++i) {
+    if (*fields.list_limits[i] > 1) *copy().list_limits[i] /= 2;
   }
   for (std::size_t i = 0; i < fields.values.size(); ++i) {
     const std::size_t size = fields.values[i]->size();

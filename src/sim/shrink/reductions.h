@@ -17,7 +17,7 @@ void remove_pauses(Draft& draft, std::size_t begin, std::size_t end);
 void round_pauses(Draft& draft, std::size_t begin, std::size_t end);
 void remove_settings(Draft& draft, std::size_t begin, std::size_t end);
 
-/// The action with one part less, or with a shorter value. The largest changes come first.
+/// The action with one part less, or with a shorter value or a lower limit. The largest changes come first.
 std::vector<ActionKind> simpler_actions(ActionKind action);
 
 }  // namespace metastore::sim

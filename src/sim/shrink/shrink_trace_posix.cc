@@ -221,8 +221,8 @@ class DraftShrinker {
     }
   }
 
-  void simplify_steps() {
-    for (DraftStep& step : best_.steps) {
+  void simplify_last_steps(std::size_t count) {
+    for (DraftStep& step : std::span(best_.steps).last(std::min(count, best_.steps.size()))) {
       for (bool has_changed = true; has_changed && !is_late();) {
         const std::vector<ActionKind> simpler = simpler_actions(step.action.kind);
         has_changed = try_changes(simpler.size(), [&](std::size_t i) { step.action.kind = simpler[i]; }).has_value();
@@ -236,10 +236,12 @@ class DraftShrinker {
     reduce(best_.steps, remove_requests, 8);
     reduce(best_.steps, remove_steps, 16);
     if (best_.steps.size() > few_steps) lower_limits();
+    // A simpler failing call needs fewer keys. Only a wait may follow it.
+    simplify_last_steps(2);
     reduce(best_.steps, remove_steps);
     for (std::size_t before = SIZE_MAX; best_.steps.size() < before;) {
       before = best_.steps.size();
-      simplify_steps();
+      simplify_last_steps(before);
       reduce(best_.steps, remove_steps);
     }
     // Twice, because a lower bound can go only after its upper bound.

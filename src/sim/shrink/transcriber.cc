@@ -116,8 +116,8 @@ void Transcriber::on_snapshot(const Replica& replica) {
   const Config& config = replica.config();
   add(MoveLeader{1, other_leader_});
   add(CutLinks{{{1, 2}, {2, 1}, {1, 3}, {3, 1}}});
-  // Messages wait in the network until their connection is closed.
-  wait(Duration::milliseconds(static_cast<std::int64_t>(config.limits.peer_silence_ms)) * 2);
+  // With low limits, the first flood fills the leader's window, and the second pushes the writes out of its log.
+  add(Flood{2, 10});
   catch_up(replica);
   add(Flood{2, 10});
   wait(config.checkpoint_interval * 3);
