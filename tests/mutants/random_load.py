@@ -53,10 +53,16 @@ class Load:
         for name in ("root", USER):
             self.tokens[name] = self.call("auth/authenticate", name=name, password=SECRET).get("token", "")
 
+    def send(self, connection: http.client.HTTPConnection, route: str, fields: Json) -> None:
+        connection.request("POST", f"/v3/{route}", json.dumps(fields).encode(),
+                           {"Authorization": self.tokens.get(self.user, "")})
+
     def call(self, route: str, **fields: Any) -> Json:
-        self.connection.request("POST", f"/v3/{route}", json.dumps(fields).encode(),
-                                {"Authorization": self.tokens.get(self.user, "")})
-        response: Json = json.loads(self.connection.getresponse().read())
+        self.send(self.connection, route, fields)
+        return self.receive(self.connection)
+
+    def receive(self, connection: http.client.HTTPConnection) -> Json:
+        response: Json = json.loads(connection.getresponse().read())
         self.revision = max(self.revision, int(response.get("header", {}).get("revision", 0)))
         return response
 
@@ -86,13 +92,31 @@ class Load:
         return self.random.choice([self.compacted - 1, self.compacted, self.revision + 3,
                                    self.random.randint(self.compacted, self.revision)])
 
+    def guarded_put(self, key: str, size: int = 200) -> Json:
+        return {"compare": [{"key": key, "target": "MOD", "mod_revision": self.known.get(key, 0)}],
+                "success": [{"request_put": {"key": key, "value": self.value(size)}}],
+                "failure": [{"request_range": {"key": key}}]}
+
     def update(self, size: int = 200) -> None:
         key = self.key()
-        response = self.call("kv/txn", compare=[{"key": key, "target": "MOD", "mod_revision": self.known.get(key, 0)}],
-                             success=[{"request_put": {"key": key, "value": self.value(size)}}],
-                             failure=[{"request_range": {"key": key}}])
+        self.learn(key, self.call("kv/txn", **self.guarded_put(key, size)))
+
+    def crowd(self, requests: int, clients: int = 100) -> None:
+        """Many clients update and get keys at once, so some updates conflict."""
+        connections = [http.client.HTTPConnection(self.connection.host, self.connection.port) for _ in range(clients)]
+        for _ in range(requests // clients):
+            keys = {connection: self.key() for connection in connections}
+            for connection, key in keys.items():
+                request = ("kv/txn", self.guarded_put(key)) if self.random.randrange(2) else ("kv/range", {"key": key})
+                self.send(connection, *request)
+            for connection, key in keys.items():
+                self.learn(key, self.receive(connection))
+        for connection in connections:
+            connection.close()
+
+    def learn(self, key: str, response: Json) -> None:
         if response.get("succeeded"):
-            self.known[key] = self.revision
+            self.known[key] = response["header"]["revision"]
         elif "responses" in response:
             self.known[key] = response["responses"][0]["response_range"].get("kvs", [{}])[0].get("mod_revision", 0)
 

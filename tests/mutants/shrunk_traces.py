@@ -29,7 +29,8 @@ LEAK = rf"{SECRET}|\d+\.\d+\.\d+\.\d+|\$2[aby]\$|JDJ[hi5]|\b[1-9a-f][0-9a-f]{{14
 
 
 def record(mutant: str, folder: Path, seed: int = 1) -> None:
-    """A correct member builds the state. The trace begins at its restart with the mutant."""
+    """A correct member builds the state. The trace begins at its restart with the mutant. Mutants of watches,
+    leases and users also get stalled watchers, expiries and a second restart."""
     load = Load(seed)
     with Server(str(SHARED / "metastore"), ["--trace-size=0", "--bcrypt-cost=4"],
                 environment={"METASTORE_MUTANT": ""}) as member, contextlib.closing(load):
@@ -42,6 +43,8 @@ def record(mutant: str, folder: Path, seed: int = 1) -> None:
                 member.terminate()
                 load.connect(member.start().endpoint)
                 load.run(1200)
+                if not mutant.startswith(("WA", "LE", "AU")):
+                    break
                 load.stall(compacts)
                 # Short leases expire.
                 time.sleep(2)
@@ -53,9 +56,9 @@ def record(mutant: str, folder: Path, seed: int = 1) -> None:
 
 
 def record_follower(mutant: str, folder: Path, seed: int = 1) -> None:
-    """The requests that can show the bug come after the ring has wrapped."""
+    """The requests that can show the bug come after the ring has wrapped, and after 120,000 others."""
     load = Load(seed)
-    cluster = Cluster(str(SHARED / "metastore"), arguments=["--trace-size=50000000"])
+    cluster = Cluster(str(SHARED / "metastore"), arguments=["--trace-size=80000000", "--limits=wal_segment_bytes=4000000"])
     for member in cluster.members:
         member.environment = {"METASTORE_MUTANT": mutant}
     with cluster, contextlib.closing(load):
@@ -63,10 +66,12 @@ def record_follower(mutant: str, folder: Path, seed: int = 1) -> None:
         load.connect(follower.endpoint)
         first = min(Path(follower.data_directory, "member/trace").glob("*.trace"))
         while first.exists():
-            for _ in range(5000):
-                load.update()
-                load.get()
-            load.compact(load.revision - 2000)
+            load.update(500_000)
+        load.compact(load.revision)
+        for _ in range(12):
+            revision = load.revision
+            load.crowd(10_000)
+            load.compact(revision)
             print(f"revision {load.revision}", file=sys.stderr)
         load.run(1200)
         follower.terminate()

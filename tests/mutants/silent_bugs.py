@@ -79,10 +79,24 @@ class SilentBugs(unittest.TestCase):
             demo.lose_an_event(member)
             self.check_lost_event(trace_of(member))
 
-    def test_a_crash_under_random_load_becomes_a_short_test_without_secrets(self) -> None:
+    def test_a_trace_of_random_load_becomes_a_short_test_without_secrets(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             shrunk_traces.record(CRASH, Path(folder, "trace"))
             self.assertRegex(shrunk_traces.shrink(CRASH, Path(folder, "trace")), "^ok")
+
+    @mock.patch.dict(os.environ, METASTORE_MUTANT=CRASH)
+    def test_a_crash_becomes_a_test(self) -> None:
+        with Server(str(SHARED / "metastore"), ENGINES["lmdb"]) as member:
+            put = "put", "service", "up", "--lease", ctl(member, "lease", "grant", "600").split()[1]
+            ctl(member, *put)
+            ctl(member, "del", "service")
+            etcdctl(member.endpoint, *put)
+            member.process.wait(60)
+            trace, refused = Path(member.directory, "trace/kept-assertion"), Path(member.directory, "refused.txt")
+            self.assertRegex(shrunk_traces.shrink(CRASH, trace), "^ok.* name=run/no-failed-assertion")
+            faulty = SHARED / "metastore-sim"
+            self.assertIn("no scenario", run(faulty, "shrink", trace, "-o", refused, "--with", faulty, status=1))
+            self.assertFalse(refused.exists())
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=EARLY_EXPIRY)
     def test_a_lease_that_ends_early(self) -> None:
