@@ -70,6 +70,7 @@ TEST_CASE("the process at the new URL takes both lanes, and the former one never
   Moving pair;
   REQUIRE(pair.lanes(pair.one, *pair.two) == 2);
   pair.update(5);
+  pair.two->apply(2, table_with(5));
   // It sleeps through the other process, so it is never refused as a second one.
   pair.two->loop.pause();
   auto moved = pair.begin_run(2, 5);
@@ -82,11 +83,14 @@ TEST_CASE("the process at the new URL takes both lanes, and the former one never
   CHECK(pair.one.reasons("rejected connection on peer endpoint").back().find("a later process") != std::string::npos);
 }
 
-TEST_CASE("a peer that connects anew reaches a member that still runs at its former URL") {
+TEST_CASE("a peer that connects anew reaches a member at its former URL, if that has applied the update") {
   Moving pair;
   REQUIRE(pair.lanes(pair.one, *pair.two) == 2);
   pair.one.link.set_peers({});
   pair.update(5);
+  CHECK(pair.lanes(pair.one, *pair.two) == 0);
+  pair.two->apply(2, table_with(5));
+  pair.run(Duration::seconds(10));
   CHECK(pair.lanes(pair.one, *pair.two) == 2);
 }
 

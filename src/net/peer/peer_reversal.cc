@@ -70,9 +70,12 @@ void ReversalDialer::on_connected(std::unique_ptr<port::Connection> connection) 
   attempt_.reset();
   const PeerFlags& flags = context_.flags;
   const auto self = std::ranges::find(context_.members, context_.self.member, &Peer::id);
-  // After `member update`, the flags of the running member are out of date.
-  const std::vector<std::string>& urls =
-      context_.has_replicated && self != context_.members.end() ? self->urls : flags.urls;
+  // After `member update`, the flags of the running member are out of date. But a process that has not applied the
+  // update may have been cut off during the whole move, while the member went on at the new URL.
+  const auto applied = context_.applied_urls.members.find(context_.self.member);
+  const bool follows_update = context_.has_replicated && self != context_.members.end() &&
+                              applied != context_.applied_urls.members.end() && applied->second == self->urls;
+  const std::vector<std::string>& urls = follows_update ? self->urls : flags.urls;
   context_.acceptor->reverse(std::move(connection),
                              {{context_.self, peer_, lane_}, mvcc::hash_of(flags.name), hash_of_urls(urls)});
 }
