@@ -222,6 +222,14 @@ class DefaultDirectory(Case):
         subprocess.check_output([METASTORE, "snapshot", "restore", "backup"], cwd=member.directory)
         self.assertTrue(Path(member.directory, "default.etcd/member").exists())
 
+    def test_a_link_to_a_missing_disk_starts_no_member_beside_it(self):
+        member = self.member(kind=WithoutDataDir)
+        Path(member.directory, "m1.etcd").symlink_to("unmounted/data")
+        done = subprocess.run(member.command(), cwd=member.directory, capture_output=True, text=True, timeout=60)
+        self.assertEqual(1, done.returncode)
+        self.assertIn("m1.etcd", done.stderr)
+        self.assertFalse(Path(member.directory, "m1.metastore").exists())
+
     def test_the_short_form_keeps_its_own_directory(self):
         member = self.member()
         member.command = lambda: [METASTORE, "--id=1", f"--cluster={member.peer_url}", f"--grpc-addr={member.endpoint}"]
