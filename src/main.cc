@@ -261,6 +261,12 @@ class Server {
       if (const auto line = ignored_flags(configuration_, self.member, self.cluster, members)) logger_.log({*line});
     }
     log_configuration_warnings();
+    const Limits& wanted = configuration_.member.sessions.limits;
+    const std::uint64_t connections_max = net::with_room_for_peers(wanted, net::sockets_max()).connections_max;
+    if (connections_max == wanted.connections_max) return;
+    logger_.log({{LogLevel::info,
+                  "the limit of open files lowers connections_max; raise ulimit -n for more clients",
+                  {{"connections-max", connections_max}}}});
   }
 
   /// Returns the exit status.

@@ -124,7 +124,8 @@ class Descriptors(unittest.TestCase):
             for command in ["put", "k", "v"], ["defrag"]:
                 code, _, err = etcdctl(f"https://{HOST}:{port}", *ca.client_flags(), "--dial-timeout=8s", *command)
                 self.assertEqual(0, code, err + member.log()[-1000:])
-        wait_until(lambda: "ulimit -n" in member.log())
+        self.assertIn("lowers connections_max; raise ulimit -n", member.log())
+        wait_until(lambda: member.log().count("ulimit -n") > 1)
         peer.kill()
         for _ in range(200):
             self.enterContext(socket.create_connection((HOST, member.client_port)))
