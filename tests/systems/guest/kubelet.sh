@@ -6,7 +6,7 @@ node=192.0.2.1
 
 is_ready() {  # IMAGE [RESTARTS]
   curl -s 127.0.0.1:10255/pods | jq -r '.items[].status.containerStatuses[]? | "\(.image) \(.ready) \(.restartCount)"' |
-    grep -x "localhost/$1:test true ${2:-[0-9]*}"
+    grep -x "localhost/$1:[^ ]* true ${2:-[0-9]*}"
 }
 
 with_our_image() { sed 's|REGISTRY/metastore-etcd:TAG|localhost/metastore-etcd:test|'; }
@@ -36,6 +36,8 @@ END
 
 test_the_pod_of_kubeadm_migrates_and_goes_back() {
   local phase
+  # kubeadm chooses etcd's flags by the tag.
+  ctr -n k8s.io images tag localhost/etcd:{test,3.7.5}
   cat >kubeadm.yaml <<END
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
@@ -45,7 +47,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $(files/kubeadm version -o short)
 encryptionAlgorithm: ECDSA-P256
-etcd: {local: {imageRepository: localhost, imageTag: test}}
+etcd: {local: {imageRepository: localhost, imageTag: 3.7.5}}
 END
   for phase in ca server peer healthcheck-client; do
     files/kubeadm init phase certs etcd-$phase --config kubeadm.yaml
