@@ -59,7 +59,8 @@ def record(mutant: str, folder: Path, seed: int = 1) -> None:
 def record_follower(mutant: str, folder: Path, seed: int = 1) -> None:
     """The requests that can show the bug come after the ring has wrapped, and after 120,000 others."""
     load = Load(seed)
-    cluster = Cluster(str(SHARED / "metastore"), arguments=["--trace-size=80000000", "--limits=wal_segment_bytes=4000000"])
+    cluster = Cluster(str(SHARED / "metastore"),
+                      arguments=["--trace-size=80000000", "--limits=wal_segment_bytes=4000000"])
     for member in cluster.members:
         member.environment = {"METASTORE_MUTANT": mutant}
     with cluster, contextlib.closing(load):
