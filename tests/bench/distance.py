@@ -85,9 +85,11 @@ class Distance:
     async def close(self) -> None:
         for listener in self.listeners:
             listener.close()
-        for task in self.connections:
-            task.cancel()
-        await asyncio.gather(*self.connections, return_exceptions=True)
+        # A connection that is just being accepted adds a task meanwhile.
+        while tasks := [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
 
     def __enter__(self) -> "Distance":
         self.thread.start()
