@@ -157,14 +157,7 @@ stage_build_gcc() {
 
 stage_build_all() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0 "${all_targets[@]}"; }
 
-# The build compiles many sources as one, and clang-tidy reads them so too: most of the time goes into headers.
-# The findings are repeated at the end, because a failed stage shows only its last lines.
-stage_clang_tidy() {
-  run-clang-tidy-19 -quiet -p build/gcc -j "${JOBS:-$(nproc)}" -extra-arg=-Wno-unknown-warning-option \
-    -extra-arg=-Wno-unused-command-line-argument '^(?!.*\.pb\.cc$)' 2>/dev/null |
-    awk '{ print; fflush() } / error: / { found = found $0 "\n" } END { printf "%s", found }'
-}
-
+stage_clang_tidy() { python3 tests/tidy/clang_tidy.py build/gcc "${JOBS:-$(nproc)}"; }
 stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
 stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
