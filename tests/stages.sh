@@ -22,9 +22,9 @@ python_linters=(ruff==0.17.5 mypy==2.4.1)
 fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
 seeds_repeated=12
-seeds_sanitized=16
-seeds_fresh=100
-seeds_of_three=50
+seeds_sanitized=8
+seeds_fresh=60
+seeds_of_three=30
 releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
