@@ -19,7 +19,7 @@ void ActionFields::add(Comparison& comparison) {
 
 template <typename Part>
 void ActionFields::add(Part& part) {
-  if constexpr (requires { part.request; }) visit([this](auto& request) { add(request); }, part.request);
+  if constexpr (requires { part.request; }) visit([&](auto& request) { add(request); }, part.request);
   if constexpr (requires { part.keys; }) add(part.keys);
   if constexpr (requires { part.lease; }) leases.push_back(&part.lease);
   if constexpr (requires { part.revision; }) last_revisions.push_back(&part.revision);
@@ -51,13 +51,13 @@ void ActionFields::add(Part& part) {
     transactions.push_back(&part);
     for (Comparison& comparison : part.comparisons) add(comparison);
     for (std::vector<TxnOp>* branch : {&part.success, &part.failure}) {
-      for (TxnOp& operation : *branch) visit([this](auto& one) { add(one); }, operation);
+      for (TxnOp& operation : *branch) visit([&](auto& one) { add(one); }, operation);
     }
   }
 }
 
 ActionFields::ActionFields(ActionKind& action) {
-  visit([this](auto& kind) { add(kind); }, action);
+  visit([&](auto& kind) { add(kind); }, action);
 }
 
 }  // namespace metastore::sim
