@@ -89,7 +89,7 @@ doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' 
     build_by_default: false))
 script_dep = declare_dependency(include_directories: include_directories('.'))
 # Runs a test in Python, and reports the cases that it skips.
-python_test = find_program('tests/run_unittest.py')
+python_test = find_program('tests/run.py')
 
 subdir('src/core')
 subdir('src/cli')

@@ -1,5 +1,7 @@
 # Stands for tests that this machine cannot build.
 skip = find_program('skip')
+# ./dev unpacks Debian's etcd under build/.
+etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', 'etcd', required: false)
 
 subdir('tidy')
 subdir('dev')

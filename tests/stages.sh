@@ -157,7 +157,7 @@ stage_build_gcc() {
 
 stage_build_all() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0 "${all_targets[@]}"; }
 
-stage_clang_tidy() { python3 tests/tidy/clang_tidy.py build/gcc "${JOBS:-$(nproc)}"; }
+stage_clang_tidy() { tests/run.py tests/tidy/clang_tidy.py build/gcc "${JOBS:-$(nproc)}"; }
 stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
 stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
@@ -182,7 +182,7 @@ first_seed() {
 }
 
 seeds_in() {  # BUILD FIRST COUNT OPTION...
-  python3 tests/sim/hunt.py "build/$1/src/sim/metastore-sim" --from "$2" --seeds "$3" --no-shrink "${@:4}"
+  tests/run.py tests/sim/hunt.py "build/$1/src/sim/metastore-sim" --from "$2" --seeds "$3" --no-shrink "${@:4}"
 }
 
 # Each of these seeds must end in the same hash when it runs again, in the same process and in another one.
@@ -210,17 +210,17 @@ stage_fresh_seeds() {
 
 stage_long_runs() { tests_in gcc deep; }
 stage_production_bug() {
-  check 'a production bug' python3 tests/mutants/production_bug.py
-  check 'the demo, and bugs without an assertion' python3 tests/mutants/silent_bugs.py
+  check 'a production bug' tests/run.py tests/mutants/production_bug.py
+  check 'the demo, and bugs without an assertion' tests/run.py tests/mutants/silent_bugs.py
 }
 
 stage_mutants() {
   local turn
   turn=$(first_seed)
-  python3 tests/mutants/mutants.py --rotation "$turn"
+  tests/run.py tests/mutants/mutants.py --rotation "$turn"
 }
 
-stage_models() { python3 tests/model/check_models.py; }
+stage_models() { tests/run.py tests/model/check_models.py; }
 
 compile_release() {  # COMMIT TARGET...
   local tree=build/released/$1
@@ -246,18 +246,18 @@ stage_upgrade() {
     fi
     tree=build/released/$release
     compile_release "$release" src/metastore
-    check "upgrade from $release" python3 tests/integration/leader_kills_test.py build/gcc/src/metastore \
-      build/gcc/tests/bench/load_client --upgrade-from "$tree/build/src/metastore" "$release"
+    check "upgrade from $release" tests/run.py tests/integration/leader_kills_test.py \
+      --older "$tree/build/src/metastore" --release "$release"
     if [[ $release == 5bf2ccc || $release == 1067928 ]]; then
-      check "the archive beside $release" python3 tests/integration/recovery/mixed_archive_test.py \
-        build/gcc/src/metastore "$tree/build/src/metastore"
-      check "replacements beside $release" python3 tests/integration/recovery/mixed_rejoin_test.py \
-        build/gcc/src/metastore "$tree/build/src/metastore"
+      check "the archive beside $release" tests/run.py tests/integration/recovery/mixed_archive_test.py \
+        --older "$tree/build/src/metastore"
+      check "replacements beside $release" tests/run.py tests/integration/recovery/mixed_rejoin_test.py \
+        --older "$tree/build/src/metastore"
     fi
     # Later releases put no bounds on a transaction.
     [[ $release == 655dd7b || $release == 7a16fd9 ]] || continue
-    check "large transactions beside $release" /usr/bin/python3 tests/integration/large_answers_test.py \
-      build/gcc/src/metastore build/gcc/tests/integration/rpc.descriptors --older "$tree/build/src/metastore"
+    check "large transactions beside $release" /usr/bin/python3 tests/run.py tests/integration/large_answers_test.py \
+      --older "$tree/build/src/metastore" ThreeMembers
   done
 }
 
@@ -305,7 +305,7 @@ stage_beside_amd64() {
   compile arm64 shipped
   amd64=$(packaging/release.py build/gcc build/systems)
   arm64=$(packaging/release.py build/arm64 build/systems build/arm64-libraries)
-  check 'arm64 beside amd64' tests/run_unittest.py tests/systems/arm64_test.py "$amd64" "$arm64" \
+  check 'arm64 beside amd64' tests/run.py tests/systems/arm64_test.py "$amd64" "$arm64" \
     build/arm64 build/arm64-libraries
 }
 

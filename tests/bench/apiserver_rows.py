@@ -16,12 +16,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from cluster_rows import end
-from field_rows import put
-from floor import FLOOR
-from kubernetes_rows import FIXED_RATE, KubernetesRows
-from process_figures import cpu_seconds
-from servers import HOST, free_ports
+from tests.bench.cluster_rows import end
+from tests.bench.field_rows import put
+from tests.bench.floor import FLOOR
+from tests.bench.kubernetes_rows import FIXED_RATE, KubernetesRows
+from tests.bench.process_figures import cpu_seconds
+from tests.integration.servers import HOST, free_ports
 
 RATE = FIXED_RATE // 5
 CLIENTS = 10

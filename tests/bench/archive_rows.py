@@ -12,10 +12,10 @@ import time
 import urllib.request
 from typing import Any
 
-from cluster_rows import end
-from kubernetes_rows import FIXED_RATE, KubernetesRows
-from process_figures import cpu_seconds
-from servers import Cluster
+from tests.bench.cluster_rows import end
+from tests.bench.kubernetes_rows import FIXED_RATE, KubernetesRows
+from tests.bench.process_figures import cpu_seconds
+from tests.integration.servers import Cluster
 
 ARCHIVE_SIDES = ON, OFF = ("archive on", "archive off")
 COMPACTION_MS = 300_000  # As kube-apiserver's.

@@ -8,10 +8,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from memory_cap import memory_cap
-from noise import Median
-from process_figures import cpu_seconds
-from servers import Server, etcdctl
+from tests.bench.memory_cap import memory_cap
+from tests.bench.noise import Median
+from tests.bench.process_figures import cpu_seconds
+from tests.integration.servers import Server, etcdctl
 
 
 def drop_from_page_cache(directory: str) -> None:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares a MetaStore member with etcd: the same load on both in turns, both with fsync, in fresh directories. Reports
 the median of the rounds. Prints a table and writes it as JSON. Where one member serves calls, the floor
 (floor_server.cc) takes its turns too.
@@ -29,26 +28,25 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-from servers import Server
-from apiserver_rows import ApiserverRows
-from archive_rows import ARCHIVE_SIDES, ArchiveRows
-from calibration import requests_for
-from cluster_rows import ClusterRows
-from field_rows import FieldRows
-from floor import FLOOR, FloorServer
-from growth_rows import GrowthRows
-from kubernetes_rows import KubernetesRows
-from large_value_rows import add_large_value_rows
-from login_rows import add_login_rows
-from noise import Median, verdict
-from process_figures import bytes_to_disk, children_cpu_seconds, cpu_seconds, megabytes_on_disk, resident_megabytes
-from quiet_rows import QuietRows
-from recorder_rows import SIDES, add_recorder_rows
-from store_rows import StoreRows
-from table import are_numbers, print_head, print_row
-from tls_rows import add_tls_rows
+from tests.bench.apiserver_rows import ApiserverRows
+from tests.bench.archive_rows import ARCHIVE_SIDES, ArchiveRows
+from tests.bench.calibration import requests_for
+from tests.bench.cluster_rows import ClusterRows
+from tests.bench.field_rows import FieldRows
+from tests.bench.floor import FLOOR, FloorServer
+from tests.bench.growth_rows import GrowthRows
+from tests.bench.kubernetes_rows import KubernetesRows
+from tests.bench.large_value_rows import add_large_value_rows
+from tests.bench.login_rows import add_login_rows
+from tests.bench.noise import Median, verdict
+from tests.bench.process_figures import (bytes_to_disk, children_cpu_seconds, cpu_seconds, megabytes_on_disk,
+                                         resident_megabytes)
+from tests.bench.quiet_rows import QuietRows
+from tests.bench.recorder_rows import SIDES, add_recorder_rows
+from tests.bench.store_rows import StoreRows
+from tests.bench.table import are_numbers, print_head, print_row
+from tests.bench.tls_rows import add_tls_rows
+from tests.integration.servers import Server
 
 VALUE_BYTES = 256
 OURS, ETCD = "ours", "etcd"

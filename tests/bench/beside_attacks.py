@@ -1,4 +1,4 @@
-"""beside_attacks.py METASTORE LOAD_CLIENT [--only=WORD]: which share of its rate a client keeps beside each attack of
+"""beside_attacks.py [--build DIRECTORY] [--only=WORD]: which share of its rate a client keeps beside each attack of
 hostile_test.py. A machine's speed varies, so the client runs in turns alone and beside the attack."""
 
 import os
@@ -7,10 +7,8 @@ import statistics
 import sys
 import threading
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-from hostile_test import Attack, Hostile
+from tests.integration.hostile_test import Attack, Hostile
 
 PUTS = 20_000
 TURNS = 2
@@ -46,7 +44,7 @@ def main() -> None:
         sys.exit("bench: attacks need two processors")
     os.sched_setaffinity(0, SERVING_PROCESSORS)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    only = "".join(word.removeprefix("--only=") for word in sys.argv[3:] if word.startswith("--only="))
+    only = "".join(word.removeprefix("--only=") for word in sys.argv[1:] if word.startswith("--only="))
     print(f"{'attack':<28}{'puts/s alone':>14}{'share beside':>14}")
     try:
         Hostile.setUpClass()

@@ -2,7 +2,7 @@
 
 import unittest
 
-from calibration import requests_for
+from tests.bench.calibration import requests_for
 
 
 class Rounds(unittest.TestCase):
@@ -11,7 +11,3 @@ class Rounds(unittest.TestCase):
             def load(requests, rate=rate):
                 return {"seconds": 0.01 + requests / rate}
             self.assertAlmostEqual(1, load(requests_for(1, load))["seconds"], delta=0.05)
-
-
-if __name__ == "__main__":
-    unittest.main()

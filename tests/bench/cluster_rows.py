@@ -5,8 +5,8 @@ import shutil
 import tempfile
 import time
 
-from noise import Median
-from servers import Cluster
+from tests.bench.noise import Median
+from tests.integration.servers import Cluster
 
 AWAY_PUTS = 100_000
 

@@ -6,7 +6,7 @@ import contextlib
 import threading
 from collections.abc import Sequence
 
-from servers import HOST, Server, free_ports
+from tests.integration.servers import HOST, Server, free_ports
 
 CHUNK_BYTES = 256 << 10
 WINDOW_BYTES = 4 << 20  # Linux's largest buffer for sending, by default.

@@ -14,12 +14,12 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from authority import Authority
-from backlog_rows import BacklogRows
-from cluster_rows import ClusterRows, end
-from distance import Distance
-from noise import Median
-from servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.bench.backlog_rows import BacklogRows
+from tests.bench.cluster_rows import ClusterRows, end
+from tests.bench.distance import Distance
+from tests.bench.noise import Median
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 
 ROUND_TRIP = 0.08
 # More than 5,000 entries would make etcd's joining member spin on "too many requests" until it has the snapshot.

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Draws a flame graph of a member under one load, and prints the functions that take the most time.
 
 Usage: flame_graph.py METASTORE LOAD_CLIENT PICTURE LOAD [name=number]...
@@ -15,9 +14,8 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from calibration import requests_for
-from servers import Server
+from tests.bench.calibration import requests_for
+from tests.integration.servers import Server
 
 LOADS = ("put", "range", "txn_read", "txn_write", "list", "watch", "grant", "keep_alive")
 SECONDS = 4

@@ -8,9 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-
-from servers import Server
+from tests.integration.servers import Server
 
 ROUNDS = 3
 FLOODS = {"lists": ["list", "in_flight=64", "connections=8", "keys=20000"],

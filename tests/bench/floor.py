@@ -3,7 +3,7 @@
 import socket
 import time
 
-from servers import HOST, READY_SECONDS, Server
+from tests.integration.servers import HOST, READY_SECONDS, Server
 
 FLOOR = "floor"
 

@@ -8,10 +8,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from authority import Authority
-from cluster_rows import end
-from process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk
-from servers import HOST, Cluster, free_ports
+from tests.bench.cluster_rows import end
+from tests.bench.process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, free_ports
 
 FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
 P99_MAX_MS = 100

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from floor import FLOOR
+from tests.bench.floor import FLOOR
 
 VALUE_BYTES = 12_000
 

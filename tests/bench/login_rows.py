@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from servers import etcdctl
+from tests.integration.servers import etcdctl
 
 
 def add_login_rows(bench: Any) -> None:

@@ -10,23 +10,22 @@ if part != 'all'
 endif
 test('bench rounds', python_test, args: files('calibration_test.py'), suite: 'unit')
 test('bench noise', python_test, args: files('noise_test.py'), suite: 'unit')
-test('training', python, suite: 'slow', timeout: 120,
+test('training', python_test, suite: 'slow', timeout: 120,
   depends: [metastore, load_client, kubernetes_client, floor_server],
   args: [files('training.py'), meson.project_build_root(), '--smoke'])
-bench_etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', required: false)
-if bench_etcd.found()
-  test('bench smoke', python, suite: 'slow', timeout: 120, depends: floor_server,
-    args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, '--smoke',
+if etcd.found()
+  test('bench smoke', python_test, suite: 'slow', timeout: 120, depends: floor_server,
+    args: [files('bench.py'), metastore, etcd.full_path(), load_client, '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke.json'])
-  test('bench smoke, Kubernetes', python, suite: 'slow', timeout: 120, depends: kubernetes_client,
-    args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'kubernetes', '--smoke',
+  test('bench smoke, Kubernetes', python_test, suite: 'slow', timeout: 120, depends: kubernetes_client,
+    args: [files('bench.py'), metastore, etcd.full_path(), load_client, 'kubernetes', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_kubernetes.json'])
-  test('bench smoke, field', python, suite: 'ecosystem', timeout: 300,
+  test('bench smoke, field', python_test, suite: 'ecosystem', timeout: 300,
     args: [files('bench.py'), metastore, metastore, load_client, 'field', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_field.json'])
-  test('bench smoke, a large store', python, suite: 'ecosystem', timeout: 300, depends: kubernetes_client,
-    args: [files('bench.py'), metastore, bench_etcd.full_path(), load_client, 'store', '--smoke',
+  test('bench smoke, a large store', python_test, suite: 'ecosystem', timeout: 300, depends: kubernetes_client,
+    args: [files('bench.py'), metastore, etcd.full_path(), load_client, 'store', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_store.json'])
 else
-  test('bench smoke', skip, args: 'it needs build/etcd', suite: 'slow')
+  test('bench smoke', skip, args: 'it needs etcd', suite: 'slow')
 endif

@@ -2,7 +2,7 @@
 
 import unittest
 
-from noise import Median, verdict
+from tests.bench.noise import Median, verdict
 
 LOW, HIGH = Median([98, 99, 100, 101, 102]), Median([101, 119, 120, 121, 122])
 
@@ -23,7 +23,3 @@ class Verdicts(unittest.TestCase):
 
     def test_a_load_that_only_the_former_build_serves_is_worse(self):
         self.assertEqual(["WORSE", ""], [verdict("calls failed", LOW, "/s"), verdict(LOW, "calls failed", "/s")])
-
-
-if __name__ == "__main__":
-    unittest.main()

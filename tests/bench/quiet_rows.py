@@ -7,11 +7,11 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from cluster_rows import ClusterRows, end
-from floor import FLOOR
-from noise import Median
-from process_figures import context_switches, cpu_seconds
-from servers import Server
+from tests.bench.cluster_rows import ClusterRows, end
+from tests.bench.floor import FLOOR
+from tests.bench.noise import Median
+from tests.bench.process_figures import context_switches, cpu_seconds
+from tests.integration.servers import Server
 
 INTERVAL_MS = 4
 ROWS = (("median", "µs"), ("CPU", "µs"), ("wake-ups", ""), ("context switches", ""))

@@ -12,10 +12,10 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from kubernetes_rows import FIXED_RATE
-from memory_cap import memory_cap
-from process_figures import AnonymousPeak, bytes_to_disk, cpu_seconds, megabytes_on_disk
-from servers import Server, etcdctl
+from tests.bench.kubernetes_rows import FIXED_RATE
+from tests.bench.memory_cap import memory_cap
+from tests.bench.process_figures import AnonymousPeak, bytes_to_disk, cpu_seconds, megabytes_on_disk
+from tests.integration.servers import Server, etcdctl
 
 POD_BYTES = 15_000
 CACHE_SHARE = 16  # The store's size divided by --value-cache-bytes.

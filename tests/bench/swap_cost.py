@@ -12,8 +12,7 @@ import time
 import urllib.request
 from collections.abc import Callable
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from servers import Cluster, Server, etcd_programs
+from tests.integration.servers import Cluster, Server, etcd_programs
 
 PATIENCE_SECONDS = 600
 

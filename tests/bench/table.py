@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from floor import FLOOR
+from tests.bench.floor import FLOOR
 
 LAYOUT = "{:<62} {:>14} {:>12} {:>10} {:>5} {:>12} {:>10} {:<3} {}"
 

@@ -4,7 +4,7 @@ import os
 import subprocess
 from typing import Any
 
-from servers import HOST, free_ports
+from tests.integration.servers import HOST, free_ports
 
 
 def add_tls_rows(bench: Any) -> None:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs the usual loads against a build, so that the compiler learns which code is hot. The floor gets them too. Fails
 if a call fails.
 
@@ -9,11 +8,11 @@ import os
 import sys
 import tempfile
 
-from bench import OURS, Bench, Settings
-from cluster_rows import end
-from kubernetes_rows import KubernetesRows
-from large_value_rows import VALUE_BYTES
-from servers import Server
+from tests.bench.bench import OURS, Bench, Settings
+from tests.bench.cluster_rows import end
+from tests.bench.kubernetes_rows import KubernetesRows
+from tests.bench.large_value_rows import VALUE_BYTES
+from tests.integration.servers import Server
 
 # The load, its requests, and its other numbers.
 SMALL_LOADS: tuple[tuple[str, int, dict[str, int]], ...] = (

@@ -1,9 +1,6 @@
 """etcd's client libraries work unchanged, with a certificate and a user. Each program here watches a key, puts it with
-a lease under a lock, reads it, and is denied another key. A library that cannot be installed is skipped.
+a lease under a lock, reads it, and is denied another key. A library that cannot be installed is skipped."""
 
-Usage: clients_test.py METASTORE BUILD_DIRECTORY"""
-
-import os
 import shutil
 import subprocess
 import sys
@@ -11,12 +8,12 @@ import tempfile
 import unittest
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
-from authority import Authority
-from servers import HOST, Server, etcdctl, free_ports
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Server, etcdctl, free_ports
+from tests.options import BUILD, METASTORE
 
-METASTORE, BUILD = map(os.path.abspath, sys.argv[1:3])
+HERE = Path(__file__).resolve().parent
+
 GO_MODULE = HERE.parent / "bench" / "etcd"
 
 
@@ -36,7 +33,7 @@ class Clients(unittest.TestCase):
 
     def install(self, language, *commands):
         """Runs the commands in a copy of the language's folder, which keeps what they build for the next run."""
-        self.folder = shutil.copytree(HERE / language, Path(BUILD, language), dirs_exist_ok=True)
+        self.folder = shutil.copytree(HERE / language, Path(BUILD, "tests/clients", language), dirs_exist_ok=True)
         if not shutil.which(commands[0][0]):
             self.skipTest(f"{commands[0][0]} is not installed")
         for command in commands:
@@ -76,7 +73,3 @@ class Clients(unittest.TestCase):
     def test_rust(self):
         self.install("rust", ["cargo", "fetch"])
         self.check("cargo", "run", "--quiet", "--")
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)

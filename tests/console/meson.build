@@ -1,3 +1,6 @@
-test('console routes', python_test, args: [files('routes_test.py'), metastore], suite: 'integration', timeout: 120)
-test('console in a browser', python_test, args: [files('page_test.py'), metastore], suite: 'console', timeout: 300)
-test('undo in the console', python_test, args: [files('undo_view_test.py'), metastore], suite: 'console', timeout: 120)
+test('console routes', python_test, args: files('routes_test.py'), depends: metastore,
+  suite: 'integration', timeout: 120)
+test('console in a browser', python_test, args: files('page_test.py'), depends: metastore,
+  suite: 'console', timeout: 300)
+test('undo in the console', python_test, args: files('undo_view_test.py'), depends: metastore,
+  suite: 'console', timeout: 120)

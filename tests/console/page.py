@@ -1,14 +1,10 @@
 """Uses the console in Chromium as a person does: by labels, clicks and keys."""
 
 import json
-import pathlib
-import sys
 import time
 import urllib.parse
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("sim", "integration")]
-
-import browser
+from tests.sim import browser
 
 
 def panel(title):

@@ -1,22 +1,20 @@
-"""The console in Chromium, with real members: page_test.py METASTORE."""
+"""The console in Chromium, with real members."""
 
 import base64
 import http.server
 import json
-import os
 import shutil
-import sys
 import tempfile
 import threading
 import unittest
 
-from page import Page, browser, panel
+from tests.console.page import Page, browser, panel
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, free_ports, ids
+from tests.options import METASTORE
 
 # isort: split
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, free_ports, ids
 
-METASTORE = os.path.abspath(sys.argv.pop(1))
 FLAGS = ["--console", "--bcrypt-cost=4", "--trace-size=0"]
 PASSWORD = "pass:word"
 LINES = ".listing > *"
@@ -499,7 +497,3 @@ class Console(unittest.TestCase):
           }
           return 'all';
         })()"""), "all")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,21 +1,16 @@
-"""Who gets the console's files and the accounting, and with which headers: routes_test.py METASTORE."""
+"""Who gets the console's files and the accounting, and with which headers."""
 
 import http.client
-import os
-import pathlib
 import ssl
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
+from tests import ROOT
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import HOST, Server, free_ports
+from tests.options import METASTORE
 
-from authority import Authority
-from http_client import HttpClient, b64
-from servers import HOST, Server, free_ports
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
 ACCOUNTING = "/accounting/cluster"
 
 
@@ -109,7 +104,3 @@ class Routes(unittest.TestCase):
             connection.request("POST", "/v3/kv/put", f'{{"key": "{b64("app/a")}"}}',
                                {"Host": "member.example", "Origin": origin})
             self.assertEqual(connection.getresponse().status, status, origin)
-
-
-if __name__ == "__main__":
-    unittest.main()

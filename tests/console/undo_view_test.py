@@ -1,17 +1,14 @@
-"""The console's undo in Chromium, with a real member: undo_view_test.py METASTORE."""
+"""The console's undo in Chromium, with a real member."""
 
-import os
-import sys
 import tempfile
 import unittest
 
-from page import Page, browser, panel
+from tests.console.page import Page, browser, panel
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import Server
+from tests.options import METASTORE
 
 # isort: split
-from http_client import HttpClient, b64
-from servers import Server
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
 
 
 class Undo(unittest.TestCase):
@@ -64,7 +61,3 @@ class Undo(unittest.TestCase):
         page.go("undo", prefix="", revision=revision)
         page.sees("Stop its controller managers first.")
         self.assertEqual(page.errors(), [])
-
-
-if __name__ == "__main__":
-    unittest.main()

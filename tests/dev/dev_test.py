@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """./dev on machines that we do not have: packages missing, no root, apt that would remove something.
 
 The script runs in a folder of its own, on a PATH that holds stand-ins for apt and the compilers, and what it calls is
@@ -12,7 +11,8 @@ import subprocess
 import tempfile
 import unittest
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from tests import ROOT
+
 TOOLS = ["awk", "basename", "bash", "cat", "dirname", "env", "find", "grep", "ln", "mkdir", "nproc", "python3", "sed",
          "tail", "tee", "tr", "xargs"]
 LOGGED = '#!/usr/bin/env bash\necho "$(basename "$0") $*" >>"$LOG"\n'
@@ -250,7 +250,3 @@ class Dev(unittest.TestCase):
         status, output, _ = self.dev("rnu")
         self.assertEqual(status, 2)
         self.assertIn("usage: ./dev COMMAND", output)
-
-
-if __name__ == "__main__":
-    unittest.main()

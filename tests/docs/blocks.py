@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs the commands in the documents: `blocks.py ROOT DOCUMENT...`.
 
 Every block fenced as ```sh is executed, in order, in one shell per document, in a copy of the tree that shares build/.
@@ -16,8 +15,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from servers import HOST, free_ports
+from tests.integration.servers import HOST, free_ports
 
 ADDRESS = re.compile(r"127\.0\.0\.1:\d+")
 # Where `./dev run` serves.

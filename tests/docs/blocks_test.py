@@ -1,18 +1,17 @@
-#!/usr/bin/env python3
 """The document runner reports a failing block, and starts and stops members."""
 
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
+from tests import RUN
+from tests.docs.blocks import VISIBLE, blocks
+
 HERE = Path(__file__).resolve().parent
 RUNNER = HERE / "blocks.py"
-sys.path.insert(0, str(HERE))
-from blocks import VISIBLE, blocks
 
 # What a test does to cause an incident. A remedy removes only a directory that the reader has named.
 SABOTAGE = re.compile(r'kill -(9|KILL)|truncate |/dev/zero|etcdctl del |rm -r (?!"\$\{\w+:\?\})')
@@ -33,7 +32,7 @@ class Blocks(unittest.TestCase):
             os.chmod(os.path.join(root, "dev"), 0o755)
             with open(os.path.join(root, "README.md"), "w", encoding="utf-8") as file:
                 file.write(text)
-            done = subprocess.run([sys.executable, RUNNER, root, "README.md"],
+            done = subprocess.run([RUN, RUNNER, root, "README.md"],
                                   capture_output=True, text=True, check=False)
             self.assertEqual(sorted(os.listdir(root)), ["README.md", "dev"])
             return done.returncode, done.stdout
@@ -88,7 +87,3 @@ grep 'ready .* --name two$' member.log
         status, output = self.run_document("# T\n```sh\n./dev run\n```\n", DEV.replace("Try", "Do"))
         self.assertEqual(status, 1)
         self.assertIn("does not say what to type next", output)
-
-
-if __name__ == "__main__":
-    unittest.main()

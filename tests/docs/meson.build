@@ -10,5 +10,5 @@ test('documents', python_test, suite: 'docs', timeout: 600, is_parallel: false,
 test('commands for developers', python_test, suite: 'slow', timeout: 600, is_parallel: false,
   args: [files('blocks.py'), meson.project_source_root(), 'CONTRIBUTING.md'])
 # `./dev bless` finds this test by the folder among its arguments.
-test('reference', python_test, args: [files('reference_test.py'), metastore, metastore_sim, 'docs/reference/'],
-  suite: 'integration', timeout: 120)
+test('reference', python_test, args: [files('reference_test.py'), '--folder', 'docs/reference/'],
+  depends: [metastore, metastore_sim], suite: 'integration', timeout: 120)

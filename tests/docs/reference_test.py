@@ -1,24 +1,18 @@
 """The reference pages of commands, flags, limits and metrics are generated from what the programs print.
-`./dev bless PAGE` rewrites them.
-
-Usage: reference_test.py METASTORE SIMULATOR FOLDER"""
+`./dev bless PAGE` rewrites them."""
 
 import json
 import os
 import re
 import subprocess
-import sys
 import unittest
 import urllib.request
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
+from tests import ROOT
+from tests.integration.servers import Cluster, etcdctl
+from tests.options import METASTORE, SIMULATOR, option
 
-from servers import Cluster, etcdctl
-
-METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
-FOLDER = sys.argv.pop(1)
+FOLDER = option("--folder", "docs/reference/")
 
 COMMANDS = r"""# Commands
 
@@ -181,7 +175,3 @@ class Reference(unittest.TestCase):
         self.assertEqual(in_sources, {name for name, *_ in families}, "scrape() must reach every metric")
         self.check("metrics.md", "src/server/metrics/", METRICS + "".join(
             table(title, ("metric", "type", "labels", "meaning"), rows) for title, rows in sections.items()))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -16,8 +16,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from authority import Authority
-from servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 
 PATIENCE_SECONDS = 90
 # The operator waits so long after each member. A gRPC client redials only after a second.

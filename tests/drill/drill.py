@@ -19,10 +19,10 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests.drill.deployment import Deployment, Outcome, Setup, Stuck
+from tests.drill.procedures import PROCEDURES, Procedure
+
 HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "integration"), str(HERE.parent / "bench")]
-from deployment import Deployment, Outcome, Setup, Stuck
-from procedures import PROCEDURES, Procedure
 
 # The sample begins no procedure after this time. The longest one takes about 40 s.
 SAMPLE_SECONDS = 60

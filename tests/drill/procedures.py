@@ -6,9 +6,9 @@ import secrets
 import time
 from collections.abc import Callable
 
-from deployment import SETTLE_SECONDS, Deployment, wait_for
-from distance import Distance
-from servers import Server, free_ports
+from tests.bench.distance import Distance
+from tests.drill.deployment import SETTLE_SECONDS, Deployment, wait_for
+from tests.integration.servers import Server, free_ports
 
 # MetaStore compares open connections with changed certificate files every ten seconds.
 RELOAD_SECONDS = 11

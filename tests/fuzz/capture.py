@@ -1,6 +1,6 @@
 """Regenerates the corpora of the fuzz targets from real clients and a real server:
 
-    tests/fuzz/capture.py build/etcd/usr/bin/etcd build/metastore
+    tests/run.py tests/fuzz/capture.py build/etcd/usr/bin/etcd build/metastore
 
 A proxy between etcdctl and the server records what each connection sends, and extracts the bodies of the calls. The log
 comes from the server's data directory. The messages between members during a snapshot are recorded in the same way. The
@@ -16,10 +16,10 @@ import tempfile
 import threading
 import time
 
+from tests.integration.servers import Cluster, etcdctl
+from tests.integration.switchboard import Switchboard
+
 HERE = pathlib.Path(__file__).parent
-sys.path.insert(0, str(HERE.parent / "integration"))
-from servers import Cluster, etcdctl
-from switchboard import Switchboard
 
 COMMANDS = [
     ("put greeting hello", ""), ("get greeting", ""), ("get a z --limit 3 --order DESCEND --sort-by MODIFY", ""),

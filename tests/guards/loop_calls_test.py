@@ -1,27 +1,21 @@
-#!/usr/bin/env python3
 """The event loop never waits for the host. Under strace, the loop of a serving member makes only the system calls of a
-short list. If a change adds another call, move that work to a thread instead of extending the list.
-
-Usage: loop_calls_test.py METASTORE"""
+short list. If a change adds another call, move that work to a thread instead of extending the list."""
 
 import contextlib
 import http.client
-import os
 import re
 import signal
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from authority import Authority
-from http_client import HttpClient, wait_until
-from servers import HOST, Server, free_ports
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import HOST, Server, free_ports
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 # With -y, strace shows what each descriptor is: "write(5<anon_inode:[eventfd]>, ...".
 ALLOWED = re.compile(r"""
     (epoll_p?wait|epoll_ctl|timerfd_settime|futex|sched_yield|rt_sigreturn|socket)\(
@@ -95,7 +89,3 @@ class LoopCalls(unittest.TestCase):
             port, = free_ports(1)
             client.call("cluster/member/add", peerURLs=[f"http://peer.test:{port}"], isLearner=True)
             wait_until(lambda: f"{HOST}:{port}" in member.log())
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

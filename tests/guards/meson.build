@@ -1,8 +1,10 @@
 # Bounds on what a request costs, counted without a clock.
 test('request cost', executable('request_cost_test', 'request_cost_test.cc', include_directories: root_inc,
   dependencies: [server_dep, api_dep, storage_dep, script_dep, doctest_dep]), suite: 'unit')
-test('system calls', python_test, args: [files('system_calls_test.py'), metastore, load_client], suite: 'integration')
-test('loop calls', python_test, args: [files('loop_calls_test.py'), metastore], suite: 'integration', timeout: 120)
+test('system calls', python_test, args: files('system_calls_test.py'), depends: [metastore, load_client],
+  suite: 'integration')
+test('loop calls', python_test, args: files('loop_calls_test.py'), depends: metastore,
+  suite: 'integration', timeout: 120)
 if find_program('valgrind', required: false).found() and not meson.is_cross_build()
   # The hot libraries come first, so that their optimised copies of inline functions are counted.
   work_lib = static_library('work', 'work_test.cc', include_directories: root_inc,

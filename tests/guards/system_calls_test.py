@@ -1,23 +1,18 @@
-#!/usr/bin/env python3
 """Bounds on the system calls of a burst of 64 requests, counted by strace: calls of the real process on its clients'
 sockets and on its log. Requests that arrive together must be read, synced and answered together. What the process does
 on its own (ticks, checkpoints, the next log segment) is not counted, since it depends on time. If a change exceeds a
-bound, find the reason instead of raising the bound.
-
-Usage: system_calls_test.py METASTORE LOAD_CLIENT"""
+bound, find the reason instead of raising the bound."""
 
 import collections
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from servers import Server
+from tests.integration.servers import Server
+from tests.options import LOAD_CLIENT, METASTORE
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
 BURST = 64
 BURSTS = 50
 
@@ -69,7 +64,3 @@ class SystemCalls(unittest.TestCase):
 
     def test_ranges_that_arrive_together_share_one_read_and_one_write_without_a_sync(self):
         self.check_bounds("range_bursts", {"recvfrom": 1.2, "sendto": 1.2})
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,6 +1,5 @@
 """The accounting and `metastore top` on real members: a runaway client, who may look, a lost quorum, a healing quota.
-
-Usage: accounting_test.py METASTORE"""
+"""
 
 import json
 import os
@@ -10,18 +9,17 @@ import shutil
 import signal
 import ssl
 import subprocess
-import sys
 import tempfile
 import termios
 import unittest
 import urllib.parse
 import urllib.request
 
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, free_ports
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, free_ports
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 ROOT = {"Authorization": "Basic " + b64("root:pass:word")}
 HOSTILE = b"/\x1b[2J\x07<b>\n\xff\xc2\x9b%\x7f/"
 
@@ -286,7 +284,3 @@ class Accounting(unittest.TestCase):
             wait_until(lambda: self.page("cluster", token)["leader_id"] is None)
             self.assertIn("NO LEADER", self.screen("--user=root:pass:word"))
             self.assertEqual(self.status("top", {"Authorization": "Basic " + b64("root:wrong")}), 401)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)

@@ -4,7 +4,7 @@ import random
 import socket
 import threading
 
-from servers import HOST
+from tests.integration.servers import HOST
 
 PUTS = 500
 

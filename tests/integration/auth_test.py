@@ -1,13 +1,9 @@
-"""Users and tokens with real processes: each flag, restarts, and JWTs that etcd accepts and issues.
-
-Usage: auth_test.py METASTORE ETCD"""
+"""Users and tokens with real processes: each flag, restarts, and JWTs that etcd accepts and issues."""
 
 import base64
 import hmac
 import json
-import os
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
@@ -15,10 +11,10 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from authority import Authority
-from servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.options import ETCD, METASTORE
 
-METASTORE, ETCD = map(os.path.abspath, sys.argv[1:3])
 CHEAP = "--bcrypt-cost=4"
 PASSWORD = "correct hörse"
 INVALID = "etcdserver: invalid auth token"
@@ -183,7 +179,3 @@ class Auth(unittest.TestCase):
             command = Server(METASTORE, [f"--auth-token={value}"], directory=self.folder).command()
             done = subprocess.run(command, capture_output=True, text=True, timeout=30)
             self.assertEqual((1, True), (done.returncode, sentence in done.stderr), done.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -4,7 +4,7 @@ import os
 import subprocess
 import time
 
-from servers import HOST
+from tests.integration.servers import HOST
 
 
 class Authority:

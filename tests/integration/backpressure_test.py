@@ -1,6 +1,6 @@
 """Ordinary work that is large, against the real process: it is slowed down, and never cut off.
 
-Usage: backpressure_test.py METASTORE LOAD_CLIENT [--times N] [TEST...]
+Options: [--times N] [TEST...]
 
 Without N the work is small, and so are the limits. With N the limits are the defaults, and the work is N times a large
 real one. Each test then prints its time and the member's peak memory."""
@@ -8,24 +8,22 @@ real one. Each test then prints its time and the member's peak memory."""
 import concurrent.futures
 import contextlib
 import json
-import os
 import re
 import resource
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import urllib.request
 
-from frames import Connection, exchange, field, prefixed
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Server, free_ports
+from tests.integration.frames import Connection, exchange, field, prefixed
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Server, free_ports
+from tests.options import LOAD_CLIENT, METASTORE, option
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
-TIMES = int(sys.argv[4]) if sys.argv[3:4] == ["--times"] else 0
+TIMES = option("--times", 0, type=int)
 BUDGET = 96 << 20 if TIMES else 8 << 20
 WATCH_KEY = prefixed(field(1, field(1, b"key")))
 
@@ -250,4 +248,3 @@ class Backpressure(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    unittest.main(argv=sys.argv[:1] + sys.argv[5 if TIMES else 3:])

@@ -1,4 +1,4 @@
-"""Backups and migration against a real etcd: `backup_test.py METASTORE LOAD_CLIENT ETCD KEYS`.
+"""Backups and migration against a real etcd. Options: [--keys N]
 
 ETCD is Debian's server, which goes with Debian's etcdctl, or a Go module whose tools are etcd, etcdctl and etcdutl.
 """
@@ -8,15 +8,15 @@ import os
 import re
 import resource
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
-from servers import Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.options import ETCD, LOAD_CLIENT, METASTORE, option
 
-METASTORE = LOAD_CLIENT = ETCD = KEYS = ""
+KEYS = ""
 ETCDCTL = ETCDUTL = "etcdctl"
 QUICK = ["--heartbeat-interval=20", "--election-timeout=200", "--bcrypt-cost=4"]
 ROOT = "--user=root:secret"
@@ -287,8 +287,6 @@ class Backups(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    METASTORE, LOAD_CLIENT, ETCD = map(os.path.abspath, sys.argv[1:4])
-    KEYS = sys.argv[4]
+    KEYS = option("--keys", "2000")
     ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
     IS_OLD = subprocess.check_output([ETCD, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
-    unittest.main(argv=sys.argv[:1] + sys.argv[5:])

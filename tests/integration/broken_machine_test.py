@@ -1,8 +1,6 @@
 """Hardware and file system failures under a member: full disks, device errors, and files that are missing, damaged or
 foreign. Each ends the member with status 1 and one line that names the file and the remedy. No acknowledged write is
-lost, and after the repair the member starts again.
-
-Usage: broken_machine_test.py METASTORE ETCD GRPC_CLIENT"""
+lost, and after the repair the member starts again."""
 
 import contextlib
 import glob
@@ -11,14 +9,13 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 import unittest
 
-from clients import check_values
-from servers import Server, etcdctl, small_disk
+from tests.integration.clients import check_values
+from tests.integration.servers import Server, etcdctl, small_disk
+from tests.options import GRPC_CLIENT, METASTORE
 
-METASTORE, ETCD, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:4])
 FIRST_SEGMENT = "member/wal/0000000000000000-0000000000000000.wal"
 ENGINE_FILE = "member/db/data.mdb"
 MANY = 1000000
@@ -141,7 +138,6 @@ class BrokenMachine(unittest.TestCase):
         self.wait_until(lambda: is_in_engine(b"of the next transaction"))
         self.wait_until(lambda: absent is None or not os.path.exists(self.member.path(absent)))
         self.member.kill()
-
 
     def inject(self, fault, name):
         """Makes one kind of system call on one file fail, from the N-th call on."""
@@ -332,7 +328,3 @@ class Damage(BrokenMachine):
         self.written(1000, absent=FIRST_SEGMENT)
         self.missing(self.member.path(ENGINE_FILE), "member/db", "member/wal", "the checkpoint is gone")
         self.holds(1000)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

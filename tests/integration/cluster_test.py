@@ -1,22 +1,17 @@
 """Three members as real processes with real clients, while members are killed, stopped and restarted. Acknowledged
-writes must survive, and watches must deliver each event once and in order.
-
-Usage: cluster_test.py METASTORE GRPC_CLIENT"""
+writes must survive, and watches must deliver each event once and in order."""
 
 import json
-import os
 import signal
 import socket
-import sys
 import time
 import unittest
 import urllib.request
 
-from clients import Load, Watch, check_values
-from servers import HOST, KEEPS_STATE, READY_SECONDS, Cluster, etcdctl, needs_storage
-from switchboard import Switchboard
-
-METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
+from tests.integration.clients import Load, Watch, check_values
+from tests.integration.servers import HOST, KEEPS_STATE, READY_SECONDS, Cluster, etcdctl, needs_storage
+from tests.integration.switchboard import Switchboard
+from tests.options import GRPC_CLIENT, METASTORE
 
 
 class ThreeMembers(unittest.TestCase):
@@ -203,7 +198,3 @@ class ThreeMembers(unittest.TestCase):
             self.assertEqual(term, cluster.status(leader)["raftTerm"])
             board.heal()
             check_values(self, GRPC_CLIENT, cluster.members, 200)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,6 +1,4 @@
-"""The command lines of both programs: those of release 0.4, the examples of the help, JSON, mistakes and completion.
-
-Usage: command_line_test.py METASTORE SIMULATOR [TEST...]"""
+"""The command lines of both programs: those of release 0.4, the examples of the help, JSON, mistakes and completion."""
 
 import doctest
 import json
@@ -8,15 +6,15 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
-from servers import READY_SECONDS, Server, etcdctl
+from tests.integration.servers import READY_SECONDS, Server, etcdctl
+from tests.options import METASTORE, SIMULATOR
 
-PROGRAMS = {name: os.path.abspath(sys.argv.pop(1)) for name in ("metastore", "metastore-sim")}
+PROGRAMS = {"metastore": METASTORE, "metastore-sim": SIMULATOR}
 
 
 class Shell(unittest.TestCase):
@@ -200,7 +198,3 @@ class Table(Shell):
             script = f"""source <({program} completion bash); compopt() {{ echo files; }}
                 COMP_LINE='{line}' COMP_POINT={len(line)}; _{program} {program}; echo "${{COMPREPLY[@]}}" """
             self.assertEqual(wanted, self.shell(script).stdout.strip(), line)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,6 +1,4 @@
-"""A member as a container runs it: as process 1, with a log that may not be read, and with a volume at etcd's path.
-
-Usage: container_test.py METASTORE METASTORE_SIM"""
+"""A member as a container runs it: as process 1, with a log that may not be read, and with a volume at etcd's path."""
 
 import contextlib
 import ctypes
@@ -11,16 +9,15 @@ import resource
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, READY_SECONDS, Server, children_of, etcdctl
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, READY_SECONDS, Server, children_of, etcdctl
+from tests.options import METASTORE, SIMULATOR
 
-METASTORE, SIMULATOR = map(os.path.abspath, sys.argv[1:3])
 AS_PROCESS_1 = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
@@ -276,4 +273,3 @@ if __name__ == "__main__":
     # A shell makes its background jobs ignore these signals, and children would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGQUIT, signal.SIG_DFL)
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

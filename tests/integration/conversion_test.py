@@ -1,4 +1,4 @@
-"""Single data directories between etcd and MetaStore: `conversion_test.py METASTORE LOAD_CLIENT ETCD`.
+"""Single data directories between etcd and MetaStore.
 
 ETCD is a server, or a Go module with etcd's tools. swap_test.py has whole clusters under load."""
 
@@ -8,18 +8,17 @@ import os
 import resource
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
 
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually, free_ports, ids
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually, free_ports, ids
+from tests.options import ETCD, LOAD_CLIENT, METASTORE
 
-METASTORE, LOAD_CLIENT, ETCD = map(os.path.abspath, sys.argv[1:4])
 ETCD, _, ETCDUTL = etcd_programs(ETCD)
 RELEASE = ".".join(subprocess.check_output([ETCD, "--version"], text=True).split()[2].split(".")[:2])
 QUICK = ["--heartbeat-interval=20", "--election-timeout=200"]
@@ -465,7 +464,3 @@ class Directories(unittest.TestCase):
         etcd = self.server(ETCD)
         self.restore(f"{folder}/saved.db", etcd)
         self.assertEqual(expected, self.ctl(etcd.start(), "endpoint", "hashkv").split(", ")[1])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:])

@@ -1,18 +1,17 @@
 """Many watchers against the real process, slow ones among them, and across a restart.
 
-Usage: crowd_test.py METASTORE CROWD [LEASES]
+Options: [--leases LEASES]
 
 With LEASES no test runs. Instead this number of leases is granted, a tenth of which expires in one second. The output
 says how long their keys outlived them."""
 
-import os
 import subprocess
 import sys
 import unittest
 
-from servers import Server, etcdctl, needs_storage
+from tests.integration.servers import Server, etcdctl, needs_storage
+from tests.options import CROWD, METASTORE, option
 
-METASTORE, CROWD = map(os.path.abspath, sys.argv[1:3])
 # Ten thousand watchers, and what ten stopped and ten slow streams may be sent ahead. One stream's events are 8 MB.
 GROWTH_MAX = 160 << 20
 
@@ -71,6 +70,5 @@ def leases(count):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 3:
-        sys.exit(leases(int(sys.argv[3])))
-    unittest.main(argv=sys.argv[:1])
+    if count := option("--leases", type=int):
+        sys.exit(leases(count))

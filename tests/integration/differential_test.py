@@ -9,10 +9,11 @@ import subprocess
 import sys
 import unittest
 
-from drawn_history import History
-from drawn_requests import REQUEST_BYTES_MAX
-from servers import Server
-from transports import Grpc, Json, methods_of
+from tests.integration.drawn_history import History
+from tests.integration.drawn_requests import REQUEST_BYTES_MAX
+from tests.integration.servers import Server
+from tests.integration.transports import Grpc, Json, methods_of
+from tests.options import DESCRIPTORS, ETCD, METASTORE
 
 FLAGS = ["--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=100",
          f"--max-request-bytes={REQUEST_BYTES_MAX}"]
@@ -30,19 +31,17 @@ def etcd_of(path):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    for path in "metastore", "descriptors", "etcd":
-        parser.add_argument(path, type=os.path.abspath)
     parser.add_argument("--json", action="store_true", help="use the JSON gateway instead of gRPC")
     parser.add_argument("--seeds", type=int, nargs=2, default=(1, 3), metavar=("FIRST", "LAST"))
     parser.add_argument("--operations", type=int, default=500, help="at least so many for each seed")
     options = parser.parse_args()
-    options.etcd = etcd_of(options.etcd)
-    is_old = subprocess.check_output([options.etcd, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
-    methods = methods_of(options.descriptors)
+    etcd = etcd_of(ETCD)
+    is_old = subprocess.check_output([etcd, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
+    methods = methods_of(DESCRIPTORS)
     counts = collections.Counter()
     for seed in range(options.seeds[0], options.seeds[1] + 1):
         with contextlib.ExitStack() as stack:
-            servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (options.metastore, options.etcd)]
+            servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (METASTORE, etcd)]
             sides = [Json(server.endpoint) if options.json else Grpc(server.endpoint, methods) for server in servers]
             history = History(*(stack.enter_context(contextlib.closing(side)) for side in sides), seed, is_old)
             try:

@@ -5,8 +5,8 @@ import base64
 import collections
 import pathlib
 
-from drawn_requests import ALL, KEYS, Draws, text
-from transports import Json
+from tests.integration.drawn_requests import ALL, KEYS, Draws, text
+from tests.integration.transports import Json
 
 PAGE = " ".join((pathlib.Path(__file__).parents[2] / "docs/reference/etcd_compatibility.md").read_text().split())
 IDS = ("cluster_id", "member_id", "raft_term")

@@ -1,22 +1,18 @@
 """A migration does not begin while the members of etcd hold different data (docs/reference/conversion.md).
 
-Usage: drift_test.py METASTORE ETCD [TEST...]
-
 ETCD is a server, or a Go module with etcd's tools. A member drifts by being restored from another snapshot."""
 
-import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from authority import Authority
-from http_client import wait_until
-from servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.integration.authority import Authority
+from tests.integration.http_client import wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.options import ETCD, METASTORE
 
-METASTORE, ETCD = map(os.path.abspath, sys.argv[1:3])
 ETCD, _, ETCDUTL = etcd_programs(ETCD)
 QUICK = ["--heartbeat-interval=50", "--election-timeout=500", "--bcrypt-cost=4"]
 # MetaStore leaves a value of this size in etcd's file.
@@ -166,7 +162,3 @@ class Drift(unittest.TestCase):
         self.write(first, third)
         self.assertIn("skipped, because etcd has not run", self.preflight(drifted))
         self.convert(drifted)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

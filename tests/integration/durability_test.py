@@ -1,20 +1,16 @@
 """Acknowledged writes survive kill -9 and are on disk before the answer. The log has etcd's format: ours and etcd's can
-both be listed.
-
-Usage: durability_test.py METASTORE ETCD GRPC_CLIENT"""
+both be listed."""
 
 import glob
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from clients import check_values
-from servers import Server
-
-METASTORE, ETCD, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:4])
+from tests.integration.clients import check_values
+from tests.integration.servers import Server
+from tests.options import ETCD, GRPC_CLIENT, METASTORE
 
 
 def puts(server, count):
@@ -107,7 +103,3 @@ class Durability(unittest.TestCase):
                 wal.write(b"\0" * (end - wal.tell()))
             server.start()
             check_values(self, GRPC_CLIENT, [server], 99)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

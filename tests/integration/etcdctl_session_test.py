@@ -1,20 +1,20 @@
 """The same etcdctl session against MetaStore and Debian's etcd must print the same: output, errors, exit status.
 
-Usage: etcdctl_session_test.py METASTORE ETCD SESSION...
 A session is a text file. Each line is one etcdctl command. Following lines that begin with "< " are its input. A line
 that begins with "--" is a flag for both servers, and one that begins with "#" is a comment. Ids differ between the
 servers, as they depend on ports or are random, so they are replaced by names before comparing. Later commands can use
 the ids of granted leases as $LEASE1, $LEASE2, ..."""
 
+import glob
 import os
 import re
 import shlex
-import sys
 import unittest
 
-from servers import HOST, Server, etcdctl
+from tests.integration.servers import HOST, Server, etcdctl
+from tests.options import ETCD, METASTORE
 
-METASTORE, ETCD, SESSIONS = os.path.abspath(sys.argv[1]), sys.argv[2], sys.argv[3:]
+SESSIONS = sorted(glob.glob(f"{os.path.dirname(__file__)}/sessions/*.txt"))
 
 
 def read_session(path):
@@ -75,7 +75,3 @@ class EtcdctlSession(unittest.TestCase):
                         got = run(ours, our_ids, arguments, stdin)
                         expected = run(theirs, their_ids, arguments, stdin)
                         self.assertEqual(expected, got)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=1)

@@ -1,4 +1,4 @@
-"""Runs the programs of examples/ against a real member: examples_test.py METASTORE [LANGUAGE...].
+"""Runs the programs of examples/ against a real member.
 
 Go's examples use its concurrency package. So their tests show that its locks and the service's exclude each other.
 """
@@ -8,15 +8,12 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import unittest
-from pathlib import Path
 
-from http_client import HttpClient, b64, wait_until
-from servers import Server
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Server
+from tests.options import METASTORE
 
 
 def succeeds(*command):
@@ -119,7 +116,3 @@ class Cpp(Examples, unittest.TestCase):
 @unittest.skipUnless(succeeds("go", "-C", "examples/go", "mod", "download"), "Go or etcd's client is not available")
 class Go(Examples, unittest.TestCase):
     command = "go -C examples/go run ./{}"
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,6 +1,4 @@
-"""`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members.
-
-Usage: explain_test.py METASTORE SIMULATOR LOAD_CLIENT"""
+"""`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members."""
 
 import concurrent.futures
 import http.client
@@ -11,20 +9,17 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server, etcdctl, eventually
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server, etcdctl, eventually
+from tests.options import LOAD_CLIENT, METASTORE, SIMULATOR
+from tests.sim import browser
 
-sys.path.append(str(Path(__file__).parents[1] / "sim"))
-import browser
-
-METASTORE, SIMULATOR, LOAD_CLIENT = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
 # It would color a terminal, end the page's script and reverse a line.
 MARKUP = "\x1b[31m</script><script>document.title='run'</script>\u202eключ"
 
@@ -376,7 +371,3 @@ class ThreeMembers(Case):
         joined = chromium.evaluate("data.arrows.filter(arrow => arrow[2] === arrow[3]).map(arrow => arrow[4])")
         self.assertTrue(any(f"ID={lease.lstrip('0')} TTL=600" in text for text in joined))
         self.assertEqual((chromium.evaluate("document.title"), chromium.complaints()), ("metastore-sim report", []))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,18 +1,17 @@
 """Watches that require a leader outlive its death, and the log says what happens in etcd's words.
-Usage: failover_test.py METASTORE [KILLS WATCHES]"""
+Options: [--kills N] [--watches N]"""
 
 import os
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from servers import READY_SECONDS, Cluster, etcdctl
+from tests.integration.servers import READY_SECONDS, Cluster, etcdctl
+from tests.options import METASTORE, option
 
-METASTORE = os.path.abspath(sys.argv[1])
-KILLS, WATCHES = map(int, sys.argv[2:4] or (3, 10))
+KILLS, WATCHES = option("--kills", 3, type=int), option("--watches", 10, type=int)
 
 
 class Failover(unittest.TestCase):
@@ -71,7 +70,3 @@ class Failover(unittest.TestCase):
             member.terminate()
             member.start()
             self.assertIn("finished scheduled compaction", member.log().partition("restarting a member")[2])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

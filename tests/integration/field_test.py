@@ -1,5 +1,5 @@
 """Conditions in the field: a member that cannot be dialed, a stop during slow calls, and a client that waits for the
-progress of a watch. Usage: field_test.py METASTORE."""
+progress of a watch."""
 
 import contextlib
 import functools
@@ -8,15 +8,14 @@ import json
 import os
 import signal
 import socket
-import sys
 import time
 import unittest
 
-from frames import Connection, exchange, field, prefixed
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, etcdctl, eventually, free_ports
+from tests.integration.frames import Connection, exchange, field, prefixed
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, eventually, free_ports
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 # The request timeout is 105 s then, and so is the longest stop.
 PATIENT = ["--election-timeout=50000"]
 # Without calls, a member waits for its clients for a second.
@@ -125,7 +124,3 @@ class Progress(unittest.TestCase):
     def test_a_flag_turns_that_off(self):
         with Server(METASTORE, ["--eager-watch-progress=false"]) as server:
             self.assertFalse(self.is_notified(server, server))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

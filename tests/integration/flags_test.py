@@ -1,6 +1,4 @@
-"""What flags do to a real process: the configuration file, unix sockets, log files, socket options and discovery.
-
-Usage: flags_test.py METASTORE"""
+"""What flags do to a real process: the configuration file, unix sockets, log files, socket options and discovery."""
 
 import glob
 import gzip
@@ -10,13 +8,11 @@ import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import time
 import unittest
 
-from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
-
-METASTORE = os.path.abspath(sys.argv[1])
+from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+from tests.options import METASTORE
 
 
 class Members(unittest.TestCase):
@@ -220,7 +216,3 @@ class Discovery(Members):
         with socket.create_server((HOST, port)):
             member = self.seeker("a", f"{HOST}:{port},{registry.endpoint}", "--discovery-request-timeout=500ms")
             self.assertIn("no answer in time", member.start().log())
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -7,7 +7,7 @@ import socket
 import struct
 import time
 
-from servers import HOST
+from tests.integration.servers import HOST
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, RESET, SETTINGS, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 7, 8

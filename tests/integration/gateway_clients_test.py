@@ -1,4 +1,4 @@
-"""Programs that live on the JSON gateway, etcd3gw and Patroni with PostgreSQL: gateway_clients_test.py METASTORE."""
+"""Programs that live on the JSON gateway, etcd3gw and Patroni with PostgreSQL."""
 
 import contextlib
 import glob
@@ -14,10 +14,10 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from http_client import HttpClient, wait_until
-from servers import HOST, Server, free_ports
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import HOST, Server, free_ports
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv.pop(1))
 POSTGRES = max(map(os.path.dirname, glob.glob("/usr/lib/postgresql/*/bin/initdb")), default=None)
 # PostgreSQL refuses to run as root.
 USER = "nobody" if os.getuid() == 0 else None
@@ -124,7 +124,3 @@ class Patroni:
         if pid_file.exists():
             os.kill(int(pid_file.read_text().split()[0]), signal.SIGQUIT)
             wait_until(lambda: not pid_file.exists())
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,16 +1,14 @@
-"""h2spec, the conformance suite of HTTP/2, against the real process. Usage: h2spec_test.py METASTORE"""
-import os
+"""h2spec, the conformance suite of HTTP/2, against the real process."""
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from xml.etree import ElementTree
 
-from servers import HOST, Server
+from tests.integration.servers import HOST, Server
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 GO = ["go", "-C", pathlib.Path(__file__).with_name("h2spec")]
 # docs/internals/decisions.md has the reasons: a wrong preface, closed streams, priorities, malformed headers.
 DEVIATIONS = ("3.5 Sends invalid", "5.1 closed:", "5.1.1 Sends stream identifier that is numerically smaller", "5.3.1",
@@ -42,7 +40,3 @@ class H2spec(unittest.TestCase):
     def test_a_frame_on_a_half_closed_stream_resets_it(self):
         cases = self.verdicts("/keys/a?watch", "http2/5.1/5", "http2/5.1/6") + self.verdicts("/v3/watch", "http2/6.1/2")
         self.assertEqual([(name.startswith(HALF_CLOSED), passes) for name, passes in cases], [(True, True)] * 3)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

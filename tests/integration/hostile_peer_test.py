@@ -1,27 +1,21 @@
 """Hostile clients on the peer port of a real process that leads a cluster. During an attack its memory may grow little,
 its log stays short, and clients are served. Some attacks need a valid hello: they replay recorded ones. A member of
-another cluster and an etcd process connect by themselves.
-
-Usage: hostile_peer_test.py METASTORE LOAD_CLIENT [TEST...]"""
+another cluster and an etcd process connect by themselves."""
 
 import json
-import os
-import pathlib
 import socket
 import struct
 import subprocess
-import sys
 import time
 import unittest
 
-import attacks
-from attacks import PUTS, attacked
-from frames import greeting
-from hostile_test import call
-from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports
+from tests.integration import attacks
+from tests.integration.attacks import PUTS, attacked
+from tests.integration.frames import greeting
+from tests.integration.hostile_test import call
+from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports
+from tests.options import ETCD, LOAD_CLIENT, METASTORE
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
-ETCD = pathlib.Path(__file__).resolve().parents[2] / "build/etcd/usr/bin/etcd"
 GROWTH_MAX = 64 << 20
 REJECTED = '"rejected connection on peer endpoint"'
 REFUSED = '"no connection to a peer: refused"'
@@ -218,10 +212,10 @@ class HostilePeers(unittest.TestCase):
 
 
 class RealEtcd(unittest.TestCase):
-    @unittest.skipUnless(ETCD.exists(), "there is no etcd at build/etcd; ./dev test unpacks one there")
+    @unittest.skipUnless(ETCD, "it needs etcd")
     def test_an_etcd_that_connects_as_a_peer_is_refused_and_logged_once(self):
         with Server(METASTORE) as member:
-            etcd = Server(str(ETCD), name="etcd", ports=free_ports(2))
+            etcd = Server(ETCD, name="etcd", ports=free_ports(2))
             self.addCleanup(etcd.__exit__)
             etcd.initial_cluster += f",m1={member.peer_url}"
             etcd.start(wait=False)
@@ -245,7 +239,3 @@ class LateRequest(unittest.TestCase):
                 caller.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertEqual(etcdctl(member.endpoint, "put", "k", "v")[0], 0)
             self.assertEqual(member.terminate(), 0)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -1,26 +1,22 @@
 """Hostile clients against the real process. During each attack its memory stays bounded, and a healthy client sees no
 error.
 
-Usage: hostile_test.py METASTORE LOAD_CLIENT [TEST...]
-
 `./dev bench attacks` measures how fast that client is."""
 
 import json
-import os
 import resource
 import socket
 import struct
 import subprocess
-import sys
 import time
 import unittest
 
-import attacks
-from attacks import PUTS, attacked
-from frames import PREFACE, field, frame, greeting, head, literal
-from servers import HOST, Server, etcdctl
+from tests.integration import attacks
+from tests.integration.attacks import PUTS, attacked
+from tests.integration.frames import PREFACE, field, frame, greeting, head, literal
+from tests.integration.servers import HOST, Server, etcdctl
+from tests.options import LOAD_CLIENT, METASTORE
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
 # Under a larger limit, the speed of the attacker would decide how much the server holds.
 MEMORY_LIMIT = 640 << 20
 GROWTH_MAX = 256 << 20
@@ -176,7 +172,6 @@ class Attack(attacks.Attack):
         for _ in range(10):
             self.send(self.connect(4096), greeting(0x7FFFFFFF) + call(1, b"/etcdserverpb.KV/Range", RANGE_ALL))
 
-
     def transactions_of_lists(self):
         """Transactions of 128 lists or 128 comparisons of all keys. Half of them go through the log."""
         if len(self.open) >= 60:
@@ -321,4 +316,3 @@ class Descriptors(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -5,7 +5,7 @@ import http.client
 import json
 import time
 
-from servers import READY_SECONDS
+from tests.integration.servers import READY_SECONDS
 
 
 def b64(text):

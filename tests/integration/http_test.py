@@ -1,4 +1,4 @@
-"""The JSON gateway and the key API of real members: http_test.py METASTORE."""
+"""The JSON gateway and the key API of real members."""
 
 import base64
 import hashlib
@@ -7,15 +7,13 @@ import json
 import os
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, etcdctl, free_ports
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.options import METASTORE
 
 
 def next_event(stream):
@@ -351,7 +349,3 @@ class Members(unittest.TestCase):
                 own = client.call("maintenance/status")["header"]
                 for name in ["cluster_id", "member_id", "revision"]:
                     self.assertEqual(answer["header"][name], own[name])
-
-
-if __name__ == "__main__":
-    unittest.main()

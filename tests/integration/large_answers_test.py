@@ -1,35 +1,30 @@
 """Large deletes, transactions, lists, backups and revisions are served whole, with little memory for clients.
 
-Usage: large_answers_test.py METASTORE DESCRIPTORS [--scale N] [--older METASTORE] [TEST...]
+Options: [--scale N] [--older METASTORE] [TEST...]
 Scale 1 has the sizes at which users met the former limits. The default has a tenth of their bytes.
 --older runs only the test of a cluster with that released version."""
 
-import argparse
 import http.client
 import json
-import os
 import sys
 import time
 import unittest
 
 import grpc
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server
-from transports import SECONDS, Json, methods_of
 
-PARSER = argparse.ArgumentParser()
-PARSER.add_argument("metastore", type=os.path.abspath)
-PARSER.add_argument("descriptors")
-PARSER.add_argument("--scale", type=float, default=0.1)
-PARSER.add_argument("--older", type=os.path.abspath)
-OPTIONS, TESTS = PARSER.parse_known_args()
-METHODS = methods_of(OPTIONS.descriptors)
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server
+from tests.integration.transports import SECONDS, Json, methods_of
+from tests.options import DESCRIPTORS, METASTORE, OLDER, option
+
+SCALE = option("--scale", 0.1, type=float)
+METHODS = methods_of(DESCRIPTORS)
 BATCH = 5_000
-MANY = int(120_000 * max(OPTIONS.scale, 1))  # More keys than a released version lets a transaction read.
-LARGE = int(100 * OPTIONS.scale)
+MANY = int(120_000 * max(SCALE, 1))  # More keys than a released version lets a transaction read.
+LARGE = int(100 * SCALE)
 VALUE = b"v" * 1_100_000
 FLAGS = [f"--max-txn-ops={BATCH}", f"--quota-backend-bytes={8 << 30}"]
-BUDGET = "--limits=clients_bytes_max=4194304" + ("" if OPTIONS.scale < 1 else "0")
+BUDGET = "--limits=clients_bytes_max=4194304" + ("" if SCALE < 1 else "0")
 
 
 def prefix(name):
@@ -67,7 +62,7 @@ class Client:
 
 class OneMember(unittest.TestCase):
     def start(self, limits=""):
-        self.server = self.enterContext(Server(OPTIONS.metastore, [*FLAGS, BUDGET + limits]))
+        self.server = self.enterContext(Server(METASTORE, [*FLAGS, BUDGET + limits]))
         return Client(self, self.server)
 
     def tearDown(self):
@@ -119,7 +114,7 @@ class OneMember(unittest.TestCase):
         exist = {"target": "VERSION", "result": "GREATER", **prefix(b"many")}
         reads = [{"request_range": prefix(name)} for name in (b"many", b"big", b"big", b"big", b"big")]
         for writes in [], [{"request_put": {"key": b"other"}}]:
-            answer = client.call("Txn", compare=[exist], success=reads[:2 if OPTIONS.scale >= 1 else 5] + writes)
+            answer = client.call("Txn", compare=[exist], success=reads[:2 if SCALE >= 1 else 5] + writes)
             self.assertEqual([MANY, LARGE], [len(one.response_range.kvs) for one in answer.responses[:2]])
         big = {"request_range": {"key": b64("big/"), "range_end": b64("big0"), "limit": 10}}
         twice = [big, {"request_txn": {"success": [big]}}]
@@ -153,7 +148,7 @@ class OneMember(unittest.TestCase):
         client.put_large(b"big")
         backup = client.stub("unary_stream", "Snapshot")({}, timeout=SECONDS)
         first = next(backup)
-        for _ in range(1 if OPTIONS.scale < 1 else 9):
+        for _ in range(1 if SCALE < 1 else 9):
             client.put_many(b"many")
             client.call("DeleteRange", **prefix(b"many"))
         client.call("Compact", revision=client.put_large(b"big", b"new"), physical=True)
@@ -169,11 +164,11 @@ class ThreeMembers(unittest.TestCase):
         self.assertEqual(1, len({client.call("HashKV", revision=revision).hash for client in clients}))
         self.assertEqual([], list(clients[0].call("Alarm").alarms))
 
-    if OPTIONS.scale >= 1:
+    if SCALE >= 1:
         def test_a_delete_of_a_million_keys_leaves_the_leader_in_office(self):
-            with Cluster(OPTIONS.metastore, 3, FLAGS) as cluster:
+            with Cluster(METASTORE, 3, FLAGS) as cluster:
                 client = Client(self, cluster.leader())
-                count = int(1_000_000 * OPTIONS.scale)
+                count = int(1_000_000 * SCALE)
                 client.put_many(b"many", count)
                 term, began = client.call("Status").raftTerm, time.monotonic()
                 self.assertEqual(count, client.call("DeleteRange", **prefix(b"many")).deleted)
@@ -181,11 +176,11 @@ class ThreeMembers(unittest.TestCase):
                 self.assert_equal_hashes([Client(self, member) for member in cluster.members])
                 self.assertEqual(term, client.call("Status").raftTerm)
 
-    if OPTIONS.older:
+    if OLDER:
         def test_a_released_member_comes_to_the_same_verdicts(self):
-            cluster = Cluster(OPTIONS.metastore, 3, FLAGS)
+            cluster = Cluster(METASTORE, 3, FLAGS)
             older = cluster.members[0]
-            older.binary = OPTIONS.older
+            older.binary = OLDER
             large = {"success": [{"request_range": {**prefix(b"many"), "limit": 1, "sort_order": "DESCEND"}},
                                  {"request_put": {"key": b"written"}}]}
             with cluster:
@@ -195,14 +190,10 @@ class ThreeMembers(unittest.TestCase):
                     self.assertRaisesRegex(grpc.RpcError, "a txn reads at most", client.call, "Txn", **large)
                 self.assert_equal_hashes(clients)
                 older.terminate()
-                older.binary = OPTIONS.metastore
+                older.binary = METASTORE
                 older.start()
                 clients[0] = Client(self, older)
                 self.assert_equal_hashes(clients)
                 for client in clients:
                     self.assertEqual(MANY, client.call("Txn", **large).responses[0].response_range.count)
                 self.assert_equal_hashes(clients)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + (["ThreeMembers"] if OPTIONS.older else TESTS))

@@ -1,7 +1,7 @@
 """The leader of three members is killed under load, again and again. No acknowledged write may be lost, a watch on each
 member must see every revision once and in order, and service must resume soon.
 
-Usage: leader_kills_test.py METASTORE LOAD_CLIENT [--kills N | --upgrade-from OLD_METASTORE COMMIT]
+Options: [--kills N | --older METASTORE --release COMMIT]
 
 With N, the pauses are printed and must stay within their limits. Without it there are only a few kills, and no limits.
 With OLD_METASTORE, the members begin as that version, and each starts again as the new one."""
@@ -12,18 +12,18 @@ import os
 import re
 import statistics
 import subprocess
-import sys
 import time
 import unittest
 import urllib.request
 
-from servers import READY_SECONDS, Cluster, etcdctl, ids, roll_back
+from tests.integration.servers import READY_SECONDS, Cluster, etcdctl, ids, roll_back
+from tests.options import LOAD_CLIENT, METASTORE, OLDER, option
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
-KILLS = int(sys.argv[4]) if sys.argv[3:4] == ["--kills"] else 0
-FIRST_METASTORE = os.path.abspath(sys.argv[4]) if sys.argv[3:4] == ["--upgrade-from"] else METASTORE
+KILLS = option("--kills", 0, type=int)
+RELEASE = option("--release")
+FIRST_METASTORE = OLDER or METASTORE
 # Until its last member is replaced, a cluster of this release takes no users.
-LACKS_USERS = sys.argv[5:] == ["655dd7b"]
+LACKS_USERS = RELEASE == "655dd7b"
 ELECTION_TIMEOUT = 1.0  # The members' default.
 KEYS_A_KILL = 1_000_000
 
@@ -108,7 +108,7 @@ class LeaderKills(unittest.TestCase):
             self.assertLessEqual(median, 1.1 * ELECTION_TIMEOUT)
             self.assertLessEqual(worst, 3 * ELECTION_TIMEOUT)
 
-    if sys.argv[5:] in (["f565f3b"], ["5bf2ccc"], ["1067928"]):
+    if RELEASE in ("f565f3b", "5bf2ccc", "1067928"):
         def test_one_member_goes_back_to_the_release(self):
             with Cluster(FIRST_METASTORE) as cluster:
                 member = cluster.members[0]
@@ -124,7 +124,7 @@ class LeaderKills(unittest.TestCase):
                     found = {etcdctl(one.endpoint, "get", "", "--prefix")[1] for one in cluster.members}
                     self.assertEqual([4 * number], [len(text.split()) for text in found])
 
-    if sys.argv[5:] == ["f565f3b"]:
+    if RELEASE == "f565f3b":
         def test_an_older_copy_gives_no_false_answer_under_a_released_leader(self):
             with Cluster(FIRST_METASTORE) as cluster:
                 leader = cluster.leader()
@@ -152,7 +152,3 @@ class LeaderKills(unittest.TestCase):
                 acknowledged = {key for key, put in zip(keys, puts, strict=True) if put.result()[0] == 0}
                 self.assertLessEqual(acknowledged, set(etcdctl(leader.endpoint, "get", "", "--prefix")[1].split()))
                 member.wait_ready()
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

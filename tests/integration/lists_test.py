@@ -1,15 +1,10 @@
-"""Lists too large for one step: MetaStore and Debian's etcd return the same records in the same order.
+"""Lists too large for one step: MetaStore and Debian's etcd return the same records in the same order."""
 
-Usage: lists_test.py METASTORE ETCD GRPC_CLIENT"""
-
-import os
 import subprocess
-import sys
 import unittest
 
-from servers import Server
-
-METASTORE, ETCD, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:4])
+from tests.integration.servers import Server
+from tests.options import ETCD, GRPC_CLIENT, METASTORE
 
 
 class Lists(unittest.TestCase):
@@ -19,7 +14,3 @@ class Lists(unittest.TestCase):
                                   capture_output=True, text=True,
                                   timeout=120, check=False)
             self.assertEqual((0, ""), (done.returncode, done.stderr))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,16 +1,14 @@
-"""The Lock and Election services of real members, through the JSON gateway: locks_test.py METASTORE."""
+"""The Lock and Election services of real members, through the JSON gateway."""
 
 import base64
 import json
-import os
-import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv.pop(1))
 NAME = b64("n")
 
 
@@ -110,7 +108,3 @@ class ThreeMembers(unittest.TestCase):
 
         with Cluster(METASTORE, arguments=["--engine=memory"]) as cluster, ThreadPoolExecutor(6) as pool:
             self.assertEqual(max(pool.map(count, cluster.members * 2)), 60)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,19 +1,15 @@
 """Changes of membership with real processes and etcd's own client. A cluster grows from one member, a learner is
-promoted, and members are removed under load. A member that lost its data can only come back with a new id.
+promoted, and members are removed under load. A member that lost its data can only come back with a new id."""
 
-Usage: membership_test.py METASTORE GRPC_CLIENT"""
-
-import os
 import shutil
 import subprocess
-import sys
 import unittest
 
-from clients import Load, check_values
-from servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually, free_ports, ids,
-                     needs_storage)
+from tests.integration.clients import Load, check_values
+from tests.integration.servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually,
+                                       free_ports, ids, needs_storage)
+from tests.options import GRPC_CLIENT, METASTORE
 
-METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
 # By default a member counts only after it has been connected for five seconds.
 SETTLED_SOON = "--limits=peer_settled_ms=100"
 
@@ -153,7 +149,3 @@ class Membership(unittest.TestCase):
                 done = subprocess.run(member.command(), capture_output=True, text=True, timeout=60, check=False)
                 self.assertEqual(1, done.returncode, done.stderr)
                 self.assertIn(sentence, done.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

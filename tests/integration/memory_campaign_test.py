@@ -1,9 +1,8 @@
 """A seeded campaign against the memory limit. No member is killed, and each full one restarts and recovers.
 
-Usage: memory_campaign_test.py METASTORE [--seeds FIRST LAST] [--minutes N] [--mebibytes N] [--rest FACTOR]
+Options: [--seeds FIRST LAST] [--minutes N] [--mebibytes N] [--rest FACTOR]
 Each seed is a round with one member in a cgroup of its own: drawn steps, then writes until NOSPACE, a restart, and the
 runbook. Version 1 of cgroups does not charge the queues of sockets, so the test adds them to the anonymous memory."""
-import argparse
 import contextlib
 import json
 import os
@@ -18,19 +17,18 @@ import threading
 import time
 import unittest
 
-from frames import DATA, HEADERS, WINDOW_MAX, Connection, exchange, field, frame, greeting, head, prefixed
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Server
+from tests.integration.frames import (DATA, HEADERS, WINDOW_MAX, Connection, exchange, field, frame, greeting, head,
+                                      prefixed)
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Server
+from tests.options import METASTORE, option
 
-parser = argparse.ArgumentParser()
-parser.add_argument("metastore", type=os.path.abspath)
-parser.add_argument("--seeds", nargs=2, type=int, default=[1, 1])
-parser.add_argument("--minutes", type=float, default=1e9, help="no round begins later")
-parser.add_argument("--mebibytes", type=int, help="by default 128 or 256, and 1024 for the seeds 10, 20 and 30")
-parser.add_argument("--rest", type=float, default=0, help="after each batch, rest for this multiple of its time")
-OPTIONS = parser.parse_args()
+SEEDS = option("--seeds", [1, 1], nargs=2, type=int)
+MINUTES = option("--minutes", 1e9, type=float)  # No round begins later.
+MEBIBYTES = option("--mebibytes", type=int)  # By default 128 or 256, and 1024 for the seeds 10, 20 and 30.
+REST = option("--rest", 0, type=float)  # After each batch, rest for this multiple of its time.
 # Files on a disk in memory would count toward the limit.
-tempfile.tempdir = os.path.dirname(OPTIONS.metastore)
+tempfile.tempdir = os.path.dirname(METASTORE)
 
 
 class Group:
@@ -67,12 +65,12 @@ class Round:
             self.group = Group()
             cleanup.callback(self.group.path.rmdir)
             drawn = 1024 if seed in (10, 20, 30) else self.random.choice([128, 128, 256])
-            self.first_limit = (OPTIONS.mebibytes or drawn) << 20
+            self.first_limit = (MEBIBYTES or drawn) << 20
             self.group.resize(self.first_limit)
         except OSError as error:
             raise unittest.SkipTest(f"no cgroup can be made: {error}") from error
         wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self.group.path / "cgroup.procs")]
-        self.server = cleanup.enter_context(Server(OPTIONS.metastore, ["--quota-backend-bytes=-1"], wrapper=wrapper))
+        self.server = cleanup.enter_context(Server(METASTORE, ["--quota-backend-bytes=-1"], wrapper=wrapper))
         self.http = HttpClient(test, self.server.endpoint)
         self.clients, self.keys, self.steps, self.peak = [], 0, [], 0.0
         self.padding = bytes(self.random.choice([0, 13, 13, 80, 900]))
@@ -129,7 +127,7 @@ class Round:
             except (AssertionError, OSError):
                 if self.alarms():
                     return False
-            time.sleep(OPTIONS.rest * (time.monotonic() - began))
+            time.sleep(REST * (time.monotonic() - began))
         return True
 
     def new_key(self, _):
@@ -260,8 +258,8 @@ class Round:
 
 class Campaign(unittest.TestCase):
     def test_no_member_is_killed_and_each_full_one_recovers(self):
-        ends_at = time.monotonic() + 60 * OPTIONS.minutes
-        for seed in range(OPTIONS.seeds[0], OPTIONS.seeds[1] + 1):
+        ends_at = time.monotonic() + 60 * MINUTES
+        for seed in range(SEEDS[0], SEEDS[1] + 1):
             if time.monotonic() > ends_at:
                 break
             print(f"seed {seed}: ", end="", flush=True)
@@ -271,4 +269,3 @@ class Campaign(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    unittest.main(argv=sys.argv[:1])

@@ -1,6 +1,6 @@
 """A member in a control group is never killed: it waits, refuses or raises NOSPACE.
 
-Usage: memory_test.py METASTORE LOAD_CLIENT [--mebibytes N] [TEST...]
+Options: [--mebibytes N] [TEST...]
 The limit is 128 MiB by default. Where no control group can be made, the member gets --memory-limit, and its anonymous
 memory is sampled."""
 import concurrent.futures
@@ -12,19 +12,18 @@ import pathlib
 import re
 import resource
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 
-import hostile_test
-from frames import Connection, exchange, field, prefixed
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server, etcdctl
+from tests.integration import hostile_test
+from tests.integration.frames import Connection, exchange, field, prefixed
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server, etcdctl
+from tests.options import LOAD_CLIENT, METASTORE, option
 
-METASTORE, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:3])
-IS_SIZED = sys.argv[3:4] == ["--mebibytes"]
-LIMIT = (int(sys.argv[4]) if IS_SIZED else 128) << 20
+MEBIBYTES = option("--mebibytes", type=int)
+LIMIT = (MEBIBYTES or 128) << 20
 ATTACKS = [name.removeprefix("test_") for name in dir(hostile_test.Hostile) if name.startswith("test_")]
 # Files on a disk in memory would count toward the limit.
 tempfile.tempdir = os.path.dirname(METASTORE)
@@ -137,7 +136,7 @@ class Limited(unittest.TestCase):
 
     def large_work(self):
         put = field(1, b"key") + field(2, bytes(1_400_000))
-        count = 200 if IS_SIZED else 60
+        count = 200 if MEBIBYTES else 60
         return [(connections, count, *call) for connections in (1, count)
                 for call in [(b"KV/Put", put), (b"KV/Range", field(1, b"key"))]] + [
             (20, 20, b"KV/Range", hostile_test.RANGE_ALL), (2, 2, b"Maintenance/Snapshot", b""),
@@ -152,8 +151,8 @@ class Limited(unittest.TestCase):
     def test_each_load_alone(self):
         self.start_with_keys()
         for work in self.large_work():
-            self.assertTrue(self.calls(*work) or (IS_SIZED and LIMIT < 2 << 30), work[:3])
-        for name in ATTACKS if IS_SIZED else []:
+            self.assertTrue(self.calls(*work) or (MEBIBYTES and LIMIT < 2 << 30), work[:3])
+        for name in ATTACKS if MEBIBYTES else []:
             attack = self.attack(name)
             self.assertEqual(load(self.server, "put", "requests=100", "in_flight=4"), 0, name)
             attack.close()
@@ -313,4 +312,3 @@ class Limited(unittest.TestCase):
 
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    unittest.main(argv=sys.argv[:1] + sys.argv[5 if IS_SIZED else 3:])

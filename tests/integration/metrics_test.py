@@ -1,22 +1,20 @@
 """The values of /metrics. Known work must give exact numbers, in MetaStore and in etcd, and no metric of etcd may be
-missing without a reason.
-
-Usage: metrics_test.py METASTORE ETCD ABSENT"""
+missing without a reason."""
 
 import os
 import pathlib
 import re
 import signal
 import subprocess
-import sys
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-from servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.options import ETCD, METASTORE
 
-METASTORE, ETCD, ABSENT = map(os.path.abspath, sys.argv[1:4])
+ABSENT = f"{os.path.dirname(__file__)}/metrics_absent.txt"
 CLIENT_API = subprocess.check_output(["etcdctl", "version"], text=True).split()[-1]
 SAMPLE = re.compile(r'([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[A-Za-z_]+="(?:[^"\\]|\\.)*",?)+\})? (\S+)$')
 
@@ -360,7 +358,3 @@ class Metrics(unittest.TestCase):
             self.assertEqual(6, again.value("etcd_debugging_mvcc_current_revision"))
             self.assertEqual(1, again.value("etcd_debugging_mvcc_keys_total"))
             self.assertEqual(0, again.value(rpc("started", "KV", "Put")))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Members that find each other by name, in their own network namespace with the test's own name server. A name that is
-never resolved may delay only the member of that name.
-
-Usage: names_test.py METASTORE"""
+never resolved may delay only the member of that name."""
 
 import fcntl
 import http.client
@@ -17,11 +14,11 @@ import threading
 import time
 import unittest
 
-from authority import Authority
-from servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.options import METASTORE
 
 INSIDE = "METASTORE_TEST_NETWORK"
-METASTORE = os.path.abspath(sys.argv[1])
 SILENT = b"c"
 SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
 TYPE_A, TYPE_PTR, TYPE_SRV = 1, 12, 33
@@ -140,4 +137,4 @@ if __name__ == "__main__":
         configuration.flush()
         subprocess.run(["mount", "--bind", configuration.name, "/etc/resolv.conf"], check=True)
         threading.Thread(target=serve_names, daemon=True).start()
-        unittest.main(argv=sys.argv[:1])
+        unittest.main()

@@ -1,22 +1,18 @@
-"""Real members whose peer URLs and certificates change while they run.
-
-Usage: peer_changes_test.py METASTORE"""
+"""Real members whose peer URLs and certificates change while they run."""
 
 import http.client
-import os
 import pathlib
 import re
 import ssl
-import sys
 import tempfile
 import time
 import unittest
 import urllib.request
 
-from authority import Authority
-from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 HOSTS = (f"IP:{HOST}", "IP:127.0.0.1")
 
 
@@ -108,7 +104,3 @@ class PeerChanges(unittest.TestCase):
             found = dict(re.findall(r'expiry_timestamp_seconds{kind="(\w+)",use="peer"} (\d+)', text))
             self.assertEqual(expiry, int(found["server"]))
             self.assertGreater(int(found["ca"]), expiry)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

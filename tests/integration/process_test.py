@@ -1,20 +1,16 @@
-"""The member as a process: ports, directories, signals, flags, and its client port as gRPC's C++ library sees it.
-
-Usage: process_test.py METASTORE GRPC_CLIENT"""
+"""The member as a process: ports, directories, signals, flags, and its client port as gRPC's C++ library sees it."""
 
 import json
 import os
 import stat
 import subprocess
-import sys
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-from servers import Server, etcdctl, needs_no_storage, needs_storage
-
-METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
+from tests.integration.servers import Server, etcdctl, needs_no_storage, needs_storage
+from tests.options import GRPC_CLIENT, METASTORE
 
 # The services of rpc.proto. locks_test.py has the others.
 SERVICES = ["etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Lease", "etcdserverpb.Cluster",
@@ -244,7 +240,3 @@ class Process(unittest.TestCase):
             self.assertIn("too many operations in txn request", err)
             self.assertNotEqual(0, code)
             self.assertIn(", m1, ", etcdctl(server.endpoint, "member", "list")[1])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

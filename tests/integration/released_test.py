@@ -4,22 +4,22 @@ and killed after three more puts), `cluster` (three members, of which one missed
 must be there. From 7a16fd9 on, there are also `users`, its `snapshot.db`, and traces. From f565f3b on, `converted`
 was written by etcd. From 5bf2ccc on, `replaced` is a cluster whose third member has replaced itself.
 
-Usage: released_test.py METASTORE SIMULATOR ARCHIVE"""
+Options: --release COMMIT"""
 
 import json
 import os
 import shutil
 import socket
 import subprocess
-import sys
 import tarfile
 import tempfile
 import time
 import unittest
 
-from servers import Server, etcdctl, ids
+from tests.integration.servers import Server, etcdctl, ids
+from tests.options import METASTORE, SIMULATOR, option
 
-METASTORE, SIMULATOR, ARCHIVE = map(os.path.abspath, sys.argv[1:])
+ARCHIVE = f"{os.path.dirname(__file__)}/released/{option('--release', required=True)}.tar.xz"
 RELEASE = os.path.basename(ARCHIVE).split(".")[0]
 # The compacted revision and the HashKV of `clean`.
 COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933), "f565f3b": (5, 1243731768),
@@ -196,7 +196,3 @@ class Released(unittest.TestCase):
                 self.check_cluster(members)
                 after = ids(wiped)
                 self.assertEqual([wiped.name], [name for name in before if after[name] != before[name]])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,6 +1,4 @@
-"""A member keeps the disk space, file descriptors and memory that it needs, whatever optional work and callers do.
-
-Usage: reserves_test.py METASTORE [TEST...]"""
+"""A member keeps the disk space, file descriptors and memory that it needs, whatever optional work and callers do."""
 
 import concurrent.futures
 import contextlib
@@ -9,15 +7,14 @@ import re
 import shutil
 import socket
 import ssl
-import sys
 import unittest
 from pathlib import Path
 
-from authority import Authority
-from http_client import HttpClient, wait_until
-from servers import HOST, Cluster, Server, etcdctl, free_ports, small_disk
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, small_disk
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv.pop(1))
 MIB = 1 << 20
 
 
@@ -139,7 +136,3 @@ class HugePages(unittest.TestCase):
         for limit, is_enabled in ("512MiB", 0), ("1GiB", 1):
             with Server(METASTORE, [f"--memory-limit={limit}"]) as member:
                 self.assertIn(f"THP_enabled:\t{is_enabled}", Path(f"/proc/{member.process.pid}/status").read_text())
-
-
-if __name__ == "__main__":
-    unittest.main()

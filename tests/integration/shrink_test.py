@@ -1,22 +1,15 @@
-"""`metastore-sim shrink TRACE` on a correct build. tests/mutants/silent_bugs.py has traces with bugs.
-
-Usage: shrink_test.py METASTORE SIMULATOR"""
+"""`metastore-sim shrink TRACE` on a correct build. tests/mutants/silent_bugs.py has traces with bugs."""
 
 import contextlib
-import os
 import re
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-from servers import Cluster
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/mutants"))
-from random_load import Load
-
-METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+from tests import ROOT
+from tests.integration.servers import Cluster
+from tests.mutants.random_load import Load
+from tests.options import METASTORE, SIMULATOR
 
 
 class Shrink(unittest.TestCase):
@@ -49,7 +42,3 @@ class Shrink(unittest.TestCase):
         oracles = "".join(path.read_text() for path in (ROOT / "src/sim/oracles").rglob("*.cc")
                           if not path.stem.endswith("_test"))
         self.assertEqual([phrase for phrase in re.findall(r'"(.+?)"', table) if phrase not in oracles], [])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,20 +1,17 @@
 """A member that has missed more entries than the others keep in memory catches up by a snapshot. It was killed or
-stopped, has open watches, gets the snapshot in small parts, and is killed again while it receives.
-
-Usage: snapshot_test.py METASTORE GRPC_CLIENT"""
+stopped, has open watches, gets the snapshot in small parts, and is killed again while it receives."""
 
 import json
 import os
 import signal
 import subprocess
-import sys
 import time
 import unittest
 
-from clients import check_values
-from servers import READY_SECONDS, Cluster, etcdctl, needs_storage
+from tests.integration.clients import check_values
+from tests.integration.servers import READY_SECONDS, Cluster, etcdctl, needs_storage
+from tests.options import GRPC_CLIENT, METASTORE
 
-METASTORE, GRPC_CLIENT = map(os.path.abspath, sys.argv[1:3])
 # Few entries are kept, so a few puts are enough to need a snapshot, and it has many parts.
 ARGUMENTS = ["--snapshot-catchup-entries=20",
              "--limits=snapshot_part_bytes=1000,snapshot_window_bytes=4000,mark_entries=30"]
@@ -102,7 +99,3 @@ class Snapshots(unittest.TestCase):
                 away.kill()
             away.start()
             self.check_same(cluster, 300)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

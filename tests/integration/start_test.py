@@ -1,7 +1,5 @@
 """A member as operators and init systems start it: from a unit that waits for readiness, after its host has moved, in
-place of a former cluster, and with inherited variables and descriptors.
-
-Usage: start_test.py METASTORE"""
+place of a former cluster, and with inherited variables and descriptors."""
 
 import os
 import shutil
@@ -9,9 +7,10 @@ import sys
 import time
 import unittest
 
-from servers import HOST, READY_SECONDS, Cluster, InitSystem, Server, etcdctl, free_ports, needs_storage
+from tests.integration.servers import (HOST, READY_SECONDS, Cluster, InitSystem, Server, etcdctl, free_ports,
+                                       needs_storage)
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 # Runs some code in the parent process before it becomes the member.
 LEAVING = "import os, signal, sys; {}; os.execv(sys.argv[1], sys.argv[1:])"
 
@@ -147,7 +146,3 @@ class Start(unittest.TestCase):
         member.start(wait=False)
         self.assertEqual(1, member.process.wait(timeout=READY_SECONDS))
         self.assertIn("--name has bytes that are no UTF-8", member.log())
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,6 +1,6 @@
 """Clusters are swapped from etcd to MetaStore and back, one member at a time, under writes, reads and watches.
 
-Usage: swap_test.py METASTORE ETCD... [--all]
+Options: [--etcds ETCD...] [--all]
 
 The first ETCD makes users and leases. The cluster is then upgraded through the others, and swapped with the last one.
 Each is a server, or a Go module with etcd's tools. With --all, three and five members are swapped with the leader at
@@ -15,18 +15,18 @@ import os
 import random
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-from authority import Authority
-from http_client import b64, wait_until
-from servers import HOST, Cluster, etcd_programs
+from tests.integration.authority import Authority
+from tests.integration.http_client import b64, wait_until
+from tests.integration.servers import HOST, Cluster, etcd_programs
+from tests.options import ETCD, METASTORE, option
 
-IS_ALL = "--all" in sys.argv
-METASTORE, *ETCD_PATHS = (os.path.abspath(word) for word in sys.argv[1:] if word != "--all")
+IS_ALL = option("--all", action="store_true")
+ETCD_PATHS = option("--etcds", [ETCD], nargs="+", type=os.path.abspath)
 QUICK = ["--heartbeat-interval=50", "--election-timeout=500", "--bcrypt-cost=4", "--snapshot-count=100"]
 # Members compare their states often, so that any difference raises an alarm.
 ONLY_OURS = ["--limits=state_hash_entries=50", "--feature-gates=InitialCorruptCheck=true"]
@@ -329,4 +329,3 @@ def release_of(etcd):
 
 if __name__ == "__main__":
     ETCDS = [etcd_programs(path)[0] for path in ETCD_PATHS]
-    unittest.main(argv=sys.argv[:1])

@@ -6,7 +6,7 @@ import asyncio
 import os
 import threading
 
-from servers import HOST, free_ports
+from tests.integration.servers import HOST, free_ports
 
 
 class Switchboard:

@@ -1,7 +1,5 @@
 """TLS with real processes: etcd's own client with certificates, each flag, certificates that change under load, and
-members that encrypt what they tell each other.
-
-Usage: tls_test.py METASTORE GRPC_CLIENT LOAD_CLIENT"""
+members that encrypt what they tell each other."""
 
 import json
 import os
@@ -9,17 +7,16 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from authority import Authority
-from clients import Load, check_values
-from servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually, free_ports, ids,
-                     needs_storage)
+from tests.integration.authority import Authority
+from tests.integration.clients import Load, check_values
+from tests.integration.servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually,
+                                       free_ports, ids, needs_storage)
+from tests.options import GRPC_CLIENT, LOAD_CLIENT, METASTORE
 
-METASTORE, GRPC_CLIENT, LOAD_CLIENT = map(os.path.abspath, sys.argv[1:4])
 SETTLED_SOON = "--limits=peer_settled_ms=100"
 
 
@@ -280,7 +277,3 @@ class Tls(unittest.TestCase):
                 self.assertEqual(is_served, wrong.peer_url in page.stdout)
         finally:
             cluster.__exit__()
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)

@@ -1,6 +1,6 @@
 """The flight recorder of real members, and the commands that read their traces.
 
-Usage: trace_test.py METASTORE SIMULATOR LOAD_CLIENT; METASTORE_TRACE_SECONDS is the time of the cluster's load."""
+METASTORE_TRACE_SECONDS is the time of the cluster's load."""
 
 import base64
 import contextlib
@@ -14,19 +14,18 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Cluster, Server, etcdctl, free_ports
-from switchboard import Switchboard
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.integration.switchboard import Switchboard
+from tests.options import LOAD_CLIENT, METASTORE, SIMULATOR
 
-METASTORE, SIMULATOR, LOAD_CLIENT = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
 SECONDS = float(os.environ.get("METASTORE_TRACE_SECONDS", "3"))
 SECRET = "top secret value"
 
@@ -518,7 +517,3 @@ class ThreeMembers(unittest.TestCase):
         self.assertIn("PASS", run(*fork, "--faults", faults))
         faults.write_text("1s kill member=4\n")
         run(*fork, "--faults", faults, status=2)
-
-
-if __name__ == "__main__":
-    unittest.main()

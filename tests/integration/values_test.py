@@ -1,19 +1,16 @@
-"""Real members whose values do not fit --value-cache-bytes.
-
-Usage: values_test.py METASTORE SIMULATOR"""
+"""Real members whose values do not fit --value-cache-bytes."""
 
 import base64
 import json
 import os
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server, etcdctl
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server, etcdctl
+from tests.options import METASTORE, SIMULATOR
 
-METASTORE, SIMULATOR = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 BUDGET = 100_000
 TIGHT = f"--value-cache-bytes={BUDGET}"
 KEYS = [f"pods/{number:03}" for number in range(100)]
@@ -103,7 +100,3 @@ class Values(unittest.TestCase):
         file.write_bytes(file.read_bytes().replace(b"<pods/007 1>", b"<pods/007 9>"))
         self.assertEqual(1, member.start(wait=False).process.wait(timeout=60))
         self.assertRegex(member.log(), "data.mdb is damaged: row 0000000000000009.*the hash of its value")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -2,20 +2,16 @@
 two comparisons. It needs the mutant CO1 of tests/mutants as its binary: `./dev mutants CO1` builds that and runs
 this. With the product as it is, it fails.
 
-Usage: corrupt.py METASTORE"""
+Usage: corrupt.py --metastore METASTORE"""
 
 import json
-import os
-import pathlib
-import sys
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-from servers import Cluster, etcdctl
+from tests.integration.servers import Cluster, etcdctl
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 ENTRIES = 50
 
 
@@ -52,4 +48,4 @@ class Corrupt(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main()

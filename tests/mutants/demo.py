@@ -8,13 +8,11 @@ import subprocess
 import sys
 import textwrap
 
-from mutants import SEEDS, failures
-from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
-from switches import turned_on
-from variants import LOST_EVENT, ROOT, variant_named
-
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from servers import Server, etcdctl
+from tests.integration.servers import Server, etcdctl
+from tests.mutants.mutants import SEEDS, failures
+from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from tests.mutants.switches import turned_on
+from tests.mutants.variants import LOST_EVENT, ROOT, variant_named
 
 FOLDER = ROOT / "build" / "demo"
 MUTANT = variant_named(LOST_EVENT)

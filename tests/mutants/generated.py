@@ -10,9 +10,9 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from relink import BUILD, JOBS, SIMULATOR, relink, sources_of
-from switches import bodies, closing, code_of, switch, turned_on, with_edits
-from variants import ROOT, product_sources
+from tests.mutants.relink import BUILD, JOBS, SIMULATOR, relink, sources_of
+from tests.mutants.switches import bodies, closing, code_of, switch, turned_on, with_edits
+from tests.mutants.variants import ROOT, product_sources
 
 SEEDS = range(1, 301)
 SEEDS_A_MUTANT = 30

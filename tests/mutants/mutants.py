@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Builds the product with mutants, and checks that the tests notice each. See README.md."""
 
 import argparse
@@ -13,10 +12,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from generated import generate
-from relink import BUILD, JOBS, PRODUCT, SHARED, SIMULATOR, build_mutants
-from switches import turned_on
-from variants import IN_REAL_MEMBERS, ROOT, SCENARIOS, Variant, all_variants
+from tests import RUN
+from tests.mutants.generated import generate
+from tests.mutants.relink import BUILD, JOBS, PRODUCT, SHARED, SIMULATOR, build_mutants
+from tests.mutants.switches import turned_on
+from tests.mutants.variants import IN_REAL_MEMBERS, ROOT, SCENARIOS, Variant, all_variants
 
 RAFT_TEST = "src/core/raft/raft_test"
 SEEDS = 400
@@ -82,7 +82,7 @@ def kill_by_seed(variant: Variant, simulator: Path, last: int) -> str:
 
 def kill_by_test(variant: Variant, product: Path) -> str:
     script, *words = variant.test
-    done = run(variant, sys.executable, ROOT / script, product, *words)
+    done = run(variant, RUN, ROOT / script, "--metastore", product, *words)
     if not (found := re.search(r"^FAIL: (\w+)", done.stderr, re.MULTILINE)):
         raise Survived(f"no assertion of {script} fails:\n{done.stderr}")
     return found[1]
@@ -108,7 +108,7 @@ def deaths(variant: Variant, options: argparse.Namespace) -> Iterator[str]:
     if variant.profile:
         yield kill_by_seed(variant, simulator, options.seeds)
     if variant.shown_by:
-        done = run(variant, sys.executable, ROOT / variant.shown_by, SHARED / Path(PRODUCT).name)
+        done = run(variant, RUN, ROOT / variant.shown_by, "--metastore", SHARED / Path(PRODUCT).name)
         if done.returncode != 0:
             raise Survived(f"{variant.shown_by} does not show it:\n{done.stderr}")
         yield variant.shown_by

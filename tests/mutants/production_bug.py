@@ -4,12 +4,12 @@ It runs the commands of docs/internals/simulator.md. Requires: build/gcc and bui
 import os
 import re
 import subprocess
-import sys
 import unittest
 
-from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
-from switches import turned_on
-from variants import CRASH, IN_REAL_MEMBERS, ROOT
+from tests import RUN
+from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from tests.mutants.switches import turned_on
+from tests.mutants.variants import CRASH, IN_REAL_MEMBERS, ROOT
 
 
 class ProductionBug(unittest.TestCase):
@@ -17,7 +17,7 @@ class ProductionBug(unittest.TestCase):
         folder = ROOT / "build/mutants/asan"
         build_mutants(IN_REAL_MEMBERS, [PRODUCT, SIMULATOR])
         build_mutants([CRASH], [SIMULATOR], ROOT / "build/asan", folder)
-        done = subprocess.run([sys.executable, ROOT / "tests/docs/blocks.py", ROOT, "docs/internals/simulator.md"],
+        done = subprocess.run([RUN, ROOT / "tests/docs/blocks.py", ROOT, "docs/internals/simulator.md"],
                               text=True, env=turned_on(CRASH) | {"PATH": f"{folder}:{SHARED}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout)

@@ -12,8 +12,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from switches import can_switch, switched
-from variants import ROOT, changed_sources, product_sources, variant_named
+from tests.mutants.switches import can_switch, switched
+from tests.mutants.variants import ROOT, changed_sources, product_sources, variant_named
 
 BUILD = ROOT / "build" / "gcc"
 SHARED = ROOT / "build" / "mutants" / "written"

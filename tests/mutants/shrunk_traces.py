@@ -11,13 +11,11 @@ import sys
 import time
 from pathlib import Path
 
-from random_load import SECRET, Load
-from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
-from switches import turned_on
-from variants import ROOT, all_variants
-
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from servers import Cluster, Server
+from tests.integration.servers import Cluster, Server
+from tests.mutants.random_load import SECRET, Load
+from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from tests.mutants.switches import turned_on
+from tests.mutants.variants import ROOT, all_variants
 
 # This list was fixed before the shrinker was written. The first six need history, a restart or a stalled watcher.
 MUTANTS = ["MV4", "MV10", "WA7", "LE12", "WA10", "WA30", "MV7", "MV9", "MV12", "TX15", "OWN1", "OWN3", "WA16", "WA17",

@@ -5,22 +5,19 @@ import contextlib
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 from unittest import mock
 
-import demo
-import shrunk_traces
-from relink import PRODUCT, SHARED, SIMULATOR, build_mutants
-from variants import CRASH, EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
-
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from http_client import wait_until
-from servers import Cluster, Server, etcdctl
-from switchboard import Switchboard
+from tests import RUN
+from tests.integration.http_client import wait_until
+from tests.integration.servers import Cluster, Server, etcdctl
+from tests.integration.switchboard import Switchboard
+from tests.mutants import demo, shrunk_traces
+from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
+from tests.mutants.variants import CRASH, EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
 
 FIXED = ROOT / "build/gcc/src/sim/metastore-sim"
 ENGINES = {engine: [f"--engine={engine}", "--trace-dir=trace"] for engine in ("lmdb", "memory")}
@@ -136,7 +133,7 @@ class SilentBugs(unittest.TestCase):
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
     def test_from_the_complaint_to_the_fix(self) -> None:
-        output = run("env", f"PATH={SHARED}:{os.environ['PATH']}", sys.executable, ROOT / "tests/docs/blocks.py",
+        output = run("env", f"PATH={SHARED}:{os.environ['PATH']}", RUN, ROOT / "tests/docs/blocks.py",
                      ROOT, "docs/reference/recorder.md", status=0)
         for words in (r"misses the delete of key services/a at revision 4", r"received signal SIGTRAP",
                       r"#\d+ .*Hub::on_applied", r"(?m)^DIFFERS", r"(?m)^PASS"):

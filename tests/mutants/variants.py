@@ -6,7 +6,8 @@ import re
 import tomllib
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 FOLDER = ROOT / "tests" / "mutants" / "variants"
 SCENARIOS = ROOT / "tests" / "sim" / "scenarios"
 STORIES = ROOT / "src" / "core" / "raft" / "testdata"

@@ -1,25 +1,20 @@
-"""The alert rules. `Rules` takes seconds. `RealPrometheus` waits for the rules' own durations, so it is run by hand.
-
-Usage: alerts_test.py ROOT METASTORE [Rules | RealPrometheus]"""
+"""The alert rules. `Rules` takes seconds. `RealPrometheus` waits for the rules' own durations, so it is run by hand."""
 
 import contextlib
 import json
-import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
-ROOT, METASTORE = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-
-from authority import Authority
-from http_client import HttpClient, wait_until
-from servers import HOST, Cluster, free_ports
+from tests import ROOT
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import HOST, Cluster, free_ports
+from tests.options import METASTORE
 
 RULES = Path(ROOT, "packaging/helm/metastore/alerts.yaml")
 ALERTS = re.findall(r"- alert: MetaStore(\w+)", RULES.read_text())
@@ -153,7 +148,3 @@ class RealPrometheus(unittest.TestCase):
         expect("MemoryNearlyFull", three)
         self.assertEqual({"MemoryNearlyFull"}, {alert for alert, name in self.firing() if name == three.name})
         client.put_all(["the alert comes while writes still succeed"])
-
-
-if __name__ == "__main__":
-    unittest.main()

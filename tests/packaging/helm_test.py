@@ -1,8 +1,6 @@
 """Helm installs the chart in a real kube-apiserver, with real controllers of StatefulSets and Jobs. Real members run
 from the specs of the pods. This test does the work of the scheduler, the kubelet, the storage and the name server. It
-has its own network, with one address for each pod.
-
-Usage: helm_test.py ROOT METASTORE SIMULATOR [OPTION OF UNITTEST...]"""
+has its own network, with one address for each pod."""
 
 import base64
 import contextlib
@@ -27,12 +25,11 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-ROOT, METASTORE, SIMULATOR = map(os.path.abspath, sys.argv[1:4])
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-
-from authority import Authority
-from http_client import wait_until
-from servers import Server, etcdctl, eventually
+from tests import ROOT
+from tests.integration.authority import Authority
+from tests.integration.http_client import wait_until
+from tests.integration.servers import Server, etcdctl, eventually
+from tests.options import METASTORE, SIMULATOR
 
 CHART = os.path.join(ROOT, "packaging/helm/metastore")
 INSIDE = "METASTORE_TEST_NETWORK"
@@ -798,4 +795,4 @@ if __name__ == "__main__":
         run("mount", "-t", "tmpfs", "none", directory)
         mounts.callback(run, "umount", "--lazy", directory)
         WORK, AUTHORITY = Path(directory), Authority(directory)
-        unittest.main(argv=sys.argv[:1] + sys.argv[4:])
+        unittest.main()

@@ -1,7 +1,7 @@
 """A real kube-apiserver stays up while the image for Kubernetes replaces etcd, and etcd replaces it again. kubeadm
 makes the certificates and the flags; only addresses and ports are changed.
 
-Usage: kubernetes_test.py ROOT BUILD ETCD, where ETCD is a Go module with etcd's tools, or a server beside them."""
+--etcd is a Go module with etcd's tools, or a server beside them."""
 
 import http.client
 import json
@@ -10,17 +10,15 @@ import re
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
-ROOT, BUILD, ETCD = map(os.path.abspath, sys.argv[1:4])
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-
-from http_client import wait_until
-from servers import HOST, etcd_programs, free_ports
+from tests import ROOT
+from tests.integration.http_client import wait_until
+from tests.integration.servers import HOST, etcd_programs, free_ports
+from tests.options import BUILD, ETCD
 
 # kubeadm refuses a loopback address. This one is for documentation (RFC 5737), and is replaced before any use.
 NODE_ADDRESS = "192.0.2.1"
@@ -159,4 +157,3 @@ if __name__ == "__main__":
         raise unittest.SkipTest("only root can change the root directory")
     os.environ["CGO_ENABLED"] = "0"  # The image has no C library.
     ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
-    unittest.main(argv=sys.argv[:1])

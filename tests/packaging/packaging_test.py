@@ -1,21 +1,17 @@
-"""The ways in which the server is installed: by Meson, and as a Debian package.
-
-Usage: packaging_test.py ROOT BUILD"""
+"""The ways in which the server is installed: by Meson, and as a Debian package."""
 
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-ROOT, BUILD = map(os.path.abspath, sys.argv[1:3])
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-
-from http_client import wait_until
-from servers import HOST, READY_SECONDS, InitSystem, Server, etcdctl, free_ports
+from tests import ROOT
+from tests.integration.http_client import wait_until
+from tests.integration.servers import HOST, READY_SECONDS, InitSystem, Server, etcdctl, free_ports
+from tests.options import BUILD
 
 PACKAGING = os.path.join(ROOT, "packaging")
 needs_root = unittest.skipUnless(os.geteuid() == 0, "only root can change the root directory")
@@ -193,7 +189,3 @@ class Packaging(unittest.TestCase):
         self.assertFalse(os.path.exists(os.path.join(root, "usr/bin/metastore")))
         self.assertEqual("ETCD_NAME=mine\n", self.read("root/etc/default/metastore"))
         self.assertEqual("kept", self.read("root/var/lib/metastore/data"))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)

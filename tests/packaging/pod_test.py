@@ -1,17 +1,12 @@
-"""The commands for a container without a shell. helm_test.py runs them in pods.
-
-Usage: pod_test.py METASTORE"""
+"""The commands for a container without a shell. helm_test.py runs them in pods."""
 
 import os
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-from servers import Server, etcdctl
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
+from tests.integration.servers import Server, etcdctl
+from tests.options import METASTORE
 
 
 class PodCommands(unittest.TestCase):
@@ -59,7 +54,3 @@ class PodCommands(unittest.TestCase):
             files = (self.folder / "data/member/trace/kept-signal").iterdir()
             self.assertTrue(any(value.encode() in path.read_bytes() for path in files))
         self.assertIn(b"does not run", self.metastore(f"pod keep-trace {os.getpid()} data/member/trace", status=1))
-
-
-if __name__ == "__main__":
-    unittest.main()

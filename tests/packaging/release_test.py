@@ -1,23 +1,20 @@
-"""The archive of a release, unpacked into an empty root, and the image that is made of it.
-
-Usage: release_test.py BUILD"""
+"""The archive of a release, unpacked into an empty root, and the image that is made of it."""
 
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
+from tests.integration.authority import Authority
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.options import BUILD
+
 TREE = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TREE / "tests/integration"))
 
-from authority import Authority
-from servers import HOST, Cluster, Server, etcdctl, free_ports
 
-BUILD = Path(sys.argv.pop(1)).resolve()
 needs_root = unittest.skipUnless(os.geteuid() == 0, "only root can change the root directory")
 
 
@@ -114,7 +111,3 @@ class Release(unittest.TestCase):
             self.assertEqual(0, member.terminate())
         self.assertTrue((self.root / "image/var/lib/metastore/data/member/wal").exists())
         run(*inside, "/usr/bin/metastore-sim", "replay", member.data_directory)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,4 +1,4 @@
-"""./dev hunt, and the list of known failures. Usage: hunt_test.py SIMULATOR"""
+"""./dev hunt, and the list of known failures."""
 
 import shutil
 import subprocess
@@ -7,9 +7,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import hunt
+from tests.options import SIMULATOR
+from tests.sim import hunt
 
-SIMULATOR = Path(sys.argv.pop(1)).resolve()
 # Reads are never answered, so each seed fails by liveness/quorum-serves.
 STUCK = ("--members", "1", "--set", "limit reads_pending_max=0")
 
@@ -54,7 +54,3 @@ class Hunt(unittest.TestCase):
                 done = subprocess.run([SIMULATOR, "run", "--plan", scenario], capture_output=True, text=True)
                 self.assertTrue(hunt.oracle_of(done.stdout), "it passes; move it to tests/sim/scenarios")
                 self.skipTest("a known failure")
-
-
-if __name__ == "__main__":
-    unittest.main()

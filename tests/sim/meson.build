@@ -16,11 +16,11 @@ test('power loss, 20 seeds', runs, args: '--source-file=*power_loss_test.cc',
   env: ['METASTORE_POWER_LOSS_SEEDS=20'], suite: 'deep', timeout: 300)
 test('access, a million requests', runs, args: '--test-case=random requests of random users*',
   env: ['METASTORE_ACCESS_REQUESTS=1000000'], suite: 'deep', timeout: 300)
-test('simulator runs', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'Runs'],
+test('simulator runs', python_test, args: [files('runs_test.py'), 'Runs'],
   depends: metastore_sim, suite: 'slow', timeout: 300)
-test('300 seeds reach every row', python_test, args: [files('runs_test.py'), metastore_sim.full_path(), 'ManySeeds'],
+test('300 seeds reach every row', python_test, args: [files('runs_test.py'), 'ManySeeds'],
   depends: metastore_sim, suite: 'deep', timeout: 300)
-test('simulator tools', python_test, args: [files('tools_test.py'), metastore_sim.full_path()],
+test('simulator tools', python_test, args: [files('tools_test.py')],
   depends: metastore_sim, suite: 'slow', timeout: 300, priority: 1)
-test('hunt', python_test, args: [files('hunt_test.py'), metastore_sim.full_path()],
+test('hunt', python_test, args: [files('hunt_test.py')],
   depends: metastore_sim, suite: 'seeds', timeout: 300)

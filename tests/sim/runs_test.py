@@ -6,12 +6,12 @@ import re
 import resource
 import shlex
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-BINARY = pathlib.Path(sys.argv.pop(1)).resolve()
+from tests.options import SIMULATOR
+
 
 PASS_LINE = re.compile(
     r"PASS seed=(\d+) members=\d ops=\d+ events=\d+ sim_seconds=\d+\.\d{3} wall_seconds=\d+\.\d{3} speedup=\d+ "
@@ -23,7 +23,7 @@ STUCK = ("--set", "limit reads_pending_max=0")
 
 
 def run(*words, **options):
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=1500, **options)
+    return subprocess.run([SIMULATOR, *words], capture_output=True, text=True, timeout=1500, **options)
 
 
 class Runs(unittest.TestCase):
@@ -40,7 +40,7 @@ class Runs(unittest.TestCase):
 
     def test_a_terminal_gets_a_summary_in_place_of_the_settings(self):
         screen, terminal = os.openpty()
-        with subprocess.Popen([BINARY, "run", "--seed", "5", "--profile", "single"], stdout=terminal), \
+        with subprocess.Popen([SIMULATOR, "run", "--seed", "5", "--profile", "single"], stdout=terminal), \
                 open(screen, encoding="utf-8") as lines:
             os.close(terminal)
             output = ""
@@ -141,7 +141,3 @@ class ManySeeds(unittest.TestCase):
         few = run("swarm", "--seeds", "1..2")
         self.assertEqual(few.returncode, 0)
         self.assertIn("<- never", few.stdout)
-
-
-if __name__ == "__main__":
-    unittest.main()

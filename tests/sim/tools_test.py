@@ -5,13 +5,12 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import browser
+from tests.sim import browser
+from tests.options import SIMULATOR
 
-BINARY = sys.argv.pop(1)
 # This seed has few events. Others have a hundred times as many, which makes the tools slow.
 SHORT_SEED = "4"
 
@@ -39,7 +38,7 @@ pass
 
 
 def run(*words):
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=300)
+    return subprocess.run([SIMULATOR, *words], capture_output=True, text=True, timeout=300)
 
 
 class Tools(unittest.TestCase):
@@ -95,7 +94,7 @@ class Tools(unittest.TestCase):
         self.assertIn("oracle=O8", told.stdout)
 
     def test_two_runs_are_compared_event_by_event(self):
-        same = run("compare", "--seed", SHORT_SEED, "--with", BINARY)
+        same = run("compare", "--seed", SHORT_SEED, "--with", SIMULATOR)
         self.assertEqual(same.returncode, 0, same.stdout)
         self.assertRegex(same.stdout, r"^EQUAL \d+ [0-9a-f]{32} PASS$")
         one, other = self.folder / "one.txt", self.folder / "other.txt"
@@ -204,7 +203,3 @@ class Page(unittest.TestCase):
         self.assertEqual(chromium.complaints(), [])
         self.assertEqual(chromium.requests(), [self.path.as_uri()])
         self.assertEqual(chromium.evaluate("performance.getEntriesByType('resource').length"), 0)
-
-
-if __name__ == "__main__":
-    unittest.main()

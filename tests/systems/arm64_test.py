@@ -10,9 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
-
-from servers import Cluster, Server, etcdctl, eventually
+from tests.integration.servers import Cluster, Server, etcdctl, eventually
 
 AMD64_RELEASE, ARM64_RELEASE, ARM64_BUILD, ARM64_LIBRARIES = (Path(sys.argv.pop(1)).resolve() for _ in range(4))
 # Around each size of a page.
@@ -143,7 +141,3 @@ class Arm64(unittest.TestCase):
 
     def test_data_moves_between_amd64_and_pages_of_64_kib(self):
         self.move_data(64 << 10)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

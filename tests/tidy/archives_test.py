@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""The binary that is simulated is the binary that runs: `archives_test.py NINJA BUILD`.
+"""The binary that is simulated is the binary that runs.
 
 metastore and metastore-sim link the same archives. The server adds the files that touch the world, the simulator adds
 their twins, and there is no third kind.
@@ -7,8 +6,9 @@ their twins, and there is no third kind.
 
 import re
 import subprocess
-import sys
 import unittest
+
+from tests.options import BUILD, option
 
 # What each adds for itself.
 SIMULATED = re.compile(
@@ -19,7 +19,7 @@ OUTSIDE = re.compile(
 SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica")} | {
     "src/storage/libstorage.a", "src/api/libapi.a", "src/server/libmember.a"}
 
-NINJA, BUILD = "ninja", "build/gcc"
+NINJA = option("--ninja", "ninja")
 
 
 def archives(command):
@@ -57,5 +57,4 @@ class Archives(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    NINJA, BUILD = sys.argv[1:3]
-    unittest.main(argv=sys.argv[:1])
+    NINJA = option("--ninja", "ninja")

@@ -6,7 +6,7 @@ The patterns see code without comments and literals. They are a net for accident
 import re
 from collections.abc import Iterator
 
-from source_tree import SourceTree, is_composition_root, is_pure, is_test, outside_suffix
+from tests.tidy.source_tree import SourceTree, is_composition_root, is_pure, is_test, outside_suffix
 
 # (name, pattern, what to use instead). In pure code: src/ without tests, mains and files with an outside suffix.
 BANNED = [

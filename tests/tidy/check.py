@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks the house rules on a tree: `check.py ROOT`. Prints what breaks them and ends with status 1 if anything does.
 
 exceptions.txt holds what may break a rule for now, a reason each. It is a ratchet: an exception that excuses nothing
@@ -8,12 +7,8 @@ any more fails as well.
 import os
 import sys
 
-import ban_rules
-import docs_rules
-import field_rules
-import form_rules
-import include_rules
-from source_tree import read_tree
+from tests.tidy import ban_rules, docs_rules, field_rules, form_rules, include_rules
+from tests.tidy.source_tree import read_tree
 
 # name -> function(tree) that yields (path, line, sentence).
 RULES = {rule.__name__: rule for rule in (

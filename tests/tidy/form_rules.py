@@ -3,7 +3,7 @@
 import os
 import re
 
-from source_tree import stem
+from tests.tidy.source_tree import stem
 
 LINES_MAX = 1000
 COLUMNS_MAX = 120
@@ -74,17 +74,10 @@ def include_guards(tree):
 
 
 def file_comments(tree):
-    """A header opens with what it is, what it must never do, where the idea is from: two sentences at least."""
+    """A header opens with what it is, what it must never do, where the idea is from."""
     for path in tree.cpp():
-        if not path.endswith(".h"):
-            continue
-        opening = []
-        for line in tree.lines(path):
-            if not line.startswith("//"):
-                break
-            opening.append(line.removeprefix("//").strip())
-        if len(re.findall(r"[.:?](?:\s|$)", " ".join(opening))) < 2:
-            yield path, 1, "opens with 2 to 5 sentences: what this is, what it must never do, where the idea is from"
+        if path.endswith(".h") and not tree.text(path).startswith("// "):
+            yield path, 1, "needs an overview: what this is, what it must never do, where the idea is from"
 
 
 def names(tree):

@@ -3,7 +3,8 @@
 import os
 import re
 
-from source_tree import OUTSIDE_SUFFIXES, includes, is_composition_root, is_pure, is_test, outside_suffix, stem
+from tests.tidy.source_tree import (OUTSIDE_SUFFIXES, includes, is_composition_root, is_pure, is_test, outside_suffix,
+                                    stem)
 
 # The folders that each folder may include, besides itself. The wire vocabulary may be included by all.
 MAY_INCLUDE = {

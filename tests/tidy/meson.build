@@ -1,6 +1,6 @@
 # The house rules: their own examples, then the real tree.
 test('rules', python_test, args: files('rules_test.py'), suite: 'tidy')
-test('house', python, args: [files('check.py'), meson.project_source_root()], suite: 'tidy', timeout: 300)
+test('house', python_test, args: [files('check.py'), meson.project_source_root()], suite: 'tidy', timeout: 300)
 test('mutants', python_test, args: files('mutants_test.py'), suite: 'tidy', timeout: 300)
 
 # Purity: what the archives need from outside. The wire vocabulary is generated and not ours. Another level of
@@ -22,4 +22,4 @@ if is_quick and get_option('optimization') == '2'
       '--others', nghttp2_dep.get_variable(pkgconfig: 'libdir') / 'libnghttp2.a'])
 endif
 test('server and simulator are one', python_test, suite: 'tidy',
-  args: [files('archives_test.py'), find_program('ninja').full_path(), meson.project_build_root()])
+  args: [files('archives_test.py'), '--ninja', find_program('ninja').full_path()])

@@ -1,26 +1,13 @@
-#!/usr/bin/env python3
 """The mutants of tests/mutants: each applies to this tree and says what it is, and each oracle has one."""
 
 import re
-import sys
 import unittest
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "mutants"))
-from generated import mutants_in
-from mutants import rotation
-from switches import can_switch, switched
-from variants import (
-    ROOT,
-    SCENARIOS,
-    STORIES,
-    DoesNotApply,
-    all_variants,
-    changed_sources,
-    oracle_names,
-    product_sources,
-    read_variant,
-)
+from tests.mutants.generated import mutants_in
+from tests.mutants.mutants import rotation
+from tests.mutants.switches import can_switch, switched
+from tests.mutants.variants import (ROOT, SCENARIOS, STORIES, DoesNotApply, all_variants, changed_sources, oracle_names,
+                                    product_sources, read_variant)
 
 VARIANTS = all_variants()
 
@@ -111,7 +98,3 @@ class Switches(unittest.TestCase):
         self.assertEqual({("bound", "a <= b"), ("negate", "a < b"), ("drop", 'g("}");')},
                          {(one.kind, (one.wrong or self.TEXT[one.start:one.stop]).strip())
                           for one in mutants_in("a", self.TEXT)})
-
-
-if __name__ == "__main__":
-    unittest.main()

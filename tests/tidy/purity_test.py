@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The purity check sees what a compiled object needs: `purity_test.py COMPILER...`."""
 
 import os
@@ -7,7 +6,7 @@ import sys
 import tempfile
 import unittest
 
-from purity import judge, mutable_objects, parse_allowed, symbols
+from tests.tidy.purity import judge, mutable_objects, parse_allowed, symbols
 
 COMPILER = ["g++"]
 
@@ -84,5 +83,4 @@ class Purity(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    COMPILER = sys.argv[1:] or COMPILER
-    unittest.main(argv=sys.argv[:1])
+    COMPILER, sys.argv[1:] = sys.argv[1:] or COMPILER, []

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Every house rule refuses a bad example and lets the good one beside it pass. A rule without an example here fails."""
 
 import unittest
 
-from check import EXCEPTIONS, RULES, check
-from source_tree import SourceTree
+from tests.tidy.check import EXCEPTIONS, RULES, check
+from tests.tidy.source_tree import SourceTree
 
 # rule -> (files that break it, words of the finding), (files that do not).
 EXAMPLES = {
@@ -126,7 +125,7 @@ EXAMPLES = {
         {"src/core/kv/txn.h": "#ifndef METASTORE_CORE_KV_TXN_H_\n#define METASTORE_CORE_KV_TXN_H_\n"
                               "#endif  // METASTORE_CORE_KV_TXN_H_\n"}],
     "file_comments": [
-        ({"src/core/kv/txn.h": "// Transactions.\n#ifndef X\n"}, "2 to 5 sentences"),
+        ({"src/core/kv/txn.h": "#ifndef X\n"}, "needs an overview"),
         {"src/core/kv/txn.h": "// Transactions, nested. A branch is chosen before anything is written.\n"}],
     "names": [
         ({"src/core/kv/txn_util.cc": ""}, "'util'"),
@@ -202,7 +201,3 @@ class Rules(unittest.TestCase):
         for row in ("bans | src/core/kv/txn.cc | double", "bans | a | b | ", "taste | a | b | c"):
             with self.assertRaises(ValueError):
                 check(SourceTree({EXCEPTIONS: row}))
-
-
-if __name__ == "__main__":
-    unittest.main()

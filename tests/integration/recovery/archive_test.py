@@ -1,6 +1,4 @@
-"""Members with --archive-dir, and `metastore archive` (docs/reference/archive.md).
-
-Usage: archive_test.py METASTORE"""
+"""Members with --archive-dir, and `metastore archive` (docs/reference/archive.md)."""
 
 import json
 import os
@@ -10,18 +8,15 @@ import shutil
 import signal
 import stat
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
 from datetime import UTC, datetime
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from http_client import HttpClient, b64, wait_until
-from servers import Cluster, Server, etcdctl
-
-METASTORE = os.path.abspath(sys.argv[1])
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import Cluster, Server, etcdctl
+from tests.options import METASTORE
 
 
 def last_index(path):
@@ -288,7 +283,3 @@ class Archiving(unittest.TestCase):
         for flag, words in (("--archive-size=much", "is not a size"), ("--engine=memory", "needs --engine=lmdb")):
             done = subprocess.run([METASTORE, *self.flags, flag], capture_output=True, text=True, check=False)
             self.assertEqual((1, True), (done.returncode, words in done.stderr))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

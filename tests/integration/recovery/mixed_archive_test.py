@@ -1,18 +1,14 @@
 """A release and this version take turns on one data directory and one archive.
 
-Usage: mixed_archive_test.py METASTORE OLDER_METASTORE"""
+Options: --older METASTORE"""
 
-import os
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from http_client import HttpClient, wait_until
-from servers import Server
-
-METASTORE, OLDER = map(os.path.abspath, sys.argv[1:3])
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import Server
+from tests.options import METASTORE, OLDER
 
 
 class MixedArchive(unittest.TestCase):
@@ -32,7 +28,3 @@ class MixedArchive(unittest.TestCase):
             self.assertRegex(verified, r"^History 1.*\n  from revision 1 .* to revision 5 .*\n  applied .*\n$")
             export = [binary, "archive", "export", archive, "--to=latest", archive.parent / "out"]
             self.assertIn("keys 4,", subprocess.check_output(export, text=True))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,18 +1,14 @@
 """Members of a release and of this version form one cluster with --auto-rejoin, and replace a wiped member.
 
-Usage: mixed_rejoin_test.py METASTORE OLDER_METASTORE"""
+Options: --older METASTORE"""
 
-import os
 import shutil
-import sys
 import unittest
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from http_client import HttpClient, b64
-from servers import Cluster, etcdctl, eventually, ids
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import Cluster, etcdctl, eventually, ids
+from tests.options import METASTORE, OLDER
 
-METASTORE, OLDER = map(os.path.abspath, sys.argv[1:3])
 # The log is too short for a replacement member, so it needs a snapshot.
 FLAGS = ["--auto-rejoin", "--snapshot-count=20", "--snapshot-catchup-entries=20"]
 
@@ -50,7 +46,3 @@ class MixedRejoin(unittest.TestCase):
 
     def test_a_leader_of_this_version_replaces_an_older_member(self):
         self.replace(leading=METASTORE, waiting=OLDER)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,20 +1,16 @@
-"""Data directories that went back in time, were copied, or are damaged (docs/reference/recovery.md).
-
-Usage: recovery_test.py METASTORE"""
+"""Data directories that went back in time, were copied, or are damaged (docs/reference/recovery.md)."""
 
 import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from servers import READY_SECONDS, Cluster, Server, etcdctl, roll_back
+from tests.integration.servers import READY_SECONDS, Cluster, Server, etcdctl, roll_back
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 OUTDATED = "has lost entries that it acknowledged"
 # Only the leader that got an acknowledgement can prove its loss, so a busy machine must not cause an election.
 STEADY = ["--election-timeout=5000"]
@@ -198,7 +194,3 @@ class KilledCheck(unittest.TestCase):
                 os.kill(int(child), number)
                 self.assertEqual(1, member.process.wait(READY_SECONDS))
             self.assertEqual(3, member.log().count("That says nothing about the file"), member.log())
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

@@ -1,7 +1,5 @@
 """Members with --auto-rejoin replace themselves (docs/reference/rejoin.md). The test plays the supervisor: it only
-starts a process again.
-
-Usage: rejoin_test.py METASTORE [TEST...]"""
+starts a process again."""
 
 import base64
 import concurrent.futures
@@ -11,18 +9,17 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import threading
 import unittest
 import urllib.request
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, free_ports, ids, roll_back
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import (HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, free_ports, ids,
+                                       roll_back)
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 FLAG = "--auto-rejoin"
 SCRUB = "--limits=scrub_interval_ms=300"
 
@@ -289,7 +286,3 @@ class Waiting(Rejoining):
         member, _ = self.begin("--engine=memory")
         member.kill()
         self.assert_replaced(member.start(wait=False))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -1,20 +1,16 @@
-"""What a start does after an operator's mistake (docs/reference/startup.md). The test plays the supervisor.
-
-Usage: startup_test.py METASTORE [TEST...]"""
+"""What a start does after an operator's mistake (docs/reference/startup.md). The test plays the supervisor."""
 
 import os
 import shutil
 import socket
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from http_client import wait_until
-from servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, ids
+from tests.integration.http_client import wait_until
+from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, ids
+from tests.options import METASTORE
 
-METASTORE = os.path.abspath(sys.argv[1])
 FLAG = "--auto-rejoin"
 UNCHECKED = "--strict-reconfig-check=false"
 
@@ -210,7 +206,3 @@ class Removal(Starting):
         code, _, error = eventually(lambda: etcdctl(follower.endpoint, "member", "remove", own), "unhealthy cluster")
         self.assertTrue(code == 0 or "etcdserver: server stopped" in error.splitlines()[-1], error)
         self.assertEqual(0, follower.process.wait(READY_SECONDS))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -1,23 +1,19 @@
-"""`metastore undo` under a real kube-apiserver and kube-controller-manager: apiserver_test.py METASTORE."""
+"""`metastore undo` under a real kube-apiserver and kube-controller-manager."""
 
 import base64
 import http.client
 import json
-import os
 import shutil
 import ssl
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.servers import HOST, Server, free_ports
+from tests.options import METASTORE
 
-from authority import Authority
-from http_client import HttpClient, wait_until
-from servers import HOST, Server, free_ports
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
 SECONDS = 240
 TOKEN = "for-this-test"
 NAMESPACES = "/api/v1/namespaces"
@@ -206,4 +202,3 @@ class Kubernetes(unittest.TestCase):
 if __name__ == "__main__":
     if not (shutil.which("kube-apiserver") and shutil.which("kube-controller-manager")):
         raise unittest.SkipTest("it needs kube-apiserver and kube-controller-manager on the path")
-    unittest.main()

@@ -1,4 +1,4 @@
-"""`metastore undo` with a real member and etcdctl: undo_test.py METASTORE ETCD_3_4."""
+"""`metastore undo` with a real member and etcdctl."""
 
 import base64
 import contextlib
@@ -6,19 +6,15 @@ import json
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Server, etcdctl, free_ports
+from tests.options import ETCD, METASTORE
 
-from authority import Authority
-from http_client import HttpClient, b64, wait_until
-from servers import HOST, Server, etcdctl, free_ports
-
-METASTORE = os.path.abspath(sys.argv.pop(1))
-ETCD = sys.argv.pop(1)
 PASSWORD = "pass:word"
 NAMESPACE = "/registry/namespaces/team"
 LEASE = "/registry/leases/kube-system/kube-controller-manager"
@@ -427,7 +423,3 @@ class Undo(unittest.TestCase):
             file.write(b"A")
         self.assertIn("hash does not match", self.undo(*flags, status=1))
         self.assertEqual(self.state(), {})
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""Runs a script that calls unittest.main(): `run_unittest.py SCRIPT ARGUMENT...`.
+"""Runs a script of this package: `tests/run.py SCRIPT ARGUMENT...`. For a NAME_test.py, it then runs the test cases.
+options.py has the options that all tests share.
 
 unittest counts a skipped case as a success. Here each gets a line `SKIPPED NAME: REASON`, which `./dev test` counts. If
 all cases were skipped, the exit status is 77, which Meson reports as a skip."""
 
-import os
-import runpy
 import sys
+import types
 import unittest
+from pathlib import Path
 
 SKIPPED = 77
 
@@ -32,11 +33,17 @@ def report_skip(case: str, reason: str) -> None:
 
 def main() -> None:
     unittest.TextTestRunner.resultclass = Result  # type: ignore[assignment]
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
     del sys.argv[0]
-    sys.argv[0] = os.path.abspath(sys.argv[0])
-    sys.path[0] = os.path.dirname(sys.argv[0])
+    path = Path(sys.argv[0]).resolve()
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+    script = sys.modules["__main__"] = types.ModuleType("__main__")
+    script.__file__ = str(path)
     try:
-        runpy.run_path(sys.argv[0], run_name="__main__")
+        exec(compile(path.read_bytes(), path, "exec"), vars(script))
+        if path.stem.endswith("_test"):
+            unittest.main(verbosity=2)
     except unittest.SkipTest as skip:
         report_skip("all cases", str(skip))
         sys.exit(SKIPPED)
