@@ -125,7 +125,7 @@ TEST_CASE("grpc-message survives its encoding") {
 }
 
 TEST_CASE("every served method is found by its path, and others get grpc-go's errors") {
-#define METASTORE_CHECK_PATH(name, kind, path) CHECK(find_method(path).value() == kv::Method::name);
+#define METASTORE_CHECK_PATH(name, kind, path, ...) CHECK(find_method(path).value() == kv::Method::name);
   METASTORE_METHODS(METASTORE_CHECK_PATH)
 #undef METASTORE_CHECK_PATH
   const auto refusal = [](std::string_view path) {

@@ -14,7 +14,7 @@ struct Row {
 };
 
 constexpr Row served[] = {
-#define METASTORE_ROW(name, kind, path) {path, kv::Method::name},
+#define METASTORE_ROW(name, kind, path, ...) {path, kv::Method::name},
     METASTORE_METHODS(METASTORE_ROW)
 #undef METASTORE_ROW
 };

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <iterator>
 #include <optional>
+#include <type_traits>
 
 #include "core/base/overloaded.h"
 #include "core/base/urls.h"
@@ -82,25 +83,8 @@ Refusal check(const MemberAddRequest& request) {
   return std::nullopt;
 }
 
-/// These requests have nothing to check.
-Refusal check(const CompactionRequest&) { return std::nullopt; }
-Refusal check(const LeaseRevokeRequest&) { return std::nullopt; }
-Refusal check(const LeaseTimeToLiveRequest&) { return std::nullopt; }
-Refusal check(const LeaseLeasesRequest&) { return std::nullopt; }
-Refusal check(const LeaseKeepAliveRequest&) { return std::nullopt; }
-Refusal check(const MemberListRequest&) { return std::nullopt; }
-Refusal check(const MemberRemoveRequest&) { return std::nullopt; }
-Refusal check(const MemberUpdateRequest&) { return std::nullopt; }
-Refusal check(const MemberPromoteRequest&) { return std::nullopt; }
-Refusal check(const StatusRequest&) { return std::nullopt; }
-Refusal check(const AlarmRequest&) { return std::nullopt; }
-Refusal check(const DefragmentRequest&) { return std::nullopt; }
-Refusal check(const SnapshotRequest&) { return std::nullopt; }
-Refusal check(const HashRequest&) { return std::nullopt; }
-Refusal check(const HealthCheckRequest&) { return std::nullopt; }
-Refusal check(const HashKvRequest&) { return std::nullopt; }
-Refusal check(const MoveLeaderRequest&) { return std::nullopt; }
-Refusal check(const AuthRequest&) { return std::nullopt; }
+/// A request without an overload has nothing to check.
+Refusal check(const auto&) { return std::nullopt; }
 
 bool take_number(BytesView& text) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
@@ -132,63 +116,25 @@ Refusal check(const DowngradeRequest& request) {
   return ErrorCode::unknown_method;
 }
 
+template <typename Message>
+Request::Body empty_body_of(Method method) {
+  ASSERT(!std::is_void_v<Message>);
+  if constexpr (std::is_void_v<Message> || std::is_same_v<Message, AuthRequest>) {
+    return AuthRequest{method};
+  } else {
+    return Message{};
+  }
+}
+
 Request::Body empty_body(Method method) {
   switch (method) {
-    case Method::range:
-    case Method::range_stream:
-      return RangeRequest{};
-    case Method::put:
-      return PutRequest{};
-    case Method::delete_range:
-      return DeleteRangeRequest{};
-    case Method::txn:
-      return TxnRequest{};
-    case Method::compact:
-      return CompactionRequest{};
-    case Method::member_list:
-      return MemberListRequest{};
-    case Method::member_add:
-      return MemberAddRequest{};
-    case Method::member_remove:
-      return MemberRemoveRequest{};
-    case Method::member_update:
-      return MemberUpdateRequest{};
-    case Method::member_promote:
-      return MemberPromoteRequest{};
-    case Method::status:
-      return StatusRequest{};
-    case Method::alarm:
-      return AlarmRequest{};
-    case Method::defragment:
-      return DefragmentRequest{};
-    case Method::hash:
-      return HashRequest{};
-    case Method::snapshot:
-      return SnapshotRequest{};
-    case Method::health_check:
-    case Method::health_watch:
-      return HealthCheckRequest{};
-    case Method::hash_kv:
-      return HashKvRequest{};
-    case Method::move_leader:
-      return MoveLeaderRequest{};
-    case Method::downgrade:
-      return DowngradeRequest{};
-    case Method::lease_grant:
-      return LeaseGrantRequest{};
-    case Method::lease_revoke:
-      return LeaseRevokeRequest{};
-    case Method::lease_time_to_live:
-      return LeaseTimeToLiveRequest{};
-    case Method::lease_leases:
-      return LeaseLeasesRequest{};
-    case Method::lease_keep_alive:
-      return LeaseKeepAliveRequest{};
-    default:
-      // The messages of watches are not sent as ClientRequests.
-      ASSERT(is_auth(method));
-      return AuthRequest{method};
+#define METASTORE_METHOD_BODY(name, kind, path, Message) \
+  case Method::name:                                     \
+    return empty_body_of<Message>(method);
+    METASTORE_METHODS(METASTORE_METHOD_BODY)
+#undef METASTORE_METHOD_BODY
   }
+  UNREACHABLE();
 }
 
 bool are_all_ranges(const std::vector<Operation>& operations) {
