@@ -21,8 +21,7 @@ BackupCall::BackupCall(Stage& stage, ClientTransport& transport, Duration pause,
 }
 
 void BackupCall::on_news() {
-  if (!stage_.world.is_pending(read_ticket_))
-    read_ticket_ = stage_.world.after(stage_.is_final ? Duration() : pause_, reading_);
+  if (!read_timer_.is_pending()) read_timer_ = stage_.world.after(stage_.is_final ? Duration() : pause_, reading_);
 }
 
 void BackupCall::read() {

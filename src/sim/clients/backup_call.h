@@ -19,12 +19,9 @@ class BackupCall {
  public:
   /// It reads at intervals of `pause`. The member has applied `applied`. `restored` counts the clusters of all calls.
   BackupCall(Stage& stage, ClientTransport& transport, Duration pause, LogIndex applied, std::uint64_t& restored);
-  ~BackupCall() { stage_.world.cancel(read_ticket_); }
-  BackupCall(const BackupCall&) = delete;
-  BackupCall& operator=(const BackupCall&) = delete;
 
   /// Whether the call has ended and all of it is checked.
-  bool is_over() const { return call_.is_over() && !stage_.world.is_pending(read_ticket_); }
+  bool is_over() const { return call_.is_over() && !read_timer_.is_pending(); }
 
  private:
   void on_news();
@@ -39,7 +36,7 @@ class BackupCall {
   std::uint64_t& restored_;
   Calling<&BackupCall::on_news> news_{*this};
   Calling<&BackupCall::read> reading_{*this};
-  World::Ticket read_ticket_;
+  Timer read_timer_;
   std::string file_;
   std::optional<std::uint64_t> remaining_bytes_;
   ClientCall call_;

@@ -17,13 +17,10 @@ BackupClient::BackupClient(Stage& stage, ClientTransports& transports,
       prng_(stage.plan.seed, "backups"),
       left_(stage.plan.is_scripted ? 0 : stage.plan.backups) {}
 
-BackupClient::~BackupClient() { stage_.world.cancel(begin_ticket_); }
-
 void BackupClient::on_event() {
   if (left_ == 0 || stage_.operations_left > stage_.plan.operations * left_ / (stage_.plan.backups + 1)) return;
   --left_;
-  stage_.world.cancel(begin_ticket_);
-  begin_ticket_ = stage_.world.after(draw_odd_pause(prng_, Duration(), Duration::milliseconds(1)), beginning_);
+  begin_timer_ = stage_.world.after(draw_odd_pause(prng_, Duration(), Duration::milliseconds(1)), beginning_);
 }
 
 void BackupClient::begin() {
@@ -34,7 +31,7 @@ void BackupClient::begin() {
   stage_.actions.add(stage_.world.now(), save);
   perform(save);
   is_followed_ = prng_.chance(1, 2);
-  if (is_followed_) begin_ticket_ = stage_.world.after(draw_odd_pause(prng_, Duration(), save.pause * 4), beginning_);
+  if (is_followed_) begin_timer_ = stage_.world.after(draw_odd_pause(prng_, Duration(), save.pause * 4), beginning_);
 }
 
 void BackupClient::perform(const SaveSnapshot& save) {

@@ -20,9 +20,6 @@ class BackupClient {
  public:
   /// The machines may be created later.
   BackupClient(Stage& stage, ClientTransports& transports, const std::vector<std::unique_ptr<Machine>>& machines);
-  ~BackupClient();
-  BackupClient(const BackupClient&) = delete;
-  BackupClient& operator=(const BackupClient&) = delete;
 
   /// Call this after each event. It spreads the plan's backups evenly over the workload.
   void on_event();
@@ -44,7 +41,7 @@ class BackupClient {
   std::uint64_t overlaps_ = 0;
   std::uint64_t restored_ = 0;
   Calling<&BackupClient::begin> beginning_{*this};
-  World::Ticket begin_ticket_;
+  Timer begin_timer_;
   std::uint64_t member_ = 0;  ///< Of the last drawn call.
   bool is_followed_ = false;  ///< Another call follows it soon.
   std::list<BackupCall> calls_;

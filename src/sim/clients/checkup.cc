@@ -212,7 +212,7 @@ bool Checkup::go_on() {
   check_probes();
   if (stage_.world.now() > stepped_at_ + bound_)
     fail(member_ == 0 ? "the members do not come to rest" : find_leftover() + ", although its clients are gone");
-  while (awaited_ == nullptr && !stage_.world.is_pending(ticket_) && !lines_.empty()) {
+  while (awaited_ == nullptr && !timer_.is_pending() && !lines_.empty()) {
     if (member_ == 0) {
       choose_member();
     } else if (lines_.front() == "[idle]" && !find_leftover().empty()) {

@@ -22,9 +22,6 @@ class Checkup {
  public:
   Checkup(Stage& stage, ClientTransports& transports, const std::vector<std::unique_ptr<Machine>>& machines)
       : stage_(stage), transports_(transports), machines_(machines), prng_(stage.plan.seed, "checkup") {}
-  ~Checkup() { stage_.world.cancel(ticket_); }
-  Checkup(const Checkup&) = delete;
-  Checkup& operator=(const Checkup&) = delete;
 
   /// Each step must be done within `bound`.
   void begin(Duration bound);
@@ -35,7 +32,7 @@ class Checkup {
 
  private:
   void wake() {}
-  void pause(Duration length) { ticket_ = stage_.world.after(length, waking_); }
+  void pause(Duration length) { timer_ = stage_.world.after(length, waking_); }
   /// Chooses a voter once all have had the same leader for a while.
   void choose_member();
   void check_probes();
@@ -55,7 +52,7 @@ class Checkup {
   Duration bound_;
   Instant stepped_at_;
   Calling<&Checkup::wake> waking_{*this};
-  World::Ticket ticket_;
+  Timer timer_;
   std::deque<std::string> lines_;
   std::list<Probe> probes_;
   const Probe* awaited_ = nullptr;  ///< The next line waits for it.

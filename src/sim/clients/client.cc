@@ -55,12 +55,12 @@ Client::~Client() { stop(); }
 
 void Client::stop() {
   call_.reset();
-  stage_.world.cancel(turn_ticket_);
-  stage_.world.cancel(patience_ticket_);
+  turn_timer_.cancel();
+  patience_timer_.cancel();
 }
 
 void Client::pause_for(Duration longest) {
-  turn_ticket_ = stage_.world.after(prng_.between(Duration(), longest), turn_);
+  turn_timer_ = stage_.world.after(prng_.between(Duration(), longest), turn_);
 }
 
 void Client::pause() {
@@ -75,7 +75,7 @@ void Client::pause() {
 }
 
 void Client::start() {
-  stage_.world.cancel(turn_ticket_);
+  turn_timer_.cancel();
   pause();
 }
 
@@ -94,7 +94,7 @@ void Client::ask() {
   // A member must also end leases if it receives no requests.
   if (role_ == Role::auditor && !std::exchange(has_been_silent_, true) && prng_.chance(1, 2) &&
       stage_.silence < auditor_silence_max) {
-    turn_ticket_ = stage_.world.after(stage_.silence, turn_);
+    turn_timer_ = stage_.world.after(stage_.silence, turn_);
     return;
   }
   const Duration patience = role_ == Role::worker   ? prng_.between(stage_.plan.patience_min, stage_.plan.patience_max)
@@ -117,8 +117,7 @@ void Client::ask_as_told() {
     Waiting& next = waiting_.front();
     transport_ = &transports_.of(next.ask.member);
     if (!transport_->is_open() && stage_.world.now() < next.until) {
-      stage_.world.cancel(turn_ticket_);
-      turn_ticket_ = stage_.world.after(reconnect_as_told, turn_);
+      turn_timer_ = stage_.world.after(reconnect_as_told, turn_);
       return;
     }
     Ask ask = std::move(next.ask);
@@ -132,7 +131,7 @@ void Client::ask_as_told() {
 void Client::begin(Request request, Duration patience) {
   operation_ = &stage_.history.begin(id_, transport_->number(), std::move(request), stage_.world.now());
   stage_.oracles.on_invoked(*operation_);
-  patience_ticket_ = stage_.world.after(patience + grace, finishing_);
+  patience_timer_ = stage_.world.after(patience + grace, finishing_);
   const std::string message = encode_request(operation_->request);
   silence_ = {};
   operation_->request_bytes = api::open_call_bytes + message.size();
@@ -171,7 +170,7 @@ void Client::record(Operation& operation) {
 void Client::finish() {
   Operation& operation = *std::exchange(operation_, nullptr);
   const Instant now = stage_.world.now();
-  stage_.world.cancel(patience_ticket_);
+  patience_timer_.cancel();
   record(operation);
   call_.reset();
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client " + std::to_string(id_), describe(operation));

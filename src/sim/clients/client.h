@@ -112,8 +112,8 @@ class Client {
   Prng prng_;
   Calling<&Client::ask> turn_{*this};
   Calling<&Client::finish> finishing_{*this};
-  World::Ticket turn_ticket_;
-  World::Ticket patience_ticket_;
+  Timer turn_timer_;
+  Timer patience_timer_;
   struct Waiting {
     Ask ask;
     Instant until;

@@ -26,8 +26,6 @@ LeaseClient::LeaseClient(Stage& stage, ClientTransports& transports, std::uint64
     turn_ = stage.world.after(prng_.between(Duration(), stage.plan.think_max), *this);
 }
 
-LeaseClient::~LeaseClient() { stage_.world.cancel(turn_); }
-
 template <typename Kind>
 void LeaseClient::decide(const Kind& kind) {
   stage_.actions.add(stage_.world.now(), kind);
@@ -35,7 +33,7 @@ void LeaseClient::decide(const Kind& kind) {
 }
 
 void LeaseClient::retire() {
-  stage_.world.cancel(turn_);
+  turn_.cancel();
   perform(CloseLeaseClient{});
 }
 

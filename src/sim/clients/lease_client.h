@@ -25,9 +25,6 @@ class LeaseClient final : private port::Task {
  public:
   /// Either one of the plan's own, or one that belongs to a lock client and acts only by actions.
   LeaseClient(Stage& stage, ClientTransports& transports, std::uint64_t id);
-  ~LeaseClient();
-  LeaseClient(const LeaseClient&) = delete;
-  LeaseClient& operator=(const LeaseClient&) = delete;
 
   void perform(const Renew& renew);
   void perform(const CloseLeaseClient& close);
@@ -51,7 +48,7 @@ class LeaseClient final : private port::Task {
   Prng prng_;
   Prng leader_prng_;  ///< Decides which streams require a leader.
   Calling<&LeaseClient::take_news> news_{*this};
-  World::Ticket turn_;
+  Timer turn_;
   std::unique_ptr<ClientCall> call_;
   std::deque<KeepAlive*> asked_;  ///< Requests on this stream that were not answered yet.
   std::int64_t lease_ = 0;        ///< The lease that it renews.

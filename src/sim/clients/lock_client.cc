@@ -49,11 +49,6 @@ LockClient::LockClient(Stage& stage, ClientTransports& transports, const Hands& 
   if (!stage.plan.is_scripted) turn_within(stage.plan.think_max);
 }
 
-LockClient::~LockClient() {
-  stage_.world.cancel(turn_);
-  stage_.world.cancel(keeping_ticket_);
-}
-
 // --- Conclusions from the answers ------------------------------------------------------------------------------------
 
 void LockClient::on_answer(const Operation& operation) {
@@ -130,7 +125,6 @@ void LockClient::forget_key() {
 bool LockClient::is_at_work() const { return stage_.operations_left > 0; }
 
 void LockClient::turn_within(Duration longest) {
-  stage_.world.cancel(turn_);
   turn_ = stage_.world.after(prng_.between(Duration::microseconds(1), longest + Duration::microseconds(1)), *this);
 }
 
@@ -379,11 +373,11 @@ void LockClient::end_session() {
 }
 
 void LockClient::keep() {
-  stage_.world.cancel(keeping_ticket_);
+  keeping_timer_.cancel();
   if (!is_at_work() || session_ == 0) return;
   // A third of the time to live, as in etcd's clients. Now and then it renews too late.
   const Duration third = Duration::milliseconds(ttl_seconds_ * 1'000 / 3);
-  keeping_ticket_ = stage_.world.after(prng_.between(third / 2, prng_.chance(1, 12) ? third * 4 : third), keeping_);
+  keeping_timer_ = stage_.world.after(prng_.between(third / 2, prng_.chance(1, 12) ? third * 4 : third), keeping_);
   if (!is_silent_ && transport_->is_open()) decide(Renew{hands_.lease_client_id, transport_->number(), session_});
 }
 

@@ -42,9 +42,6 @@ class LockClient final : private port::Task {
   };
 
   LockClient(Stage& stage, ClientTransports& transports, const Hands& hands, std::uint64_t id);
-  ~LockClient();
-  LockClient(const LockClient&) = delete;
-  LockClient& operator=(const LockClient&) = delete;
 
   /// Called by its client.
   void on_answer(const Operation& operation);
@@ -108,8 +105,8 @@ class LockClient final : private port::Task {
   Calling<&LockClient::keep> keeping_{*this};
   Calling<&LockClient::on_news> call_ended_{*this};
   LockCaller caller_{stage_, transports_, call_ended_};
-  World::Ticket turn_;
-  World::Ticket keeping_ticket_;
+  Timer turn_;
+  Timer keeping_timer_;
   LockClientCounts counts_;
 
   std::string prefix_;

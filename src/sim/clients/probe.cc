@@ -130,7 +130,7 @@ void Probe::read() {
   const bool is_given_up = method_ == kv::Method::snapshot && call_->error() == text(ErrorCode::compacted);
   has_failed_ = !is_eventual_ && !is_given_up && answer_.find("etcdserver: too many requests") == std::string::npos &&
                 !is_about_load(call_->error().value_or(""));
-  if (!has_failed_) ticket_ = transport_.world().after(transport_.plan().heartbeat_interval, sending_);
+  if (!has_failed_) timer_ = transport_.world().after(transport_.plan().heartbeat_interval, sending_);
 }
 
 }  // namespace metastore::sim

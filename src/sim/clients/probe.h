@@ -15,9 +15,6 @@ class Probe {
  public:
   /// Sends the call to `member`. It is sent again while the member refuses it for load.
   Probe(ClientTransport& transport, MemberId member, std::string line, CallTerms terms);
-  ~Probe() { transport_.world().cancel(ticket_); }
-  Probe(const Probe&) = delete;
-  Probe& operator=(const Probe&) = delete;
 
   bool has_passed() const { return has_passed_; }
   bool has_failed() const { return has_failed_; }
@@ -44,7 +41,7 @@ class Probe {
   bool is_eventual_ = false;
   Calling<&Probe::send> sending_{*this};
   Calling<&Probe::read> reading_{*this};
-  World::Ticket ticket_;
+  Timer timer_;
   std::optional<ClientCall> call_;
   std::string answer_;
   std::int64_t revision_ = 0;

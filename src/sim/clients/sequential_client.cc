@@ -102,7 +102,7 @@ void SequentialClient::send(std::uint64_t watcher, const std::string& message) {
 }
 
 void SequentialClient::on_response() {
-  stage_.world.cancel(timeout_);
+  timeout_.cancel();
   const std::optional<std::string> error = !call_->is_over() || call_->error() == "" ? "no answer" : call_->error();
   std::string message;
   for (const std::string& part : call_->take_messages()) message += part;

@@ -55,7 +55,7 @@ class SequentialClient {
   Operation* operation_ = nullptr;  ///< If the call is a request of the history.
   std::uint64_t login_ = 0;         ///< If the call is a login: the number of its token.
   std::optional<ClientCall> call_;
-  World::Ticket timeout_;
+  Timer timeout_;
   Instant awaits_until_;
   std::string result_;
   std::map<std::uint64_t, Stream> watchers_;

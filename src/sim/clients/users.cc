@@ -22,7 +22,7 @@ Users::Users(Stage& stage, ClientTransports& transports)
       prng_(stage.plan.seed, "users"),
       workload_(stage.plan.seed, stage.plan.users, stage.plan.keys) {
   if (stage.plan.has_users())
-    ticket_ = stage.world.after(draw_odd_pause(prng_, Duration(), stage.plan.election_timeout * 3), acting_);
+    timer_ = stage.world.after(draw_odd_pause(prng_, Duration(), stage.plan.election_timeout * 3), acting_);
 }
 
 void Users::act() {
@@ -31,7 +31,7 @@ void Users::act() {
   ClientTransport& transport = transports_.at(prng_.below(stage_.plan.machines()));
   if (transport.is_open()) act_at(transport);
   const Duration longest = stage_.plan.user_think_max / (workload_.is_setting_up() ? 8 : 1);
-  ticket_ = stage_.world.after(draw_odd_pause(prng_, Duration(), longest), acting_);
+  timer_ = stage_.world.after(draw_odd_pause(prng_, Duration(), longest), acting_);
 }
 
 void Users::act_at(ClientTransport& transport) {

@@ -16,9 +16,6 @@ namespace metastore::sim {
 class Users {
  public:
   Users(Stage& stage, ClientTransports& transports);
-  ~Users() { stage_.world.cancel(ticket_); }
-  Users(const Users&) = delete;
-  Users& operator=(const Users&) = delete;
 
  private:
   void act();
@@ -30,7 +27,7 @@ class Users {
   AuthWorkload workload_;
   std::uint64_t acts_ = 0;
   Calling<&Users::act> acting_{*this};
-  World::Ticket ticket_;
+  Timer timer_;
 };
 
 }  // namespace metastore::sim

@@ -37,8 +37,6 @@ Watcher::Watcher(Stage& stage, ClientTransports& transports, std::uint64_t id)
     turn_ = stage.world.after(prng_.between(Duration(), stage.plan.think_max), *this);
 }
 
-Watcher::~Watcher() { stage_.world.cancel(turn_); }
-
 bool Watcher::has_concluded() const {
   if (!is_own_master()) return watches_.empty();
   return stage_.is_final && !watches_.empty() && std::all_of(watches_.begin(), watches_.end(), [&](const Watch& watch) {
@@ -72,7 +70,7 @@ void Watcher::decide(const Kind& kind) {
 
 void Watcher::retire() {
   if (!is_own_master()) return close();
-  stage_.world.cancel(turn_);
+  turn_.cancel();
   // The draws of the final phase must not depend on how many were made before.
   prng_ = Prng(stage_.plan.seed, name_ + " at the end");
   leader_prng_ = Prng(stage_.plan.seed, name_ + " requires a leader at the end");
@@ -82,7 +80,7 @@ void Watcher::retire() {
 }
 
 void Watcher::stop() {
-  stage_.world.cancel(turn_);
+  turn_.cancel();
   call_.reset();
 }
 

@@ -30,9 +30,6 @@ class Watcher final : private port::Task {
  public:
   /// A watcher of the plan acts by itself. One that belongs to a lock client only performs actions.
   Watcher(Stage& stage, ClientTransports& transports, std::uint64_t id);
-  ~Watcher();
-  Watcher(const Watcher&) = delete;
-  Watcher& operator=(const Watcher&) = delete;
 
   void perform(const OpenStream& open);
   void perform(const AddWatch& add);
@@ -102,7 +99,7 @@ class Watcher final : private port::Task {
   Prng mistakes_;
   Prng deadlines_;  ///< Draws the deadlines of streams.
   Calling<&Watcher::take_news> news_{*this};
-  World::Ticket turn_;
+  Timer turn_;
   std::unique_ptr<ClientCall> call_;
   std::vector<Watch> watches_;  ///< The open watches, in the order of their requests.
   std::optional<std::int64_t> resume_at_;

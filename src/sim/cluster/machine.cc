@@ -214,7 +214,7 @@ void Machine::pause(Duration length) {
 
 void Machine::resume() {
   if (!is_paused()) return;
-  around_.world.cancel(resumption_);
+  resumption_.cancel();
   const Duration paused = around_.world.now() - *std::exchange(paused_at_, std::nullopt);
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "the process goes on");
   subject_.steady_since = around_.world.now();
@@ -277,7 +277,7 @@ void Machine::clear() {
   disk_oracle_.on_down();
   around_.history.set(History::Spell::stopping, number_, false, around_.world.now());
   workers_.on_stopping();
-  around_.world.cancel(resumption_);
+  resumption_.cancel();
   const bool was_paused = std::exchange(paused_at_, std::nullopt).has_value();
   message_faults_.close();
   transport_.close();

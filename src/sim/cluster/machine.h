@@ -230,7 +230,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::unique_ptr<WorkerSim> recorder_worker_;
   std::optional<Instant> paused_at_;
   Calling<&Machine::resume> resuming_{*this};
-  World::Ticket resumption_;
+  Timer resumption_;
   Duration jumped_;
   bool is_admitted_ = false;
   Launcher launcher_{around_, number_, *this, disks_, *network_, *this};

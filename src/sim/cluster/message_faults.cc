@@ -9,11 +9,10 @@ class MessageFaults::Late final : public port::Task {
  public:
   Late(MessageFaults& message_faults, std::uint64_t number, Envelope held)
       : message(std::move(held)), message_faults_(message_faults), number_(number) {}
-  ~Late() { message_faults_.world_.cancel(ticket); }
   void run() override { message_faults_.hand_over(number_); }
 
   Envelope message;
-  World::Ticket ticket;
+  Timer timer;
 
  private:
   MessageFaults& message_faults_;
@@ -58,7 +57,7 @@ void MessageFaults::set_peers(std::vector<Peer> peers) {
 void MessageFaults::hold(Envelope message) {
   const std::uint64_t number = next_late_++;
   Late& late = *late_.emplace(number, std::make_unique<Late>(*this, number, std::move(message))).first->second;
-  late.ticket = world_.after(prng_.between(Duration(), faults_.late_max), late);
+  late.timer = world_.after(prng_.between(Duration(), faults_.late_max), late);
 }
 
 bool MessageFaults::holds_vote_for(MemberId candidate) const {

@@ -5,20 +5,15 @@
 
 namespace metastore::sim {
 
-DeposedLeader::DeposedLeader(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                             Partitions& partitions)
-    : plan_(plan),
-      world_(world),
-      machines_(machines),
+DeposedLeader::DeposedLeader(const FaultContext& context, Partitions& partitions)
+    : FaultContext(context),
       partitions_(partitions),
-      prng_(plan.seed, "deposed leaders"),
-      left_(plan.is_scripted ? 0 : plan.depositions) {
+      prng_(plan_.seed, "deposed leaders"),
+      left_(plan_.is_scripted ? 0 : plan_.depositions) {
   if (left_ > 0) wait(1, 20);
 }
 
-DeposedLeader::~DeposedLeader() { retire(); }
-
-void DeposedLeader::retire() { world_.cancel(ticket_); }
+void DeposedLeader::retire() { timer_.cancel(); }
 
 void DeposedLeader::run() {
   switch (step_) {
@@ -60,7 +55,7 @@ bool DeposedLeader::choose_parties() {
 
 void DeposedLeader::wait(std::int64_t least, std::int64_t most) {
   const Duration timeout = plan_.election_timeout;
-  ticket_ = world_.after(draw_odd_pause(prng_, timeout * least + Duration::microseconds(1), timeout * most), *this);
+  timer_ = world_.after(draw_odd_pause(prng_, timeout * least + Duration::microseconds(1), timeout * most), *this);
 }
 
 void DeposedLeader::count(Counts& counts) const {

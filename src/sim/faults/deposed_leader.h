@@ -6,27 +6,18 @@
 #define METASTORE_SIM_FAULTS_DEPOSED_LEADER_H_
 
 #include <cstdint>
-#include <memory>
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/partitions.h"
-#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class DeposedLeader final : private port::Task {
+class DeposedLeader final : private FaultContext, private port::Task {
  public:
-  /// The machines may be created later, in the order of their numbers.
-  DeposedLeader(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                Partitions& partitions);
-  ~DeposedLeader();
-  DeposedLeader(const DeposedLeader&) = delete;
-  DeposedLeader& operator=(const DeposedLeader&) = delete;
+  DeposedLeader(const FaultContext& context, Partitions& partitions);
 
   void retire();
   /// How many leaders were deposed in this way.
@@ -42,12 +33,9 @@ class DeposedLeader final : private port::Task {
   /// Waits for a drawn number of election timeouts.
   void wait(std::int64_t least, std::int64_t most);
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
   Partitions& partitions_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   Step step_ = Step::whole;
   std::vector<Site> behind_;
   std::vector<Site> others_;  ///< The leader comes last.

@@ -4,48 +4,43 @@
 
 namespace metastore::sim {
 
-DirectoryCopies::DirectoryCopies(Stage& stage, NetworkSim& network, std::vector<std::unique_ptr<Machine>>& machines,
-                                 std::vector<std::unique_ptr<Nemesis>>& nemeses)
-    : stage_(stage), network_(network), machines_(machines), nemeses_(nemeses), prng_(stage.plan.seed, "copies") {
-  const Plan& plan = stage.plan;
-  if (!plan.is_scripted && plan.rollbacks + plan.clones > 0)
-    ticket_ = stage.world.after(draw_pause(plan, prng_), *this);
+DirectoryCopies::DirectoryCopies(const FaultContext& context) : FaultContext(context), prng_(plan_.seed, "copies") {
+  if (!plan_.is_scripted && plan_.rollbacks + plan_.clones > 0) timer_ = world_.after(draw_pause(plan_, prng_), *this);
 }
 
 void DirectoryCopies::retire() {
-  stage_.world.cancel(ticket_);
+  timer_.cancel();
   clone_.reset();
 }
 
 void DirectoryCopies::run() {
   using enum UseCopy::Kind;
-  const Plan& plan = stage_.plan;
   bool is_done = true;
   if (clone_ != nullptr) {
     decide({1, stop});
   } else if (copied_ != 0) {
-    is_done = decide({copied_, clones_ < plan.clones ? start : roll_back});
-  } else if (clones_ < plan.clones || rollbacks_ < plan.rollbacks) {
-    is_done = decide({1 + prng_.below(plan.members), take});
+    is_done = decide({copied_, clones_ < plan_.clones ? start : roll_back});
+  } else if (clones_ < plan_.clones || rollbacks_ < plan_.rollbacks) {
+    is_done = decide({1 + prng_.below(plan_.members), take});
     // The next run has the incarnation that a start on the copy gets, too.
-    if (is_done && prng_.chance(3, 4)) nemeses_[copied_ - 1]->suffer(Kill{copied_});
+    if (is_done && prng_.chance(3, 4)) nemesis_at(copied_).suffer(Kill{copied_});
   } else {
     return;
   }
-  ticket_ =
-      stage_.world.after(is_done ? draw_pause(plan, prng_) : draw_odd_pause(prng_, {}, plan.heartbeat_interval), *this);
+  timer_ =
+      world_.after(is_done ? draw_pause(plan_, prng_) : draw_odd_pause(prng_, {}, plan_.heartbeat_interval), *this);
 }
 
 bool DirectoryCopies::decide(const UseCopy& use) {
   if (!is_possible(use)) return false;
-  stage_.actions.add(stage_.world.now(), use);
+  record(use);
   perform(use);
   return true;
 }
 
 bool DirectoryCopies::is_possible(const UseCopy& use) const {
   using enum UseCopy::Kind;
-  const Machine& machine = *machines_[use.member - 1];
+  const Machine& machine = machine_at(use.member);
   if (use.kind == stop) return true;
   if (machine.is_down() || !machine.disks().is_working() || !machine.disks().is_on_own_disk()) return false;
   return use.kind == take ||
@@ -65,8 +60,8 @@ bool DirectoryCopies::can_lose_log(const Machine& machine) const {
 
 void DirectoryCopies::perform(const UseCopy& use) {
   if (!is_possible(use)) return;
-  if (stage_.trace.is_wanted()) stage_.trace.add(stage_.world.now(), "operator", action_text(use));
-  Machine& machine = *machines_[use.member - 1];
+  if (trace_.is_wanted()) trace_.add(world_.now(), "operator", action_text(use));
+  Machine& machine = machine_at(use.member);
   switch (use.kind) {
     case UseCopy::Kind::take:
       copy_.copy_from(machine.files());
@@ -79,7 +74,7 @@ void DirectoryCopies::perform(const UseCopy& use) {
       copied_ = 0;
       machine.roll_back(copy_);
       stage_.oracles.raft().elections.on_rollback(machine.id(), copied_in_);
-      return nemeses_[use.member - 1]->on_down();
+      return nemesis_at(use.member).on_down();
     case UseCopy::Kind::start:
       copied_ = 0;
       original_ = machine.id();
@@ -92,12 +87,11 @@ void DirectoryCopies::perform(const UseCopy& use) {
 }
 
 void DirectoryCopies::start_clone(const Machine& original) {
-  const Plan& plan = stage_.plan;
   const std::string name = "clone " + std::to_string(++clones_);
   clone_.reset();
-  clone_files_.emplace(Prng(plan.seed, name)).copy_from(copy_);
-  clone_ = std::make_unique<Stray>(plan, stage_.world, network_.at(plan.machines() + 1), *clone_files_, name);
-  server::MemberOptions options = original.launcher().flags(settings_of(plan, 0)).member;
+  clone_files_.emplace(Prng(plan_.seed, name)).copy_from(copy_);
+  clone_ = std::make_unique<Stray>(plan_, world_, network_.at(plan_.machines() + 1), *clone_files_, name);
+  server::MemberOptions options = original.launcher().flags(settings_of(plan_, 0)).member;
   options.peer_addresses = {};
   ASSERT(clone_->boot(options).ok());
 }
@@ -114,16 +108,16 @@ void DirectoryCopies::see(const Machine& machine) {
   if (hears_original(machine) &&
       machine.peer_link().answering(original_)->run_id == clone_->peer_link().self().run_id) {
     stage_.oracles.fail(
-        {Oracle::no_stale_copy, stage_.world.now(), "a process with other peer URLs gets the messages of a member"});
+        {Oracle::no_stale_copy, world_.now(), "a process with other peer URLs gets the messages of a member"});
   }
   if (!witnesses_.contains(machine.id()) || !clone_->is_admitted_by(machine.id())) return;
   stage_.oracles.fail(
-      {Oracle::no_stale_copy, stage_.world.now(), "a second process is admitted while the first one answers"});
+      {Oracle::no_stale_copy, world_.now(), "a second process is admitted while the first one answers"});
 }
 
 void DirectoryCopies::count(Counts& counts) const {
-  if (stage_.plan.rollbacks > 0) counts.add("fault: a member goes back to an older copy", rollbacks_);
-  if (stage_.plan.clones > 0) counts.add("fault: a second process starts on a copy", clones_);
+  if (plan_.rollbacks > 0) counts.add("fault: a member goes back to an older copy", rollbacks_);
+  if (plan_.clones > 0) counts.add("fault: a second process starts on a copy", clones_);
 }
 
 }  // namespace metastore::sim

@@ -8,22 +8,15 @@
 #include <cstdint>
 #include <memory>
 #include <set>
-#include <vector>
 
-#include "sim/clients/client.h"
 #include "sim/cluster/stray.h"
-#include "sim/faults/nemesis.h"
+#include "sim/faults/fault_context.h"
 
 namespace metastore::sim {
 
-class DirectoryCopies final : private port::Task {
+class DirectoryCopies final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  DirectoryCopies(Stage& stage, NetworkSim& network, std::vector<std::unique_ptr<Machine>>& machines,
-                  std::vector<std::unique_ptr<Nemesis>>& nemeses);
-  ~DirectoryCopies() { retire(); }
-  DirectoryCopies(const DirectoryCopies&) = delete;
-  DirectoryCopies& operator=(const DirectoryCopies&) = delete;
+  explicit DirectoryCopies(const FaultContext& context);
 
   void perform(const UseCopy& use);
   /// Call it after each event. A member that has heard the original ever since the clone began must not admit it.
@@ -41,12 +34,8 @@ class DirectoryCopies final : private port::Task {
   void start_clone(const Machine& original);
   bool hears_original(const Machine& machine) const;
 
-  Stage& stage_;
-  NetworkSim& network_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   FilesSim copy_{prng_};
   std::uint64_t copied_ = 0;  ///< The machine whose copy waits to be used.
   MemberId copied_id_;

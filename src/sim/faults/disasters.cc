@@ -24,27 +24,20 @@ bool is_any_drawn(const Plan& plan) {
 
 }  // namespace
 
-Disasters::Disasters(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                     std::vector<std::unique_ptr<Nemesis>>& nemeses, Partitions& partitions, TraceLog& trace)
-    : plan_(plan),
-      world_(world),
-      machines_(machines),
-      nemeses_(nemeses),
+Disasters::Disasters(const FaultContext& context, Partitions& partitions)
+    : FaultContext(context),
       partitions_(partitions),
-      trace_(trace),
-      prng_(plan.seed, "disasters"),
-      relapses_(plan.seed, "relapses"),
-      is_any_(is_any_drawn(plan)),
-      relapses_left_(plan.relapses) {
-  if (plan.machines() > 1 && (is_any_ || relapses_left_ > 0) && !plan.is_scripted) {
-    ticket_ = world_.after(prng_.between(Duration(), plan_.disaster_interval_max), *this);
+      prng_(plan_.seed, "disasters"),
+      relapses_(plan_.seed, "relapses"),
+      is_any_(is_any_drawn(plan_)),
+      relapses_left_(plan_.relapses) {
+  if (plan_.machines() > 1 && (is_any_ || relapses_left_ > 0) && !plan_.is_scripted) {
+    timer_ = world_.after(prng_.between(Duration(), plan_.disaster_interval_max), *this);
   }
 }
 
-Disasters::~Disasters() { world_.cancel(ticket_); }
-
 void Disasters::retire() {
-  world_.cancel(ticket_);
+  timer_.cancel();
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     if (!machines_[i]->disks().is_on_own_disk()) nemeses_[i]->perform(SwapDisk{});
   }
@@ -67,7 +60,7 @@ void Disasters::run() {
     }
   }
   if (relapses_left_ == 0 && !may_strike() && !swapped_.has_value()) return;
-  ticket_ = world_.after(prng_.between(Duration(), plan_.disaster_interval_max), *this);
+  timer_ = world_.after(prng_.between(Duration(), plan_.disaster_interval_max), *this);
 }
 
 bool Disasters::strike(Disaster kind) {
@@ -91,14 +84,14 @@ bool Disasters::strike(Disaster kind) {
       take_power(plan_.machines());
       return true;
     case Disaster::leader_dies:
-      nemeses_[*leading - 1]->suffer(Kill{*leading});
+      nemesis_at(*leading).suffer(Kill{*leading});
       return true;
     case Disaster::leader_stalls:
-      nemeses_[*leading - 1]->suffer(
+      nemesis_at(*leading).suffer(
           StallDisk{*leading, prng_.between(plan_.election_timeout / 2, plan_.election_timeout * 6)});
       return true;
     case Disaster::leader_pauses:
-      nemeses_[*leading - 1]->suffer(Pause{*leading, draw_pause(plan_, prng_)});
+      nemesis_at(*leading).suffer(Pause{*leading, draw_pause(plan_, prng_)});
       return true;
     case Disaster::empty_disk:
       swapped_ = static_cast<std::size_t>(prng_.below(plan_.members));
@@ -122,32 +115,32 @@ bool Disasters::begin_relapse() {
   holders_.erase(holders_.begin() + quorum, holders_.end());
   partitions_.part(behind_, holders_);
   const Duration timeout = plan_.election_timeout;
-  ticket_ = world_.after(draw_odd_pause(relapses_, timeout / 2, timeout * timeouts_behind_max), *this);
+  timer_ = world_.after(draw_odd_pause(relapses_, timeout / 2, timeout * timeouts_behind_max), *this);
   return true;
 }
 
 void Disasters::go_on_relapse() {
   const Site wiped = holders_.back();
-  if (machines_[wiped - 1]->is_down() || !are_all_known()) {
+  if (machine_at(wiped).is_down() || !are_all_known()) {
     holders_.clear();
     partitions_.mend();
   } else {
     ++relapse_count_;
     swapped_ = wiped - 1;
-    nemeses_[wiped - 1]->suffer(SwapDisk{wiped});
+    nemesis_at(wiped).suffer(SwapDisk{wiped});
     holders_.pop_back();
     behind_.push_back(wiped);
     partitions_.part(behind_, holders_);
   }
   const Duration timeout = plan_.election_timeout;
   const Duration length = draw_odd_pause(relapses_, timeout * timeouts_relapsed_min, timeout * timeouts_relapsed_max);
-  ticket_ = world_.after(length + plan_.down_max / 2, *this);
+  timer_ = world_.after(length + plan_.down_max / 2, *this);
 }
 
 void Disasters::take_power(std::uint64_t machines) {
   std::vector<std::uint64_t> numbers = draw_order(plan_, prng_);
   numbers.resize(machines);
-  for (const std::uint64_t number : numbers) nemeses_[number - 1]->suffer(PowerOff{number});
+  for (const std::uint64_t number : numbers) nemesis_at(number).suffer(PowerOff{number});
 }
 
 bool Disasters::are_all_known() {

@@ -9,30 +9,19 @@
 
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
-#include "sim/faults/nemesis.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/partitions.h"
-#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
-#include "sim/world/trace_log.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class Disasters final : private port::Task {
+class Disasters final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  Disasters(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-            std::vector<std::unique_ptr<Nemesis>>& nemeses, Partitions& partitions, TraceLog& trace);
-  ~Disasters();
-  Disasters(const Disasters&) = delete;
-  Disasters& operator=(const Disasters&) = delete;
+  Disasters(const FaultContext& context, Partitions& partitions);
 
   /// Stops all disasters and gives every member its own disk back.
   void retire();
@@ -51,15 +40,10 @@ class Disasters final : private port::Task {
   /// Whether all members know each other's data ids, so that none accepts a member that has lost its data.
   bool are_all_known();
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Partitions& partitions_;
-  TraceLog& trace_;
   Prng prng_;
   Prng relapses_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::uint64_t struck_ = 0;
   LogIndex known_at_;                   ///< The index by which all members knew each other; 0 if this was not checked.
   std::optional<std::size_t> swapped_;  ///< The machine that runs on an empty disk.

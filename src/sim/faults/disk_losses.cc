@@ -17,22 +17,16 @@ bool is_whole(const std::unique_ptr<Machine>& machine) {
 
 }  // namespace
 
-DiskLosses::DiskLosses(Stage& stage, std::vector<std::unique_ptr<Machine>>& machines,
-                       std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& cluster_operator)
-    : stage_(stage),
-      machines_(machines),
-      nemeses_(nemeses),
-      operator_(cluster_operator),
-      prng_(stage.plan.seed, "disk losses") {
-  if (!stage.plan.is_scripted && stage.plan.disk_losses > 0)
-    ticket_ = stage.world.after(Duration::seconds(1) + draw_pause(stage.plan, prng_), *this);
+DiskLosses::DiskLosses(const FaultContext& context, Operator& cluster_operator)
+    : FaultContext(context), operator_(cluster_operator), prng_(plan_.seed, "disk losses") {
+  if (!plan_.is_scripted && plan_.disk_losses > 0)
+    timer_ = world_.after(Duration::seconds(1) + draw_pause(plan_, prng_), *this);
 }
 
 void DiskLosses::run() {
-  const Plan& plan = stage_.plan;
   const bool is_soon = prng_.chance(1, 2);
-  const Duration longest = is_soon ? plan.election_timeout : plan.election_timeout * 4 + Duration::seconds(2);
-  ticket_ = stage_.world.after(draw_odd_pause(prng_, {}, longest), *this);
+  const Duration longest = is_soon ? plan_.election_timeout : plan_.election_timeout * 4 + Duration::seconds(2);
+  timer_ = world_.after(draw_odd_pause(prng_, {}, longest), *this);
   if (const std::uint64_t number = std::exchange(newcomer_, 0); number != 0) {
     start_unmounted(number);
     early_wipes_ += mistakes_.size();
@@ -47,14 +41,14 @@ void DiskLosses::run() {
 bool DiskLosses::is_spent() const {
   using enum LoseDisk::Kind;
   return is_retired_ ||
-         of(wipe) + of(wipe_member) + of(unmount) + damages() + of(force_by_mistake) >= stage_.plan.disk_losses;
+         of(wipe) + of(wipe_member) + of(unmount) + damages() + of(force_by_mistake) >= plan_.disk_losses;
 }
 
 void DiskLosses::undo() {
   using enum LoseDisk::Kind;
   const auto act = [&](const LoseDisk& loss) { is_retired_ ? perform(loss) : decide(loss); };
   for (const auto& [number, mistake] : std::map(mistakes_)) {
-    const Machine& machine = *machines_[number - 1];
+    const Machine& machine = machine_at(number);
     const bool is_varied = !is_retired_ && prng_.chance(1, 3);
     if (mistake == damage_briefly) {
       act({number, undo_damage});
@@ -66,23 +60,22 @@ void DiskLosses::undo() {
     }
   }
   // With stale flags, a second cluster has another id, and only an operator finds it.
-  const std::uint64_t number = stage_.plan.tuning.stale_flags;
-  if (number != 0 && stage_.plan.members > 1 && machines_[number - 1]->disks().has_stray()) act({number, wipe});
+  const std::uint64_t number = plan_.tuning.stale_flags;
+  if (number != 0 && plan_.members > 1 && machine_at(number).disks().has_stray()) act({number, wipe});
 }
 
 bool DiskLosses::make_mistake() {
   using enum LoseDisk::Kind;
-  const Plan& plan = stage_.plan;
   if (!std::ranges::all_of(machines_, is_whole)) return false;
   const std::uint64_t number = 1 + prng_.below(machines_.size());
-  switch (plan.newcomers == 0 && plan.members >= 3 ? prng_.below(6) : 0) {
+  switch (plan_.newcomers == 0 && plan_.members >= 3 ? prng_.below(6) : 0) {
     case 0:
       start_unmounted(number);
       break;
     case 1:
       ++majorities_;
-      if (prng_.chance(1, 2)) nemeses_[number - 1]->suffer(PowerOff{number});
-      for (const std::uint64_t other : draw_order(plan, prng_)) {
+      if (prng_.chance(1, 2)) nemesis_at(number).suffer(PowerOff{number});
+      for (const std::uint64_t other : draw_order(plan_, prng_)) {
         if (other != number) decide({other, unmount});
       }
       break;
@@ -99,7 +92,7 @@ bool DiskLosses::make_mistake() {
 }
 
 void DiskLosses::start_unmounted(std::uint64_t number) {
-  const Machine& machine = *machines_[number - 1];
+  const Machine& machine = machine_at(number);
   const auto knows_it = [&](const auto& one) {
     const Member* const member = one.get() == &machine || one->is_down() ? nullptr : one->members().find(machine.id());
     return member != nullptr && member->data_id.is_known();
@@ -110,25 +103,23 @@ void DiskLosses::start_unmounted(std::uint64_t number) {
 }
 
 void DiskLosses::on_first_boot(std::uint64_t number) {
-  const Plan& plan = stage_.plan;
-  if (plan.is_scripted || is_spent() || !mistakes_.empty()) return;
-  const auto is_other_whole = [&](const auto& one) { return one == machines_[number - 1] || is_whole(one); };
-  if (machines_[number - 1]->disks().is_in_doubt()) operator_.hurry();
-  if (machines_[number - 1]->disks().is_in_doubt() || !std::ranges::all_of(machines_, is_other_whole) ||
+  if (plan_.is_scripted || is_spent() || !mistakes_.empty()) return;
+  const auto is_other_whole = [&](const auto& one) { return one.get() == &machine_at(number) || is_whole(one); };
+  if (machine_at(number).disks().is_in_doubt()) operator_.hurry();
+  if (machine_at(number).disks().is_in_doubt() || !std::ranges::all_of(machines_, is_other_whole) ||
       !prng_.chance(1, 4))
     return;
   newcomer_ = number;
-  stage_.world.cancel(ticket_);
-  ticket_ = stage_.world.after(draw_odd_pause(prng_, {}, plan.heartbeat_interval), *this);
+  timer_ = world_.after(draw_odd_pause(prng_, {}, plan_.heartbeat_interval), *this);
 }
 
 void DiskLosses::damage_two() {
   if (damages() > 1) return;
   ++pairs_;
-  std::vector<std::uint64_t> numbers = draw_order(stage_.plan, prng_);
+  std::vector<std::uint64_t> numbers = draw_order(plan_, prng_);
   numbers.resize(2);
   for (const std::uint64_t number : numbers) {
-    std::vector<std::string> names = machines_[number - 1]->files().names_in(storage::wal_directory);
+    std::vector<std::string> names = machine_at(number).files().names_in(storage::wal_directory);
     std::erase_if(names, [](const std::string& name) { return !storage::parse_segment_name(name); });
     if (names.empty()) continue;
     decide({number,
@@ -139,11 +130,11 @@ void DiskLosses::damage_two() {
 
 void DiskLosses::lose(std::uint64_t number) {
   using enum LoseDisk::Kind;
-  const Machine& machine = *machines_[number - 1];
+  const Machine& machine = machine_at(number);
   if (!machine.is_admitted() || !can_spare(machine)) return;
   last_ = number;
   // Without a word, so that the peers notice it late.
-  if (prng_.chance(1, 4)) nemeses_[number - 1]->suffer(PowerOff{number});
+  if (prng_.chance(1, 4)) nemesis_at(number).suffer(PowerOff{number});
   if (machine.disks().has_wiped_disk() && prng_.chance(1, 3)) return decide({number, give_back});
   const std::optional<Flip> flip = prng_.chance(1, 2) ? draw_flip(machine.files(), prng_) : std::nullopt;
   const bool may_damage = flip && flip->path.starts_with("member/") && !machine.launcher().is_waiting() &&
@@ -153,7 +144,7 @@ void DiskLosses::lose(std::uint64_t number) {
       machine.disks().has_run() && !machine.launcher().is_waiting() && !machine.disks().is_damaged() && damages() < 3;
   const LoseDisk::Kind kind = may_lose_log && prng_.chance(1, 3) ? wipe_log : prng_.chance(1, 2) ? wipe : wipe_member;
   may_damage ? decide({number, damage, *flip}) : decide({number, kind});
-  if (may_damage && prng_.chance(1, 2)) nemeses_[number - 1]->suffer(Kill{number});
+  if (may_damage && prng_.chance(1, 2)) nemesis_at(number).suffer(Kill{number});
 }
 
 bool DiskLosses::can_spare(const Machine& machine) const {
@@ -162,7 +153,7 @@ bool DiskLosses::can_spare(const Machine& machine) const {
   if (machine.disks().has_run() && std::ranges::count_if(machines_, has_run) == 1) return false;
   const auto in_doubt = static_cast<std::uint64_t>(std::ranges::count_if(
       machines_, [&](const auto& one) { return one.get() == &machine || one->disks().is_in_doubt(); }));
-  if (stage_.plan.newcomers == 0) return in_doubt <= (stage_.plan.members - 1) / 2;
+  if (plan_.newcomers == 0) return in_doubt <= (plan_.members - 1) / 2;
   return in_doubt == 1 && can_spare_among_changes(machine);
 }
 
@@ -176,23 +167,22 @@ bool DiskLosses::can_spare_among_changes(const Machine& machine) const {
   };
   const auto admitted = std::ranges::count_if(machines_, [](const auto& one) { return one->is_admitted(); });
   if (!std::ranges::all_of(machines_, agrees) || admitted != std::ssize(machine.members().all())) return false;
-  return machine.status().is_learner ||
-         (conf.voters.size() >= 3 && conf.learners.size() < stage_.plan.tuning.max_learners);
+  return machine.status().is_learner || (conf.voters.size() >= 3 && conf.learners.size() < plan_.tuning.max_learners);
 }
 
 void DiskLosses::decide(const LoseDisk& loss) {
-  stage_.actions.add(stage_.world.now(), loss);
+  record(loss);
   perform(loss);
 }
 
 void DiskLosses::perform(const LoseDisk& loss) {
   using enum LoseDisk::Kind;
-  Machine& machine = *machines_[loss.member - 1];
+  Machine& machine = machine_at(loss.member);
   mistakes_.erase(loss.member);
   const bool lacks_disk = (loss.kind == give_back || loss.kind == mount) && !machine.disks().has_wiped_disk();
   const bool is_too_late = loss.kind == mount && (machine.disks().has_run() || machine.disks().has_stray());
-  if (!stage_.plan.tuning.rejoins || !machine.is_admitted() || lacks_disk || is_too_late) return;
-  if (stage_.trace.is_wanted()) stage_.trace.add(stage_.world.now(), "fate", action_text(loss));
+  if (!plan_.tuning.rejoins || !machine.is_admitted() || lacks_disk || is_too_late) return;
+  if (trace_.is_wanted()) trace_.add(world_.now(), "fate", action_text(loss));
   ++losses_[static_cast<std::size_t>(loss.kind)];
   during_replacement_ += std::ranges::any_of(
       machines_, [](const auto& one) { return !one->is_down() && one->members().replacement().has_value(); });
@@ -210,21 +200,21 @@ void DiskLosses::perform(const LoseDisk& loss) {
   if (loss.kind == force_by_mistake) machine.disks().force_by_mistake();
   if (loss.kind == wipe || loss.kind == unmount || loss.kind == wipe_member)
     machine.disks().wipe(loss.kind != wipe_member);
-  nemeses_[loss.member - 1]->on_down();
+  nemesis_at(loss.member).on_down();
 }
 
 void DiskLosses::retire() {
   is_retired_ = true;
-  stage_.world.cancel(ticket_);
+  timer_.cancel();
   undo();
   for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
-    if (machines_[number - 1]->disks().is_damaged()) nemeses_[number - 1]->perform(Kill{number});
+    if (machine_at(number).disks().is_damaged()) nemesis_at(number).perform(Kill{number});
   }
 }
 
 void DiskLosses::count(Counts& counts) const {
   using enum LoseDisk::Kind;
-  if (stage_.plan.disk_losses == 0) return;
+  if (plan_.disk_losses == 0) return;
   counts.add("fault: a disk is wiped for good", of(wipe) + of(wipe_member));
   counts.add("fault: a disk is damaged for good", of(damage));
   counts.add("fault: a wiped disk comes back", of(give_back));

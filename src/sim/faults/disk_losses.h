@@ -8,23 +8,15 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <memory>
-#include <vector>
 
-#include "sim/clients/client.h"
-#include "sim/faults/nemesis.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/operator.h"
 
 namespace metastore::sim {
 
-class DiskLosses final : private port::Task {
+class DiskLosses final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  DiskLosses(Stage& stage, std::vector<std::unique_ptr<Machine>>& machines,
-             std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& cluster_operator);
-  ~DiskLosses() { stage_.world.cancel(ticket_); }
-  DiskLosses(const DiskLosses&) = delete;
-  DiskLosses& operator=(const DiskLosses&) = delete;
+  DiskLosses(const FaultContext& context, Operator& cluster_operator);
 
   void perform(const LoseDisk& loss);
   /// A member has just booted on a new disk, and has not published itself.
@@ -55,12 +47,9 @@ class DiskLosses final : private port::Task {
   /// The same while an operator changes the members.
   bool can_spare_among_changes(const Machine& machine) const;
 
-  Stage& stage_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Operator& operator_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::uint64_t last_ = 1;                            ///< The machine that was hit last.
   std::array<std::uint64_t, 11> losses_{};            ///< By LoseDisk::Kind.
   std::map<std::uint64_t, LoseDisk::Kind> mistakes_;  ///< Those that are not undone yet, by machine.

@@ -13,29 +13,17 @@ constexpr std::int64_t install_looks_a_timeout = 8;
 
 }  // namespace
 
-ElectDuringInstall::ElectDuringInstall(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                                       std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& an_operator,
-                                       LeaderTransfer& leader_transfer, ActionLog& actions)
-    : plan_(plan),
-      world_(world),
-      machines_(machines),
-      nemeses_(nemeses),
+ElectDuringInstall::ElectDuringInstall(const FaultContext& context, Operator& an_operator,
+                                       LeaderTransfer& leader_transfer)
+    : FaultContext(context),
       operator_(an_operator),
       leader_transfer_(leader_transfer),
-      actions_(actions),
-      prng_(plan.seed, "inheritance"),
-      left_(plan.is_scripted ? 0 : plan.elections_during_install) {}
-
-ElectDuringInstall::~ElectDuringInstall() { retire(); }
+      prng_(plan_.seed, "inheritance"),
+      left_(plan_.is_scripted ? 0 : plan_.elections_during_install) {}
 
 void ElectDuringInstall::retire() {
-  world_.cancel(ticket_);
+  timer_.cancel();
   left_ = candidate_ = 0;
-}
-
-template <typename Kind>
-void ElectDuringInstall::note(const Kind& kind) {
-  actions_.add(world_.now(), kind);
 }
 
 void ElectDuringInstall::on_installing(std::uint64_t number) {
@@ -43,16 +31,16 @@ void ElectDuringInstall::on_installing(std::uint64_t number) {
   candidate_ = number;
   has_begun_ = false;
   // Just before the engine is asked to install, which happens when the mark is durable.
-  ticket_ = world_.after(Duration::nanoseconds(1), *this);
+  timer_ = world_.after(Duration::nanoseconds(1), *this);
 }
 
 void ElectDuringInstall::run() {
   if (!has_begun_) return begin();
   const std::optional<std::uint64_t> leading = leading_machine(machines_);
-  const bool is_over = world_.now() >= until_ || machines_[candidate_ - 1]->is_down() || leading == candidate_;
-  if (newcomer_ != 0 && !machines_[newcomer_ - 1]->is_admitted()) {
+  const bool is_over = world_.now() >= until_ || machine_at(candidate_).is_down() || leading == candidate_;
+  if (newcomer_ != 0 && !machine_at(newcomer_).is_admitted()) {
     const Admit admit{newcomer_};
-    note(admit);
+    record(admit);
     operator_.perform(admit);
   }
   if (is_over) {
@@ -62,21 +50,21 @@ void ElectDuringInstall::run() {
   look_soon();
   if (has_left_ || !leading || world_.now() < leaves_at_) return;
   has_left_ = true;
-  if (prng_.chance(1, 4)) return nemeses_[*leading - 1]->suffer(Kill{*leading});
+  if (prng_.chance(1, 4)) return nemesis_at(*leading).suffer(Kill{*leading});
   const MoveLeader move{*leading, candidate_};
-  note(move);
+  record(move);
   leader_transfer_.perform(move);
 }
 
 void ElectDuringInstall::begin() {
   const std::optional<std::uint64_t> leading = leading_machine(machines_);
-  const Machine& candidate = *machines_[candidate_ - 1];
+  const Machine& candidate = machine_at(candidate_);
   const std::optional<std::uint64_t> behind = leading ? machine_behind(*leading) : std::nullopt;
   if (!behind || candidate.is_down() || candidate.status().is_learner) {
     candidate_ = 0;
     return;
   }
-  newcomer_ = machines_[*behind - 1]->is_admitted() ? 0 : *behind;
+  newcomer_ = machine_at(*behind).is_admitted() ? 0 : *behind;
   --left_;
   ++begun_;
   has_begun_ = true;
@@ -85,10 +73,10 @@ void ElectDuringInstall::begin() {
   const Duration longer = prng_.between(timeout * timeouts_min, timeout * blocked_timeouts_max);
   until_ = world_.now() + longer;
   leaves_at_ = world_.now() + prng_.between(Duration(), timeout);
-  nemeses_[candidate_ - 1]->suffer(StallDisk{candidate_, longer, true});
+  nemesis_at(candidate_).suffer(StallDisk{candidate_, longer, true});
   if (newcomer_ != 0) {
     const ChangeMembers change{*leading, ChangeMembers::Kind::add_learner, newcomer_};
-    note(change);
+    record(change);
     operator_.perform(change);
   }
   look_soon();
@@ -97,16 +85,16 @@ void ElectDuringInstall::begin() {
 std::optional<std::uint64_t> ElectDuringInstall::machine_behind(std::uint64_t leader) const {
   for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
     if (number == candidate_ || number == leader) continue;
-    const Machine& machine = *machines_[number - 1];
+    const Machine& machine = machine_at(number);
     if (!machine.is_admitted()) return number;
-    if (!machine.is_down() && machine.status().applied_index < machines_[leader - 1]->compacted_index()) return number;
+    if (!machine.is_down() && machine.status().applied_index < machine_at(leader).compacted_index()) return number;
   }
   return std::nullopt;
 }
 
 void ElectDuringInstall::look_soon() {
   const Duration longest = plan_.election_timeout / install_looks_a_timeout;
-  ticket_ = world_.after(draw_odd_pause(prng_, Duration::microseconds(1), longest), *this);
+  timer_ = world_.after(draw_odd_pause(prng_, Duration::microseconds(1), longest), *this);
 }
 
 void ElectDuringInstall::count(Counts& counts) const {

@@ -6,32 +6,19 @@
 #define METASTORE_SIM_FAULTS_ELECT_DURING_INSTALL_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/leader_transfer.h"
-#include "sim/faults/nemesis.h"
 #include "sim/faults/operator.h"
-#include "sim/plan/action.h"
-#include "sim/plan/plan.h"
 #include "sim/world/counts.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class ElectDuringInstall final : private port::Task {
+class ElectDuringInstall final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  ElectDuringInstall(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                     std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& an_operator,
-                     LeaderTransfer& leader_transfer, ActionLog& actions);
-  ~ElectDuringInstall();
-  ElectDuringInstall(const ElectDuringInstall&) = delete;
-  ElectDuringInstall& operator=(const ElectDuringInstall&) = delete;
+  ElectDuringInstall(const FaultContext& context, Operator& an_operator, LeaderTransfer& leader_transfer);
 
   /// The log of this machine's member restarts at the mark of a snapshot that it has staged.
   void on_installing(std::uint64_t number);
@@ -45,18 +32,11 @@ class ElectDuringInstall final : private port::Task {
   /// Finds a machine whose member lacks entries that have left the leader's log, or would lack them if it were added.
   std::optional<std::uint64_t> machine_behind(std::uint64_t leader) const;
   void look_soon();
-  template <typename Kind>
-  void note(const Kind& kind);
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Operator& operator_;
   LeaderTransfer& leader_transfer_;
-  ActionLog& actions_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::uint64_t left_;
   std::uint64_t candidate_ = 0;  ///< The machine that is to be elected; 0 if nothing is under way.
   bool has_begun_ = false;       ///< Whether its engine stalls already.

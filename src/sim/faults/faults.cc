@@ -4,21 +4,7 @@ namespace metastore::sim {
 
 Faults::Faults(Stage& stage, NetworkSim& network, ClientTransports& transports,
                std::vector<std::unique_ptr<Machine>>& machines)
-    : partitions(stage.plan, stage.world, network, stage.trace, stage.actions),
-      disasters(stage.plan, stage.world, machines, nemeses, partitions, stage.trace),
-      cluster_operator(stage.plan, stage.world, stage.history, machines, nemeses, transports, stage.trace,
-                       stage.actions),
-      moves(stage.plan, stage.world, machines, nemeses, cluster_operator, stage.actions),
-      leader_transfer(stage, transports, machines, partitions),
-      split_brain(stage.plan, stage.world, machines, nemeses, cluster_operator, partitions, stage.actions),
-      elect_during_install(stage.plan, stage.world, machines, nemeses, cluster_operator, leader_transfer,
-                           stage.actions),
-      sender_loss(stage.plan, stage.world, machines, nemeses),
-      deposed_leader(stage.plan, stage.world, machines, partitions),
-      copies(stage, network, machines, nemeses),
-      interventions(stage, machines, nemeses),
-      disk_losses(stage, machines, nemeses, cluster_operator),
-      read_during_install(stage, transports) {}
+    : context(stage, network, transports, machines, nemeses) {}
 
 void Faults::see(Machine& machine, std::size_t index) {
   moves.see(machine);

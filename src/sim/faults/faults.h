@@ -37,19 +37,20 @@ struct Faults {
   void count(Counts& counts) const;
 
   std::vector<std::unique_ptr<Nemesis>> nemeses;  ///< One for each machine.
-  Partitions partitions;
-  Disasters disasters;
-  Operator cluster_operator;
-  MemberMoves moves;
-  LeaderTransfer leader_transfer;
-  SplitBrain split_brain;
-  ElectDuringInstall elect_during_install;
-  SenderLoss sender_loss;
-  DeposedLeader deposed_leader;
-  DirectoryCopies copies;
-  Interventions interventions;
-  DiskLosses disk_losses;
-  ReadDuringInstall read_during_install;
+  FaultContext context;
+  Partitions partitions{context};
+  Disasters disasters{context, partitions};
+  Operator cluster_operator{context};
+  MemberMoves moves{context, cluster_operator};
+  LeaderTransfer leader_transfer{context, partitions};
+  SplitBrain split_brain{context, cluster_operator, partitions};
+  ElectDuringInstall elect_during_install{context, cluster_operator, leader_transfer};
+  SenderLoss sender_loss{context};
+  DeposedLeader deposed_leader{context, partitions};
+  DirectoryCopies copies{context};
+  Interventions interventions{context};
+  DiskLosses disk_losses{context, cluster_operator};
+  ReadDuringInstall read_during_install{context};
 };
 
 }  // namespace metastore::sim

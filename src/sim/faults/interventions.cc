@@ -19,32 +19,28 @@ bool is_sound(const Machine& machine) {
 
 }  // namespace
 
-Interventions::Interventions(Stage& stage, std::vector<std::unique_ptr<Machine>>& machines,
-                             std::vector<std::unique_ptr<Nemesis>>& nemeses)
-    : stage_(stage), machines_(machines), nemeses_(nemeses), prng_(stage.plan.seed, "interventions") {
-  const Plan& plan = stage.plan;
-  if (!plan.is_scripted && plan.forced_clusters + plan.conversions > 0)
-    ticket_ = stage.world.after(draw_pause(plan, prng_), *this);
+Interventions::Interventions(const FaultContext& context) : FaultContext(context), prng_(plan_.seed, "interventions") {
+  if (!plan_.is_scripted && plan_.forced_clusters + plan_.conversions > 0)
+    timer_ = world_.after(draw_pause(plan_, prng_), *this);
 }
 
 void Interventions::run() {
-  const Plan& plan = stage_.plan;
   const auto decide = [&](const auto& action) {
-    stage_.actions.add(stage_.world.now(), action);
+    record(action);
     perform(action);
   };
-  ticket_ = stage_.world.after(draw_pause(plan, prng_), *this);
-  if (forced_ < plan.forced_clusters && prng_.chance(1, 2)) {
+  timer_ = world_.after(draw_pause(plan_, prng_), *this);
+  if (forced_ < plan_.forced_clusters && prng_.chance(1, 2)) {
     decide(ForceCluster{1 + prng_.below(machines_.size())});
-  } else if (converted_ < plan.conversions) {
+  } else if (converted_ < plan_.conversions) {
     decide(Convert{});
   }
 }
 
 void Interventions::perform(const ForceCluster& force) {
-  Machine& survivor = *machines_[force.member - 1];
+  Machine& survivor = machine_at(force.member);
   if (!is_sound(survivor) || !stage_.oracles.raft().durable_logs.holds_all_committed(survivor.id())) return;
-  stage_.trace.add(stage_.world.now(), "operator", action_text(force));
+  trace_.add(world_.now(), "operator", action_text(force));
   ++forced_;
   for (const auto& machine : machines_) {
     machine->drop_late_messages();
@@ -54,7 +50,7 @@ void Interventions::perform(const ForceCluster& force) {
   survivor.disks().set_forced(true);
   stage_.oracles.raft().elections.on_forced();
   stage_.oracles.raft().logs.on_forced();
-  nemeses_[force.member - 1]->on_down();
+  nemesis_at(force.member).on_down();
 }
 
 bool Interventions::convert(FilesSim& files) {
@@ -62,16 +58,16 @@ bool Interventions::convert(FilesSim& files) {
   const auto fail = [&](const port::StorageError& error) {
     if (error.kind == port::StorageError::Kind::too_early) return false;
     stage_.oracles.fail(
-        {Oracle::boots_or_refuses, stage_.world.now(), "a directory cannot be converted: " + error.message()});
+        {Oracle::boots_or_refuses, world_.now(), "a directory cannot be converted: " + error.message()});
     return false;
   };
   EnginesSim engines(files);
   auto member = backup::read_stopped_member(files, engines, nullptr);
   if (!member) return fail(member.error());
   const auto reverted =
-      backup::revert(files, std::move(member).value(), releases[(stage_.plan.seed + converted_) % 3], nullptr);
+      backup::revert(files, std::move(member).value(), releases[(plan_.seed + converted_) % 3], nullptr);
   if (!reverted) return fail(reverted.error());
-  const backup::ConversionOptions options{.settings = {nullptr, shortest_ttl_seconds(stage_.plan.election_timeout)}};
+  const backup::ConversionOptions options{.settings = {nullptr, shortest_ttl_seconds(plan_.election_timeout)}};
   const auto converted = backup::convert(files, engines, DataId(1), options, nullptr);
   return converted.ok() || fail(converted.error());
 }
@@ -83,11 +79,11 @@ void Interventions::perform(const Convert& action) {
     if (!machines_[i]->is_admitted()) continue;
     // The conversion applies all committed entries, and the oracles learn an entry only when a member applies it.
     if (machines_[i]->status().commit_index > stage_.oracles.lease_log().applied) return;
-    FilesSim& copy = copies.try_emplace(i, Prng(stage_.plan.seed, "converted")).first->second;
+    FilesSim& copy = copies.try_emplace(i, Prng(plan_.seed, "converted")).first->second;
     copy.copy_from(machines_[i]->files());
     if (!convert(copy)) return;
   }
-  stage_.trace.add(stage_.world.now(), "operator", action_text(action));
+  trace_.add(world_.now(), "operator", action_text(action));
   ++converted_;
   stage_.oracles.raft().elections.on_converted();
   stage_.oracles.lease_log().on_converted();
@@ -100,8 +96,8 @@ void Interventions::perform(const Convert& action) {
 }
 
 void Interventions::count(Counts& counts) const {
-  if (stage_.plan.forced_clusters > 0) counts.add("fault: a new cluster is forced", forced_);
-  if (stage_.plan.conversions > 0) counts.add("fault: all members are converted from etcd", converted_);
+  if (plan_.forced_clusters > 0) counts.add("fault: a new cluster is forced", forced_);
+  if (plan_.conversions > 0) counts.add("fault: all members are converted from etcd", converted_);
 }
 
 }  // namespace metastore::sim

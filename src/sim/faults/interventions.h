@@ -4,28 +4,20 @@
 #define METASTORE_SIM_FAULTS_INTERVENTIONS_H_
 
 #include <cstdint>
-#include <memory>
-#include <vector>
 
-#include "sim/clients/client.h"
-#include "sim/cluster/machine.h"
-#include "sim/faults/nemesis.h"
+#include "sim/faults/fault_context.h"
 
 namespace metastore::sim {
 
-class Interventions final : private port::Task {
+class Interventions final : private FaultContext, private port::Task {
  public:
-  Interventions(Stage& stage, std::vector<std::unique_ptr<Machine>>& machines,
-                std::vector<std::unique_ptr<Nemesis>>& nemeses);
-  ~Interventions() { retire(); }
-  Interventions(const Interventions&) = delete;
-  Interventions& operator=(const Interventions&) = delete;
+  explicit Interventions(const FaultContext& context);
 
   /// Does nothing unless the member's disk has all committed entries.
   void perform(const ForceCluster& force);
   /// Does nothing unless all members run, and each can be reverted.
   void perform(const Convert& convert);
-  void retire() { stage_.world.cancel(ticket_); }
+  void retire() { timer_.cancel(); }
   void count(Counts& counts) const;
 
  private:
@@ -33,11 +25,8 @@ class Interventions final : private port::Task {
   /// Returns false if the member cannot go back to etcd now.
   bool convert(FilesSim& files);
 
-  Stage& stage_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::uint64_t forced_ = 0;
   std::uint64_t converted_ = 0;
 };

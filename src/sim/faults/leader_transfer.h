@@ -5,19 +5,13 @@
 #define METASTORE_SIM_FAULTS_LEADER_TRANSFER_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
-#include "sim/cluster/machine.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/partitions.h"
-#include "sim/plan/action.h"
 #include "sim/world/counts.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
@@ -26,7 +20,7 @@ struct LeaderTransferCounts {
   std::uint64_t deposed = 0;  ///< Leaders that still believed to lead while another one did.
 };
 
-class LeaderTransfer final : private port::Task {
+class LeaderTransfer final : private FaultContext, private port::Task {
  public:
   /// The clients through which it sends its requests.
   struct Hands {
@@ -36,11 +30,7 @@ class LeaderTransfer final : private port::Task {
   };
 
   /// Draws nothing before begin().
-  LeaderTransfer(Stage& stage, ClientTransports& transports, std::vector<std::unique_ptr<Machine>>& machines,
-                 Partitions& partitions);
-  ~LeaderTransfer();
-  LeaderTransfer(const LeaderTransfer&) = delete;
-  LeaderTransfer& operator=(const LeaderTransfer&) = delete;
+  LeaderTransfer(const FaultContext& context, Partitions& partitions);
 
   /// Requires: the plan has leader transfers.
   void begin(const Hands& hands);
@@ -70,13 +60,10 @@ class LeaderTransfer final : private port::Task {
   void decide(const Kind& kind);
   std::uint64_t draw_successor(std::uint64_t leader);
 
-  Stage& stage_;
-  ClientTransports& transports_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
   Partitions& partitions_;
   Hands hands_;
   Prng prng_;
-  World::Ticket turn_;
+  Timer turn_;
   std::int64_t lease_ = 0;  ///< The latest lease that it has asked for.
   std::optional<Contest> contest_;
   std::uint64_t moves_left_;

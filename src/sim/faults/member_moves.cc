@@ -4,17 +4,11 @@
 
 namespace metastore::sim {
 
-MemberMoves::MemberMoves(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                         std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& cluster_operator, ActionLog& actions)
-    : plan_(plan),
-      world_(world),
-      machines_(machines),
-      nemeses_(nemeses),
-      operator_(cluster_operator),
-      actions_(actions) {
+MemberMoves::MemberMoves(const FaultContext& context, Operator& cluster_operator)
+    : FaultContext(context), operator_(cluster_operator) {
   // The members of a fork have URLs from outside the simulation.
-  if (plan.moves > 0 && !plan.is_scripted && plan.origin == nullptr)
-    ticket_ = world.after(draw_pause(plan, prng_), *this);
+  if (plan_.moves > 0 && !plan_.is_scripted && plan_.origin == nullptr)
+    timer_ = world_.after(draw_pause(plan_, prng_), *this);
 }
 
 void MemberMoves::see(const Machine& machine) {
@@ -30,23 +24,23 @@ void MemberMoves::see(const Machine& machine) {
 
 void MemberMoves::retire() {
   is_retired_ = true;
-  world_.cancel(ticket_);
-  if (operator_.has_asked_for_move()) ticket_ = world_.after(plan_.heartbeat_interval, *this);
+  timer_.cancel();
+  if (operator_.has_asked_for_move()) timer_ = world_.after(plan_.heartbeat_interval, *this);
 }
 
 void MemberMoves::run() {
   for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
-    if (machines_[number - 1]->is_at_former_url() && (is_retired_ || prng_.chance(1, 4)))
-      nemeses_[number - 1]->suffer(Stop{number});
+    if (machine_at(number).is_at_former_url() && (is_retired_ || prng_.chance(1, 4)))
+      nemesis_at(number).suffer(Stop{number});
   }
   if (is_retired_) return retire();
   if (moves_ < plan_.moves) {
     const ChangeMembers change{1 + prng_.below(plan_.members), ChangeMembers::Kind::move,
                                1 + prng_.below(plan_.members)};
-    actions_.add(world_.now(), change);
+    record(change);
     operator_.perform(change);
   }
-  ticket_ = world_.after(draw_odd_pause(prng_, {}, plan_.election_timeout * 4), *this);
+  timer_ = world_.after(draw_odd_pause(prng_, {}, plan_.election_timeout * 4), *this);
 }
 
 bool MemberMoves::are_complete() const {

@@ -5,20 +5,15 @@
 #define METASTORE_SIM_FAULTS_MEMBER_MOVES_H_
 
 #include <cstdint>
-#include <memory>
-#include <vector>
 
+#include "sim/faults/fault_context.h"
 #include "sim/faults/operator.h"
 
 namespace metastore::sim {
 
-class MemberMoves final : private port::Task {
+class MemberMoves final : private FaultContext, private port::Task {
  public:
-  MemberMoves(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-              std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& cluster_operator, ActionLog& actions);
-  ~MemberMoves() { world_.cancel(ticket_); }
-  MemberMoves(const MemberMoves&) = delete;
-  MemberMoves& operator=(const MemberMoves&) = delete;
+  MemberMoves(const FaultContext& context, Operator& cluster_operator);
 
   /// Call this after each event.
   void see(const Machine& machine);
@@ -30,14 +25,9 @@ class MemberMoves final : private port::Task {
  private:
   void run() override;
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Operator& operator_;
-  ActionLog& actions_;
   Prng prng_{plan_.seed, "moves"};
-  World::Ticket ticket_;
+  Timer timer_;
   LogIndex known_at_;  ///< The highest applied index seen so far.
   std::uint64_t moves_ = 0;
   bool is_retired_ = false;

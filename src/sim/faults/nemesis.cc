@@ -52,11 +52,6 @@ Nemesis::Nemesis(const Plan& plan, World& world, Machine& machine, TraceLog& tra
   schedule(Duration());
 }
 
-Nemesis::~Nemesis() {
-  world_.cancel(ticket_);
-  world_.cancel(interruption_ticket_);
-}
-
 void Nemesis::on_down() {
   if (machine_.files().has_broken()) {
     mend();
@@ -74,8 +69,7 @@ void Nemesis::on_image_step() {
 }
 
 void Nemesis::interrupt_within(Duration longest) {
-  world_.cancel(interruption_ticket_);
-  interruption_ticket_ = world_.after(images_.between(Duration::microseconds(1), longest), interruption_);
+  interruption_timer_ = world_.after(images_.between(Duration::microseconds(1), longest), interruption_);
 }
 
 void Nemesis::interrupt() {
@@ -115,7 +109,7 @@ void Nemesis::retire() {
   if (!machine_.files().has_broken()) machine_.files().repair();
   machine_.resume();
   if (machine_.is_down()) return schedule(Duration());
-  world_.cancel(ticket_);
+  timer_.cancel();
 }
 
 void Nemesis::stay_broken(Rest how) {
@@ -123,7 +117,7 @@ void Nemesis::stay_broken(Rest how) {
   switch (how) {
     case Rest::down:
       note("it stays down");
-      world_.cancel(ticket_);
+      timer_.cancel();
       if (machine_.is_down()) return;
       return prng_.chance(1, 2) ? machine_.kill() : machine_.power_off();
     case Rest::cut_off:
@@ -455,9 +449,9 @@ void Nemesis::perform(const StallDisk& stall) {
 }
 
 void Nemesis::schedule(Duration longest) {
-  world_.cancel(ticket_);
+  timer_.cancel();
   if (plan_.is_scripted && !is_retired_) return;
-  ticket_ = world_.after(prng_.between(Duration(), longest), *this);
+  timer_ = world_.after(prng_.between(Duration(), longest), *this);
 }
 
 void Nemesis::note(std::string_view what) { trace_.add(world_.now(), name_, what); }

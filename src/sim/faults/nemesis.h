@@ -44,9 +44,6 @@ std::optional<Flip> draw_flip(const FilesSim& disk, Prng& prng);
 class Nemesis final : private port::Task {
  public:
   Nemesis(const Plan& plan, World& world, Machine& machine, TraceLog& trace, ActionLog& actions, std::uint64_t number);
-  ~Nemesis();
-  Nemesis(const Nemesis&) = delete;
-  Nemesis& operator=(const Nemesis&) = delete;
 
   /// Applies a fault that another object has decided. If the member goes down by it, it is booted again.
   template <typename Kind>
@@ -128,11 +125,11 @@ class Nemesis final : private port::Task {
   Prng prng_;
   Prng oddities_;  ///< For misplaced data and other configurations.
   Prng images_;
-  World::Ticket ticket_;
+  Timer timer_;
   Boot boot_;
   Calling<&Nemesis::finish_boot> started_{*this};
   Calling<&Nemesis::interrupt> interruption_{*this};
-  World::Ticket interruption_ticket_;
+  Timer interruption_timer_;
   bool has_stalled_ = false;  ///< Its disk has stalled because of a snapshot.
   std::deque<std::uint64_t> crash_operations_;
   std::uint64_t strikes_ = 0;

@@ -20,29 +20,16 @@ constexpr Duration look_interval = Duration::milliseconds(100);
 
 }  // namespace
 
-Operator::Operator(const Plan& plan, World& world, History& history, std::vector<std::unique_ptr<Machine>>& machines,
-                   std::vector<std::unique_ptr<Nemesis>>& nemeses, ClientTransports& transports, TraceLog& trace,
-                   ActionLog& actions)
-    : plan_(plan),
-      world_(world),
-      history_(history),
-      machines_(machines),
-      nemeses_(nemeses),
-      transports_(transports),
-      trace_(trace),
-      actions_(actions),
-      prng_(plan.seed, "operator"),
-      changes_left_(plan.member_changes) {
-  if (plan.newcomers > 0 && !plan.is_scripted) {
-    ticket_ = world_.after(prng_.between(Duration(), plan_.member_change_interval_max), *this);
+Operator::Operator(const FaultContext& context)
+    : FaultContext(context), prng_(plan_.seed, "operator"), changes_left_(plan_.member_changes) {
+  if (plan_.newcomers > 0 && !plan_.is_scripted) {
+    timer_ = world_.after(prng_.between(Duration(), plan_.member_change_interval_max), *this);
   }
 }
 
-Operator::~Operator() { world_.cancel(ticket_); }
-
 template <typename Kind>
 void Operator::decide(const Kind& kind) {
-  if (!is_retired_) actions_.add(world_.now(), kind);
+  if (!is_retired_) record(kind);
   perform(kind);
 }
 
@@ -50,27 +37,25 @@ void Operator::retire() {
   if (plan_.newcomers == 0) return;
   is_retired_ = true;
   look();
-  world_.cancel(ticket_);
-  ticket_ = world_.after(look_interval, *this);
+  timer_ = world_.after(look_interval, *this);
 }
 
 void Operator::hurry() {
   if (plan_.newcomers == 0 || plan_.is_scripted || is_retired_) return;
   ++changes_left_;
-  world_.cancel(ticket_);
-  ticket_ = world_.after(draw_odd_pause(prng_, {}, plan_.heartbeat_interval), *this);
+  timer_ = world_.after(draw_odd_pause(prng_, {}, plan_.heartbeat_interval), *this);
 }
 
 void Operator::run() {
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {
-    const Machine& machine = *machines_[number - 1];
+    const Machine& machine = machine_at(number);
     if (can_never_start(machine) || (!machine.is_admitted() && added_as(machine))) decide(Admit{number});
   }
   if (is_retired_) {
     for (const auto& machine : machines_) {
       if (is_abandoned(*machine) && !machine->is_draining()) machine->dismiss();
     }
-    ticket_ = world_.after(look_interval, *this);
+    timer_ = world_.after(look_interval, *this);
     return;
   }
   bool is_hasty = true;
@@ -81,7 +66,7 @@ void Operator::run() {
     decide(*change);
     is_hasty = prng_.chance(1, 3);
   }
-  ticket_ = world_.after(prng_.between(Duration(), plan_.member_change_interval_max), *this);
+  timer_ = world_.after(prng_.between(Duration(), plan_.member_change_interval_max), *this);
 }
 
 std::optional<ChangeMembers> Operator::draw_change() {
@@ -95,15 +80,15 @@ std::optional<ChangeMembers> Operator::draw_change() {
   const bool is_removal = prng_.chance(is_shrinking_ ? 7 : 1, 8);
   const bool is_learner = prng_.chance(2, 3);
   const bool is_update = prng_.chance(1, 4);
-  const Machine& machine = *machines_[target - 1];
-  if (machines_[asked - 1]->is_down()) return std::nullopt;
+  const Machine& machine = machine_at(target);
+  if (machine_at(asked).is_down()) return std::nullopt;
   using Change = ChangeMembers::Kind;
   if (!machine.is_admitted()) {
     if (is_removal) return std::nullopt;
     return ChangeMembers{asked, is_learner ? Change::add_learner : Change::add, target};
   }
   if (is_update) return ChangeMembers{asked, Change::update, target};
-  const Member* member = machines_[asked - 1]->members().find(machine.id());
+  const Member* member = machine_at(asked).members().find(machine.id());
   const bool learns = member != nullptr && member->is_learner;
   if (learns && (is_learner || !is_removal)) return ChangeMembers{asked, Change::promote, target};
   if (!is_removal) return std::nullopt;
@@ -114,15 +99,15 @@ std::optional<ChangeMembers> Operator::draw_change() {
 void Operator::perform(const ChangeMembers& change) {
   look();
   ClientTransport& transport = transports_.of(change.member);
-  const Machine& machine = *machines_[change.target - 1];
+  const Machine& machine = machine_at(change.target);
   const bool is_addition = change.kind == ChangeMembers::Kind::add || change.kind == ChangeMembers::Kind::add_learner;
   if (!transport.is_open() || is_addition == machine.is_admitted() || transport.network() != nullptr) return;
   // A change could take the majority that a replacement needs to begin.
   const auto awaits_removal = [&](const auto& one) {
-    return one->disks().is_in_doubt() && !one->is_known_as_replaced_by(*machines_[change.member - 1]);
+    return one->disks().is_in_doubt() && !one->is_known_as_replaced_by(machine_at(change.member));
   };
   if (plan_.disk_losses > 0 && std::ranges::any_of(machines_, awaits_removal)) return;
-  during_replacement_ += machines_[change.member - 1]->members().replacement().has_value();
+  during_replacement_ += machine_at(change.member).members().replacement().has_value();
   if (trace_.is_wanted()) trace_.add(world_.now(), "operator", action_text(change));
   asked_until_ = world_.now() + change_patience;
   switch (change.kind) {
@@ -140,7 +125,7 @@ void Operator::perform(const ChangeMembers& change) {
                               Bytes::copy_of(encode_member_update(machine.id(), machine.peer_url())), change_patience);
     case ChangeMembers::Kind::move: {
       // The first start derives the member's id from its URL.
-      const Member* const listed = machines_[change.member - 1]->members().find(machine.id());
+      const Member* const listed = machine_at(change.member).members().find(machine.id());
       if (listed == nullptr || listed->client_urls.empty()) return;
       has_asked_for_move_ = true;
       net::PeerAddress next = *net::parse_peer_url(machine.peer_url());
@@ -157,7 +142,7 @@ void Operator::perform(const ChangeMembers& change) {
 void Operator::perform(const Flood& flood) {
   ClientTransport& transport = transports_.of(flood.member);
   if (!transport.is_open() || transport.network() != nullptr) return;
-  history_.asked_in_vain(flood.requests);
+  stage_.history.asked_in_vain(flood.requests);
   const Bytes message = Bytes::copy_of(encode_request(Revoke{unknown_lease}));
   for (std::uint64_t i = 0; i < flood.requests; ++i)
     transport.submit(kv::Method::lease_revoke, message, change_patience);
@@ -165,14 +150,14 @@ void Operator::perform(const Flood& flood) {
 
 void Operator::perform(const Admit& admit) {
   look();
-  Machine& machine = *machines_[admit.member - 1];
+  Machine& machine = machine_at(admit.member);
   if (can_never_start(machine)) machine.give_up();
   const std::optional<MemberId> id = added_as(machine);
   if (machine.is_admitted() || !id.has_value()) return;
   trace_.add(world_.now(), "operator", "starts member " + std::to_string(admit.member));
   ++admitted_;
   machine.admit(*id);
-  nemeses_[admit.member - 1]->on_admitted();
+  nemesis_at(admit.member).on_admitted();
 }
 
 std::optional<MemberId> Operator::added_as(const Machine& machine) const {

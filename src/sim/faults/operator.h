@@ -5,33 +5,17 @@
 #define METASTORE_SIM_FAULTS_OPERATOR_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
-#include "sim/faults/nemesis.h"
-#include "sim/history/history.h"
-#include "sim/plan/action.h"
-#include "sim/plan/plan.h"
-#include "sim/transport/client_transport.h"
+#include "sim/faults/fault_context.h"
 #include "sim/world/counts.h"
-#include "sim/world/trace_log.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class Operator final : private port::Task {
+class Operator final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  Operator(const Plan& plan, World& world, History& history, std::vector<std::unique_ptr<Machine>>& machines,
-           std::vector<std::unique_ptr<Nemesis>>& nemeses, ClientTransports& transports, TraceLog& trace,
-           ActionLog& actions);
-  ~Operator();
-  Operator(const Operator&) = delete;
-  Operator& operator=(const Operator&) = delete;
+  explicit Operator(const FaultContext& context);
 
   void perform(const ChangeMembers& change);
   void perform(const Flood& flood);
@@ -65,16 +49,8 @@ class Operator final : private port::Task {
   bool can_never_start(const Machine& machine) const;
   void look();
 
-  const Plan& plan_;
-  World& world_;
-  History& history_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
-  ClientTransports& transports_;
-  TraceLog& trace_;
-  ActionLog& actions_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   LogIndex known_at_;    ///< The highest applied index seen so far.
   Instant asked_until_;  ///< The last change may take effect until then.
   std::uint64_t changes_left_;

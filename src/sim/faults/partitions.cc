@@ -5,25 +5,22 @@
 
 namespace metastore::sim {
 
-Partitions::Partitions(const Plan& plan, World& world, NetworkSim& network, TraceLog& trace, ActionLog& actions)
-    : plan_(plan), world_(world), network_(network), trace_(trace), actions_(actions), prng_(plan.seed, "partitions") {
-  const auto& weights = plan.peers.cut_weights;
+Partitions::Partitions(const FaultContext& context) : FaultContext(context), prng_(plan_.seed, "partitions") {
+  const auto& weights = plan_.peers.cut_weights;
   const bool is_ever_cut = std::any_of(weights.begin(), weights.end(), [](auto weight) { return weight > 0; });
-  if (plan.machines() > 1 && is_ever_cut && !plan.is_scripted) {
-    ticket_ = world_.after(prng_.between(Duration(), plan_.peers.cut_interval_max), *this);
+  if (plan_.machines() > 1 && is_ever_cut && !plan_.is_scripted) {
+    timer_ = world_.after(prng_.between(Duration(), plan_.peers.cut_interval_max), *this);
   }
 }
 
-Partitions::~Partitions() { world_.cancel(ticket_); }
-
 void Partitions::retire() {
-  world_.cancel(ticket_);
+  timer_.cancel();
   network_.mend_all();
 }
 
 template <typename Kind>
 void Partitions::decide(const Kind& kind) {
-  actions_.add(world_.now(), kind);
+  record(kind);
   perform(kind);
 }
 
@@ -46,7 +43,7 @@ void Partitions::run() {
     is_cut_ = true;
   }
   if (!cut.links.empty()) decide(cut);
-  ticket_ = world_.after(prng_.between(Duration(), longest), *this);
+  timer_ = world_.after(prng_.between(Duration(), longest), *this);
 }
 
 void Partitions::mend() { decide(Mend{}); }

@@ -10,22 +10,14 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/plan/action.h"
-#include "sim/plan/plan.h"
+#include "sim/faults/fault_context.h"
 #include "sim/world/counts.h"
-#include "sim/world/network_sim.h"
-#include "sim/world/trace_log.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class Partitions final : private port::Task {
+class Partitions final : private FaultContext, private port::Task {
  public:
-  Partitions(const Plan& plan, World& world, NetworkSim& network, TraceLog& trace, ActionLog& actions);
-  ~Partitions();
-  Partitions(const Partitions&) = delete;
-  Partitions& operator=(const Partitions&) = delete;
+  explicit Partitions(const FaultContext& context);
 
   /// Cuts all links between these two groups, and restores all others.
   void part(const std::vector<Site>& ones, const std::vector<Site>& others);
@@ -47,13 +39,8 @@ class Partitions final : private port::Task {
   CutLinks draw_cut();
   void isolate(Site one, CutLinks& cut) const;
 
-  const Plan& plan_;
-  World& world_;
-  NetworkSim& network_;
-  TraceLog& trace_;
-  ActionLog& actions_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   bool is_cut_ = false;
   std::vector<Site> to_isolate_;  ///< Sites that are still to be cut off, the next one last.
   std::vector<Site> to_mend_;     ///< Sites that are still to be reconnected, the next one last.

@@ -3,23 +3,19 @@
 #ifndef METASTORE_SIM_FAULTS_READ_DURING_INSTALL_H_
 #define METASTORE_SIM_FAULTS_READ_DURING_INSTALL_H_
 
-#include "sim/clients/client.h"
-#include "sim/cluster/machine.h"
-#include "sim/transport/client_transport.h"
+#include "sim/faults/fault_context.h"
 
 namespace metastore::sim {
 
-class ReadDuringInstall {
+class ReadDuringInstall : private FaultContext {
  public:
-  ReadDuringInstall(const Stage& stage, ClientTransports& transports)
-      : stage_(stage), transports_(transports), prng_(stage.plan.seed, "reads during an install") {}
+  explicit ReadDuringInstall(const FaultContext& context)
+      : FaultContext(context), prng_(plan_.seed, "reads during an install") {}
 
   /// The log of the member on this machine has restarted at the mark of a snapshot.
   void on_installing(Machine& machine, std::uint64_t number);
 
  private:
-  const Stage& stage_;
-  ClientTransports& transports_;
   Prng prng_;
 };
 

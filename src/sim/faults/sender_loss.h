@@ -6,27 +6,16 @@
 #define METASTORE_SIM_FAULTS_SENDER_LOSS_H_
 
 #include <cstdint>
-#include <memory>
-#include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
-#include "sim/faults/nemesis.h"
-#include "sim/plan/plan.h"
+#include "sim/faults/fault_context.h"
 #include "sim/world/counts.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
-class SenderLoss final : private port::Task {
+class SenderLoss final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  SenderLoss(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-             std::vector<std::unique_ptr<Nemesis>>& nemeses);
-  ~SenderLoss();
-  SenderLoss(const SenderLoss&) = delete;
-  SenderLoss& operator=(const SenderLoss&) = delete;
+  explicit SenderLoss(const FaultContext& context);
 
   /// A leader offers a snapshot to this machine's member.
   void on_offer(std::uint64_t number);
@@ -38,12 +27,8 @@ class SenderLoss final : private port::Task {
  private:
   void run() override;
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Prng prng_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::uint64_t left_;
   std::uint64_t receiver_ = 0;  ///< 0 if nothing is under way.
   std::uint64_t sender_ = 0;    ///< 0 once it has died.

@@ -19,38 +19,24 @@ constexpr std::uint64_t requests_max = 400;
 
 }  // namespace
 
-SplitBrain::SplitBrain(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-                       std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& an_operator, Partitions& partitions,
-                       ActionLog& actions)
-    : plan_(plan),
-      world_(world),
-      machines_(machines),
-      nemeses_(nemeses),
+SplitBrain::SplitBrain(const FaultContext& context, Operator& an_operator, Partitions& partitions)
+    : FaultContext(context),
       operator_(an_operator),
       partitions_(partitions),
-      actions_(actions),
-      prng_(plan.seed, "schism"),
-      floods_(plan.seed, "schism floods"),
-      left_(plan.split_brains) {
-  if (plan.split_brains > 0 && !plan.is_scripted) wait(plan_.split_brain_interval_max);
+      prng_(plan_.seed, "schism"),
+      floods_(plan_.seed, "schism floods"),
+      left_(plan_.split_brains) {
+  if (plan_.split_brains > 0 && !plan_.is_scripted) wait(plan_.split_brain_interval_max);
 }
 
-SplitBrain::~SplitBrain() { retire(); }
-
 void SplitBrain::retire() {
-  world_.cancel(ticket_);
-  world_.cancel(continuation_);
+  timer_.cancel();
+  continuation_.cancel();
   left_ = deposed_ = 0;
 }
 
 void SplitBrain::wait(Duration longest) {
-  world_.cancel(ticket_);
-  ticket_ = world_.after(draw_odd_pause(prng_, Duration::microseconds(1), longest), *this);
-}
-
-template <typename Kind>
-void SplitBrain::note(const Kind& kind) {
-  actions_.add(world_.now(), kind);
+  timer_ = world_.after(draw_odd_pause(prng_, Duration::microseconds(1), longest), *this);
 }
 
 void SplitBrain::run() {
@@ -73,7 +59,7 @@ void SplitBrain::run() {
 void SplitBrain::begin() {
   Numbers others = draw_order(plan_, prng_);
   std::erase(others, deposed_);
-  const std::vector<std::vector<MemberId>> known = machines_[deposed_ - 1]->configurations();
+  const std::vector<std::vector<MemberId>> known = machine_at(deposed_).configurations();
   if (known.front().size() == 1) {
     ++counts_.lone;
     ask_for_changes(deposed_, {});
@@ -87,8 +73,7 @@ void SplitBrain::begin() {
   partitions_.part(ones, others);
   ask_for_changes(deposed_, others);
   if (floods_.chance(1, 2)) flood();
-  world_.cancel(ticket_);
-  ticket_ = world_.after(plan_.election_timeout * timeouts_to_elect + Duration::nanoseconds(1), *this);
+  timer_ = world_.after(plan_.election_timeout * timeouts_to_elect + Duration::nanoseconds(1), *this);
 }
 
 void SplitBrain::on_leader(std::uint64_t number) {
@@ -108,7 +93,7 @@ void SplitBrain::go_on() {
     Numbers halves;
     for (const std::uint64_t number : draw_order(plan_, prng_)) {
       if (number == deposed_ || number == elected_) continue;
-      (machines_[number - 1]->is_admitted() ? halves : ones).push_back(number);
+      (machine_at(number).is_admitted() ? halves : ones).push_back(number);
     }
     Numbers others = take_some(halves, (halves.size() + prng_.below(2)) / 2);
     ones.insert(ones.end(), halves.begin(), halves.end());
@@ -124,14 +109,14 @@ void SplitBrain::go_on() {
 }
 
 bool SplitBrain::is_left_behind() const {
-  const Machine& deposed = *machines_[deposed_ - 1];
-  const Machine& elected = *machines_[elected_ - 1];
+  const Machine& deposed = machine_at(deposed_);
+  const Machine& elected = machine_at(elected_);
   if (deposed.is_down() || elected.is_down()) return true;
   return elected.compacted_index() > deposed.status().commit_index;
 }
 
 void SplitBrain::end() {
-  world_.cancel(continuation_);
+  continuation_.cancel();
   if (elected_ != 0 && prng_.chance(1, 4)) strike(prng_.chance(1, 2) ? deposed_ : elected_);
   partitions_.mend();
   deposed_ = elected_ = 0;
@@ -148,22 +133,22 @@ void SplitBrain::ask_for_changes(std::uint64_t asked, const Numbers& away) {
     if (!change) continue;
     std::erase(left, change->target);
     ++counts_.changes;
-    note(*change);
+    record(*change);
     operator_.perform(*change);
   }
 }
 
 std::optional<ChangeMembers> SplitBrain::draw_change(std::uint64_t asked, const Numbers& away) {
   using Change = ChangeMembers::Kind;
-  if (machines_[asked - 1]->is_down()) return std::nullopt;
+  if (machine_at(asked).is_down()) return std::nullopt;
   const bool is_removal = is_removing_ ? !prng_.chance(1, 8) : prng_.chance(1, 4);
   const bool is_learner = prng_.chance(1, 3);
   const std::uint64_t first = prng_.below(machines_.size());
   Numbers candidates = away;
   for (std::uint64_t i = 0; i < machines_.size(); ++i) candidates.push_back((first + i) % machines_.size() + 1);
   for (const std::uint64_t number : candidates) {
-    const Machine& machine = *machines_[number - 1];
-    const Member* const member = machines_[asked - 1]->members().find(machine.id());
+    const Machine& machine = machine_at(number);
+    const Member* const member = machine_at(asked).members().find(machine.id());
     const bool is_away = std::find(away.begin(), away.end(), number) != away.end();
     if (!machine.is_admitted() && !is_removal) {
       return ChangeMembers{asked, is_learner ? Change::add_learner : Change::add, number};
@@ -180,13 +165,13 @@ void SplitBrain::flood() {
   is_short_ = true;
   ++counts_.floods;
   const Flood flood{deposed_, 1 + floods_.below(requests_max)};
-  note(flood);
+  record(flood);
   operator_.perform(flood);
 }
 
 void SplitBrain::strike(std::uint64_t number) {
-  Nemesis& nemesis = *nemeses_[number - 1];
-  if (plan_.is_calm() || machines_[number - 1]->is_down()) return;
+  Nemesis& nemesis = nemesis_at(number);
+  if (plan_.is_calm() || machine_at(number).is_down()) return;
   if (prng_.chance(1, 3)) return nemesis.suffer(Kill{number});
   nemesis.suffer(PowerOff{number, prng_.below(operations_ahead_max)});
 }

@@ -7,21 +7,15 @@
 #define METASTORE_SIM_FAULTS_SPLIT_BRAIN_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "core/base/prng.h"
-#include "core/host/port/loop.h"
-#include "sim/cluster/machine.h"
-#include "sim/faults/nemesis.h"
+#include "sim/faults/fault_context.h"
 #include "sim/faults/operator.h"
 #include "sim/faults/partitions.h"
-#include "sim/plan/action.h"
-#include "sim/plan/plan.h"
 #include "sim/world/calling.h"
 #include "sim/world/counts.h"
-#include "sim/world/world.h"
 
 namespace metastore::sim {
 
@@ -34,15 +28,9 @@ struct SplitBrainCounts {
   std::uint64_t lone = 0;       ///< Crashes of an only voter that had just been asked to add a member.
 };
 
-class SplitBrain final : private port::Task {
+class SplitBrain final : private FaultContext, private port::Task {
  public:
-  /// The machines and their nemeses may be created later, in the order of their numbers.
-  SplitBrain(const Plan& plan, World& world, std::vector<std::unique_ptr<Machine>>& machines,
-             std::vector<std::unique_ptr<Nemesis>>& nemeses, Operator& an_operator, Partitions& partitions,
-             ActionLog& actions);
-  ~SplitBrain();
-  SplitBrain(const SplitBrain&) = delete;
-  SplitBrain& operator=(const SplitBrain&) = delete;
+  SplitBrain(const FaultContext& context, Operator& an_operator, Partitions& partitions);
 
   /// This machine's member has become leader.
   void on_leader(std::uint64_t number);
@@ -68,21 +56,14 @@ class SplitBrain final : private port::Task {
   void wait(Duration longest);
   /// Whether the members that were cut off need a snapshot by now.
   bool is_left_behind() const;
-  template <typename Kind>
-  void note(const Kind& kind);
 
-  const Plan& plan_;
-  World& world_;
-  std::vector<std::unique_ptr<Machine>>& machines_;
-  std::vector<std::unique_ptr<Nemesis>>& nemeses_;
   Operator& operator_;
   Partitions& partitions_;
-  ActionLog& actions_;
   Prng prng_;
   Prng floods_;
   Calling<&SplitBrain::go_on> going_on_{*this};
-  World::Ticket ticket_;
-  World::Ticket continuation_;
+  Timer timer_;
+  Timer continuation_;
   std::uint64_t left_;
   std::uint64_t deposed_ = 0;  ///< The leader from before the current split brain; 0 if there is none.
   std::uint64_t elected_ = 0;  ///< The leader that the others have elected since.

@@ -15,10 +15,9 @@ constexpr Duration reply_patience_beyond_request_timeout = Duration::seconds(1);
 /// So many bytes of inputs and effects take about the processor time of one event.
 constexpr std::uint64_t bytes_an_event = 600;
 
-/// With --auto-rejoin, founders wait until all answer at once. Frequent faults can prevent that for ever.
-constexpr Instant founded_by = Instant() + Duration::seconds(120);
-/// The fault file of a fork may leave no member running. So the workload ends this long after the file's last action.
-constexpr Duration workload_after_actions = Duration::seconds(60);
+/// The workload ends once no member has run for this long. Frequent faults can keep the founders of --auto-rejoin from
+/// ever meeting, and the fault file of a fork may leave all members down.
+constexpr Duration downtime_max = Duration::seconds(120);
 
 Duration request_timeout(const Plan& plan) {
   Config config;
@@ -173,7 +172,6 @@ void Simulation::play_next() {
     const Action action = std::move(actions_ahead_.front());
     actions_ahead_.pop_front();
     perform(action.kind);
-    if (plan_.origin != nullptr && has_played()) workload_deadline_ = world_.now() + workload_after_actions;
   }
   if (!actions_ahead_.empty()) world_.at(actions_ahead_.front().at, playing_);
 }
@@ -185,9 +183,8 @@ void Simulation::conclude() {
 }
 
 void Simulation::begin_final_phase_if_due() {
-  const auto has_run = [](const auto& machine) { return machine->disks().has_run(); };
-  if (plan_.tuning.rejoins && world_.now() > founded_by && std::ranges::none_of(machines_, has_run)) end_workload();
-  if (world_.now() >= workload_deadline_) end_workload();
+  if (!has_played() || !std::ranges::all_of(machines_, &Machine::is_down)) down_since_ = world_.now();
+  if (world_.now() > down_since_ + downtime_max) end_workload();
   const bool is_workload_over = has_played() && (plan_.is_scripted ? is_end_wanted_ : stage_.operations_left == 0);
   if (!final_phase_.has_begun() && is_workload_over && clients_.are_idle()) final_phase_.begin();
 }

@@ -127,7 +127,7 @@ class Simulation {
   port::Task* before_each_ = nullptr;
   Duration delay_;  ///< Of the last sequential action.
   bool is_end_wanted_ = false;
-  Instant workload_deadline_ = Instant::never();
+  Instant down_since_;  ///< No member has run since then, and no action was left to boot one.
 };
 
 }  // namespace metastore::sim

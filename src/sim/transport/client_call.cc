@@ -23,7 +23,6 @@ ClientCall::ClientCall(ClientTransport& transport, kv::Method method, const Call
 }
 
 ClientCall::~ClientCall() {
-  transport_.world().cancel(ticket_);
   if (is_over()) return;
   if (http1_ != nullptr) http1_->cancel(exchange_);
   if (http2_ != nullptr && is_unary()) http2_->cancel(exchange_);
@@ -69,12 +68,11 @@ void ClientCall::on_news() {
   if (!is_unary()) return news_.run();
   World& world = transport_.world();
   if (is_over()) {
-    world.cancel(ticket_);
-    ticket_ = world.after(transport_.draw_delay(), news_);
-  } else if (undrained_bytes_ > 0 && !world.is_pending(ticket_)) {
+    timer_ = world.after(transport_.draw_delay(), news_);
+  } else if (undrained_bytes_ > 0 && !timer_.is_pending()) {
     if (!reading_pause_max_) reading_pause_max_ = transport_.draw_reading_pause_max();
     if (reading_pause_max_ == Duration()) return read();
-    ticket_ = world.after(transport_.draw_reading_pause(*reading_pause_max_), reading_);
+    timer_ = world.after(transport_.draw_reading_pause(*reading_pause_max_), reading_);
   }
 }
 

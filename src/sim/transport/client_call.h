@@ -67,7 +67,7 @@ class ClientCall {
   const Instant began_;
   std::uint64_t moves_ = 0;
   bool is_reading_ = true;
-  World::Ticket ticket_;  ///< Of a unary call: its next read, or its answer on the way.
+  Timer timer_;  ///< Of a unary call: its next read, or its answer on the way.
 
   // For calls that are posted.
   RequestId id_;

@@ -31,9 +31,8 @@ class ClientTransport::Backlog final : private port::Task {
  public:
   Backlog(ClientTransport& transport, Duration length) : transport_(transport) {
     transport.post(MemoryCharged{Use::answers, Memory(transport.plan().limits).share(Use::answers)});
-    ticket_ = transport.world_.after(length, *this);
+    timer_ = transport.world_.after(length, *this);
   }
-  ~Backlog() { transport_.world_.cancel(ticket_); }
   bool is_over() const { return is_over_; }
 
  private:
@@ -43,7 +42,7 @@ class ClientTransport::Backlog final : private port::Task {
   }
 
   ClientTransport& transport_;
-  World::Ticket ticket_;
+  Timer timer_;
   bool is_over_ = false;
 };
 

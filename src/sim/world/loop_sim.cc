@@ -20,13 +20,6 @@ LoopSim::LoopSim(World& world, Prng prng, std::uint32_t pace_ppm_max)
   if (most > 0) pace_ppm_ = prng_.between(-most, most);
 }
 
-LoopSim::~LoopSim() {
-  for (const auto& [task, appointments] : tasks_) {
-    world_.cancel(appointments.turn.ticket);
-    world_.cancel(appointments.deadline.ticket);
-  }
-}
-
 void LoopSim::Appointment::run() {
   if (loop.is_paused_) return loop.held_.push_back(this);
   // The task may cancel itself, which destroys this object.
@@ -36,7 +29,7 @@ void LoopSim::Appointment::run() {
 void LoopSim::resume() {
   is_paused_ = false;
   for (Appointment* const due : std::exchange(held_, {})) {
-    if (!world_.is_pending(due->ticket)) due->ticket = world_.at(world_.now(), *due);
+    if (!due->timer.is_pending()) due->timer = world_.at(world_.now(), *due);
   }
 }
 
@@ -71,17 +64,17 @@ Instant LoopSim::soon() {
 
 void LoopSim::run_soon(port::Task& task) {
   Appointment& turn = of(task).turn;
-  if (!world_.is_pending(turn.ticket)) turn.ticket = world_.at(soon(), turn);
+  if (!turn.timer.is_pending()) turn.timer = world_.at(soon(), turn);
 }
 
 void LoopSim::run_at(port::Task& task, Instant at) {
   Appointment& deadline = of(task).deadline;
   forget(deadline);
-  if (at != Instant::never()) deadline.ticket = world_.at(at <= now() ? soon() : in_world(at), deadline);
+  if (at != Instant::never()) deadline.timer = world_.at(at <= now() ? soon() : in_world(at), deadline);
 }
 
 void LoopSim::forget(Appointment& appointment) {
-  world_.cancel(appointment.ticket);
+  appointment.timer.cancel();
   if (!held_.empty()) std::erase(held_, &appointment);
 }
 
@@ -95,11 +88,6 @@ void LoopSim::cancel(port::Task& task) {
 
 WorkerSim::WorkerSim(World& world, Prng prng, const WorkerLatency& latency)
     : world_(world), prng_(prng), latency_(latency) {}
-
-WorkerSim::~WorkerSim() {
-  world_.cancel(work_);
-  for (const Worked& worked : worked_) world_.cancel(worked.ticket);
-}
 
 void WorkerSim::submit(port::Job& job) {
   waiting_.push_back(&job);
@@ -119,7 +107,7 @@ void WorkerSim::begin_work() {
 void WorkerSim::resume() {
   is_paused_ = false;
   if (std::exchange(is_work_held_, false)) work_ = world_.at(world_.now(), working_);
-  for (std::size_t i = 0; i < reports_held_; ++i) worked_[i].ticket = world_.at(world_.now(), reporting_);
+  for (std::size_t i = 0; i < reports_held_; ++i) worked_[i].timer = world_.at(world_.now(), reporting_);
   reports_held_ = 0;
 }
 
@@ -133,7 +121,8 @@ void WorkerSim::finish_work() {
   job->run();
   // Reports arrive in the order of the work.
   last_report_ = std::max(last_report_, world_.now() + prng_.between(Duration(), latency_.report_max));
-  worked_.push_back({job, world_.at(last_report_, reporting_)});
+  worked_.emplace_back().job = job;
+  worked_.back().timer = world_.at(last_report_, reporting_);
   if (!waiting_.empty()) begin_work();
 }
 

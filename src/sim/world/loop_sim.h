@@ -20,7 +20,6 @@ class LoopSim final : public port::Loop {
  public:
   /// The clock is up to `pace_ppm_max` millionths faster or slower than that of the world.
   LoopSim(World& world, Prng prng, std::uint32_t pace_ppm_max = 0);
-  ~LoopSim() override;
   LoopSim(const LoopSim&) = delete;
   LoopSim& operator=(const LoopSim&) = delete;
 
@@ -50,7 +49,7 @@ class LoopSim final : public port::Loop {
     void run() override;
     LoopSim& loop;
     port::Task& task;
-    World::Ticket ticket;
+    Timer timer;
   };
   struct Appointments {
     Appointments(LoopSim& loop, port::Task& task) : turn(loop, task), deadline(loop, task) {}
@@ -91,7 +90,6 @@ struct WorkerLatency {
 class WorkerSim final : public port::Worker {
  public:
   WorkerSim(World& world, Prng prng, const WorkerLatency& latency);
-  ~WorkerSim() override;
   WorkerSim(const WorkerSim&) = delete;
   WorkerSim& operator=(const WorkerSim&) = delete;
 
@@ -125,11 +123,11 @@ class WorkerSim final : public port::Worker {
   WorkerLatency latency_;
   Calling<&WorkerSim::finish_work> working_{*this};
   Calling<&WorkerSim::report> reporting_{*this};
-  World::Ticket work_;
+  Timer work_;
   std::deque<port::Job*> waiting_;
   struct Worked {
     port::Job* job;
-    World::Ticket ticket;
+    Timer timer;
   };
   std::deque<Worked> worked_;
   Instant last_report_ = Instant::from_nanoseconds(0);

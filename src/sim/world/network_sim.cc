@@ -13,10 +13,6 @@ class NetworkSim::End {
  public:
   End(NetworkSim& network, Link& link, std::string remote_address)
       : network_(network), link_(link), remote_address_(std::move(remote_address)) {}
-  ~End() {
-    network_.world_.cancel(delivery_);
-    network_.world_.cancel(drain_);
-  }
 
   void attach(ConnectionSim& connection) { connection_ = &connection; }
   void detach();
@@ -66,8 +62,8 @@ class NetworkSim::End {
   port::ConnectionUser* user_ = nullptr;
   Calling<&End::deliver> delivering_{*this};
   Calling<&End::drain> draining_{*this};
-  World::Ticket delivery_;
-  World::Ticket drain_;
+  Timer delivery_;
+  Timer drain_;
   std::deque<Piece> incoming_;
   std::uint64_t incoming_bytes_ = 0;
   bool is_end_coming_ = false;
@@ -90,18 +86,11 @@ struct NetworkSim::Link {
         counts(from == 0 ? owner.counts_ : owner.counts_between_machines_),
         near(owner, *this, "127.0.0.1:" + std::to_string(to_port)),
         far(owner, *this, "127.0.0.1:" + std::to_string(32'768 + number % 28'000)) {}
-  ~Link() {
-    network.world_.cancel(arrival_ticket);
-    network.world_.cancel(entry_ticket);
-    network.world_.cancel(answer_ticket);
-    network.world_.cancel(reset_ticket);
-    network.world_.cancel(farewell_ticket);
-  }
   /// The connection reaches the far side.
   void arrive();
   /// The far side's listener has begun to accept.
   void enter();
-  void enter_soon() { entry_ticket = network.world_.at(network.world_.now(), entering); }
+  void enter_soon() { entry_timer = network.world_.at(network.world_.now(), entering); }
   void refuse() {
     near.lose_rest();
     detached();
@@ -137,7 +126,7 @@ struct NetworkSim::Link {
   Duration draw_delay() { return network.prng_.between(faults.delay_min, faults.delay_max); }
   void detached() {
     if (connector == nullptr && !near.is_attached() && !far.is_attached() && (has_arrived || is_arrival_held)) {
-      farewell_ticket = network.world_.at(network.world_.now(), farewell);
+      farewell_timer = network.world_.at(network.world_.now(), farewell);
     }
   }
   /// Both sides are gone. This runs as an event of its own, because a side may disappear inside a callback.
@@ -168,11 +157,11 @@ struct NetworkSim::Link {
   Calling<&Link::answer> answering{*this};
   Calling<&Link::reset> resetting{*this};
   Calling<&Link::leave> farewell{*this};
-  World::Ticket arrival_ticket;
-  World::Ticket entry_ticket;
-  World::Ticket answer_ticket;
-  World::Ticket reset_ticket;
-  World::Ticket farewell_ticket;
+  Timer arrival_timer;
+  Timer entry_timer;
+  Timer answer_timer;
+  Timer reset_timer;
+  Timer farewell_timer;
 };
 
 class NetworkSim::ConnectionSim final : public port::Connection {
@@ -210,8 +199,7 @@ class NetworkSim::SlowAttempt final : public port::ConnectAttempt, private port:
         site_(site),
         port_(port),
         connector_(connector),
-        ticket_(network.world_.after(delay, *this)) {}
-  ~SlowAttempt() override { network_.world_.cancel(ticket_); }
+        timer_(network.world_.after(delay, *this)) {}
   std::string waits_for() const override { return attempt_ != nullptr ? attempt_->waits_for() : "the name servers"; }
 
  private:
@@ -221,7 +209,7 @@ class NetworkSim::SlowAttempt final : public port::ConnectAttempt, private port:
   Site site_;
   int port_;
   port::Connector& connector_;
-  World::Ticket ticket_;
+  Timer timer_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
 };
 
@@ -324,7 +312,7 @@ void NetworkSim::End::lose_rest() {
 }
 
 void NetworkSim::End::resume() {
-  if (incoming_.empty() || network_.world_.is_pending(delivery_) || !is_way_open()) return;
+  if (incoming_.empty() || delivery_.is_pending() || !is_way_open()) return;
   // Bytes that had to wait are sent again.
   Instant& at = incoming_.front().at;
   if (at < network_.world_.now()) at = network_.world_.now() + link_.draw_delay();
@@ -337,7 +325,7 @@ void NetworkSim::End::deliver_soon() {
     ++link_.counts.held;
     return;
   }
-  if (!network_.world_.is_pending(delivery_)) delivery_ = network_.world_.at(incoming_.front().at, delivering_);
+  if (!delivery_.is_pending()) delivery_ = network_.world_.at(incoming_.front().at, delivering_);
 }
 
 void NetworkSim::End::deliver() {
@@ -357,7 +345,7 @@ void NetworkSim::End::deliver() {
 }
 
 void NetworkSim::End::drain_soon() {
-  if (network_.world_.is_pending(drain_)) return;
+  if (drain_.is_pending()) return;
   drain_ = network_.world_.after(network_.prng_.between(Duration(), link_.faults.delay_min), draining_);
 }
 
@@ -388,7 +376,7 @@ void NetworkSim::Link::arrive() {
     return detached();
   }
   has_arrived = true;
-  if (connector != nullptr) answer_ticket = network.world_.after(draw_delay(), answering);
+  if (connector != nullptr) answer_timer = network.world_.after(draw_delay(), answering);
   const auto found = network.listening_.find(port);
   is_refused = found == network.listening_.end();
   if (is_refused) {
@@ -419,15 +407,15 @@ void NetworkSim::Link::answer() {
 
 void NetworkSim::Link::resume() {
   if (std::exchange(is_arrival_held, false)) {
-    arrival_ticket = network.world_.after(draw_delay(), arrival);
+    arrival_timer = network.world_.after(draw_delay(), arrival);
   }
-  if (std::exchange(is_answer_held, false)) answer_ticket = network.world_.after(draw_delay(), answering);
+  if (std::exchange(is_answer_held, false)) answer_timer = network.world_.after(draw_delay(), answering);
   near.resume();
   far.resume();
 }
 
 void NetworkSim::Link::thaw() {
-  if (std::exchange(is_answer_held, false)) answer_ticket = network.world_.at(network.world_.now(), answering);
+  if (std::exchange(is_answer_held, false)) answer_timer = network.world_.at(network.world_.now(), answering);
   if (std::exchange(is_entry_held, false)) enter_soon();
   near.thaw();
   far.thaw();
@@ -485,9 +473,9 @@ NetworkSim::Link& NetworkSim::begin_link(Site site, int port) {
   const Site process = listener == sites_.end() ? 0 : listener->second;
   Link& link = *links_.emplace(id, std::make_unique<Link>(*this, id, site, to, process, port)).first->second;
   ++link.counts.connections;
-  link.arrival_ticket = world_.after(link.draw_delay(), link.arrival);
+  link.arrival_timer = world_.after(link.draw_delay(), link.arrival);
   if (prng_.chance(link.faults.reset_chance, 1000)) {
-    link.reset_ticket = world_.after(prng_.between(Duration(), link.faults.reset_after_max), link.resetting);
+    link.reset_timer = world_.after(prng_.between(Duration(), link.faults.reset_after_max), link.resetting);
   }
   return link;
 }
@@ -522,7 +510,7 @@ void NetworkSim::thaw(Site site) {
 
 void NetworkSim::heal() {
   faults_.reset_chance = faults_between_machines_.reset_chance = 0;
-  for (const auto& [id, link] : links_) world_.cancel(link->reset_ticket);
+  for (const auto& [id, link] : links_) link->reset_timer.cancel();
   mend_all();
 }
 

@@ -17,7 +17,7 @@ World::Ticket World::at(Instant at, port::Task& task) {
   slots_[slot].task = &task;
   heap_.push_back({std::max(at, now_), next_order_++, slot});
   std::push_heap(heap_.begin(), heap_.end(), is_later);
-  return {slot, slots_[slot].generation};
+  return {this, slot, slots_[slot].generation};
 }
 
 void World::cancel(Ticket ticket) {

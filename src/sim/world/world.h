@@ -15,8 +15,9 @@ namespace metastore::sim {
 
 class World {
  public:
-  /// Identifies one scheduled run of a task. The default value identifies none.
+  /// Identifies one scheduled run of a task. The default value identifies none. Keep it in a Timer.
   struct Ticket {
+    World* world = nullptr;
     std::uint32_t slot = 0;
     std::uint32_t generation = 0;
   };
@@ -54,6 +55,29 @@ class World {
   std::vector<Appointment> heap_;
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;
+};
+
+/// Owns one scheduled run. It cancels that run when it gets another one, and when it is destroyed.
+class Timer {
+ public:
+  Timer() = default;
+  explicit Timer(World::Ticket ticket) : ticket_(ticket) {}
+  ~Timer() { cancel(); }
+  Timer(const Timer&) = delete;
+  Timer& operator=(const Timer&) = delete;
+
+  Timer& operator=(World::Ticket ticket) {
+    cancel();
+    ticket_ = ticket;
+    return *this;
+  }
+  void cancel() {
+    if (ticket_.world != nullptr) ticket_.world->cancel(ticket_);
+  }
+  bool is_pending() const { return ticket_.world != nullptr && ticket_.world->is_pending(ticket_); }
+
+ private:
+  World::Ticket ticket_;
 };
 
 }  // namespace metastore::sim

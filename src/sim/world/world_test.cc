@@ -45,6 +45,20 @@ TEST_CASE("a ticket whose time has passed cancels no other event") {
   CHECK(log == "ab");
 }
 
+TEST_CASE("a timer cancels its run when it gets another one, and when it is destroyed") {
+  World world;
+  std::string log;
+  Note a(log, 'a'), b(log, 'b');
+  {
+    const Timer destroyed(world.at(at_ms(1), a));
+  }
+  Timer timer(world.at(at_ms(2), a));
+  timer = world.at(at_ms(3), b);
+  world.step();
+  CHECK(log == "b");
+  CHECK_FALSE(timer.is_pending());
+}
+
 /// A user of a connection that stores what it receives.
 struct Talker final : port::ConnectionUser {
   void on_bytes(BytesView bytes) override { got.append(bytes); }
