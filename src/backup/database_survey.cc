@@ -9,6 +9,7 @@
 #include "core/base/memory.h"
 #include "core/kv/fields.h"
 #include "core/mvcc/store.h"
+#include "core/proto/field_numbers.h"
 #include "storage/packed_size.h"
 #include "storage/recovery.h"
 
@@ -73,8 +74,9 @@ class SurveyTally final : public port::RowVisitor {
     std::int64_t version = 0;
     LeaseId lease;
     // The conversion reports a row that is not valid.
-    if (!kv::read_fields(message, kv::field(1, key), kv::field(3, changed), kv::field(4, version), kv::field(5, value),
-                         kv::field(6, lease)))
+    using F = proto::KeyValue;
+    if (!kv::read_fields(message, kv::field(F::key, key), kv::field(F::mod_revision, changed),
+                         kv::field(F::version, version), kv::field(F::value, value), kv::field(F::lease, lease)))
       value = {};
     const std::uint64_t outline = message.size() - value.size() + outline_bytes;
     value.size() > mvcc::small_value_bytes_max ? file_.add(outline, message.size()) : file_.add(1 + message.size());

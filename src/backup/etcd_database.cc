@@ -10,6 +10,7 @@
 #include "core/kv/auth_messages.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 #include "core/replica/stored/conf_change.h"
 #include "storage/each_row.h"
 
@@ -65,8 +66,8 @@ class Loader {
     if (state_.store().values().is_large(fields.value)) values_.add(at, reader_.value_offset());
     if (!change->is_tombstone) return records_.add(at, false, value);
     const Bytes tombstone = kv::build_message([&](auto& out) {
-      out.text(1, fields.key);
-      out.varint(3, at.main);
+      out.text(proto::KeyValue::key, fields.key);
+      out.varint(proto::KeyValue::mod_revision, at.main);
     });
     return records_.add(at, true, tombstone.view());
   }
@@ -75,7 +76,9 @@ class Loader {
     LeaseId id;
     std::int64_t ttl = 0;
     std::int64_t remaining = 0;
-    if (!kv::read_fields(value, kv::field(1, id), kv::field(2, ttl), kv::field(3, remaining))) return false;
+    if (!kv::read_fields(value, kv::field(proto::Lease::ID, id), kv::field(proto::Lease::TTL, ttl),
+                         kv::field(proto::Lease::RemainingTTL, remaining)))
+      return false;
     if (id == LeaseId() || decode_number(key) != kv::to_varint(id)) return false;
     if (std::min(ttl, remaining) < 0 || std::max(ttl, remaining) > lease::ttl_seconds_max) return false;
     return state_.lessor().restore(id, ttl, remaining);
@@ -84,7 +87,9 @@ class Loader {
   bool take_alarm(BytesView key, BytesView) {
     MemberId member;
     std::uint64_t type = 0;
-    if (!kv::read_fields(key, kv::field(1, member), kv::field(2, type))) return false;
+    if (!kv::read_fields(key, kv::field(proto::AlarmMember::memberID, member),
+                         kv::field(proto::AlarmMember::alarm, type)))
+      return false;
     // etcd stores alarms of any type, but only the known ones have an effect.
     if (kv::is_known_alarm(type)) state_.alarms().raise({static_cast<kv::AlarmType>(type), member});
     return true;

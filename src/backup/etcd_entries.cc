@@ -15,6 +15,7 @@
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 #include "core/replica/stored/conf_change.h"
 
 namespace metastore::backup {
@@ -22,10 +23,17 @@ namespace {
 
 /// The fields of InternalRaftRequest that change nothing that we keep: a range, logins, reads of users and roles, and
 /// the state of a downgrade.
-constexpr std::uint32_t idle_fields[] = {3, 1012, 1013, 1102, 1106, 1107, 1202, 1302, 9900};
-constexpr std::uint32_t cluster_fields[] = {1300, 1301};
-constexpr std::uint32_t txn_field = 6;
-constexpr std::uint32_t header_field = 100;
+constexpr std::uint32_t idle_fields[] = {proto::InternalRaftRequest::range,
+                                         proto::InternalRaftRequest::authenticate,
+                                         proto::InternalRaftRequest::auth_status,
+                                         proto::InternalRaftRequest::auth_user_get,
+                                         proto::InternalRaftRequest::auth_user_list,
+                                         proto::InternalRaftRequest::auth_role_list,
+                                         proto::InternalRaftRequest::auth_role_get,
+                                         proto::InternalRaftRequest::downgrade_info_set,
+                                         proto::InternalRaftRequest::downgrade_version_test};
+constexpr std::uint32_t cluster_fields[] = {proto::InternalRaftRequest::cluster_version_set,
+                                            proto::InternalRaftRequest::cluster_member_attr_set};
 constexpr std::uint64_t any_proposal_id = std::uint64_t{1} << 63;
 
 constexpr BytesView v2_version_path = "/0/version";
@@ -151,7 +159,7 @@ std::optional<Bytes> from_etcd(const raft::Entry& entry, const EtcdSettings& set
       // etcd has no limit on what a transaction reads.
       [&](const kv::TxnRequest&) {
         BytesView txn;
-        ASSERT(kv::read_fields(data, kv::field(txn_field, txn)));
+        ASSERT(kv::read_fields(data, kv::field(proto::InternalRaftRequest::txn, txn)));
         return kv::encode_command(any_proposal_id, kv::Method::txn, txn, command->caller, kv::TxnRule::unbounded);
       },
       // etcd applies the next three for any caller. It also raises a short time to live only then.
@@ -188,7 +196,8 @@ Bytes to_etcd(const raft::Entry& entry) {
   const Bytes request = kv::build_message([&](auto& out) {
     for (kv::WireReader reader(data); reader.next();) {
       const std::uint32_t field = reader.tag() >> 3;
-      if (reader.tag() == kv::bytes_tag(field) && field != header_field) out.part(field, reader.bytes());
+      if (reader.tag() == kv::bytes_tag(field) && field != proto::InternalRaftRequest::header)
+        out.part(field, reader.bytes());
     }
   });
   // The user root exists whenever authentication is enabled.
@@ -196,10 +205,10 @@ Bytes to_etcd(const raft::Entry& entry) {
   const auth::Caller caller = is_member ? auth::Caller::user(auth::root) : command->caller;
   return kv::build_message([&](auto& out) {
     out.raw(request.view());
-    out.message(header_field, [&] {
-      out.varint(1, command->id);
-      out.text(2, caller.name.view());
-      out.varint(3, caller.proven_at);
+    out.message(proto::InternalRaftRequest::header, [&] {
+      out.varint(proto::RequestHeader::ID, command->id);
+      out.text(proto::RequestHeader::username, caller.name.view());
+      out.varint(proto::RequestHeader::auth_revision, caller.proven_at);
     });
   });
 }

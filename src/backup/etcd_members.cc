@@ -8,6 +8,7 @@
 #include "core/base/crc32c.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 #include "core/replica/stored/conf_change.h"
 #include "storage/wal_segment.h"
 
@@ -88,9 +89,11 @@ std::optional<SnapFile> decode_snap_file(BytesView bytes) {
   BytesView store;
   BytesView metadata;
   SnapFile file;
-  if (!kv::read_fields(bytes, kv::field(1, crc), kv::field(2, snapshot)) || crc != crc32c_extend(0, snapshot) ||
-      !kv::read_fields(snapshot, kv::field(1, store), kv::field(2, metadata)) ||
-      !kv::read_fields(metadata, kv::field(2, file.index))) {
+  if (!kv::read_fields(bytes, kv::field(proto::SnapFile::crc, crc), kv::field(proto::SnapFile::data, snapshot)) ||
+      crc != crc32c_extend(0, snapshot) ||
+      !kv::read_fields(snapshot, kv::field(proto::Snapshot::data, store),
+                       kv::field(proto::Snapshot::metadata, metadata)) ||
+      !kv::read_fields(metadata, kv::field(proto::SnapshotMetadata::index, file.index))) {
     return std::nullopt;
   }
   const Json json = Json::parse(store, nullptr, false);
@@ -117,19 +120,19 @@ std::optional<SnapFile> decode_snap_file(BytesView bytes) {
 Bytes encode_snap_file(const raft::Mark& mark, const Members& members, const std::string& cluster_version) {
   const std::string store = v2_store_of(members, cluster_version);
   const Bytes snapshot = kv::build_message([&](auto& out) {
-    out.text(1, store);
-    out.message(2, [&] {
-      out.message(1, [&] {
-        for (const MemberId id : mark.conf_state.voters) out.varint(1, id);
-        for (const MemberId id : mark.conf_state.learners) out.varint(2, id);
+    out.text(proto::Snapshot::data, store);
+    out.message(proto::Snapshot::metadata, [&] {
+      out.message(proto::SnapshotMetadata::conf_state, [&] {
+        for (const MemberId id : mark.conf_state.voters) out.varint(proto::ConfState::voters, id);
+        for (const MemberId id : mark.conf_state.learners) out.varint(proto::ConfState::learners, id);
       });
-      out.varint(2, mark.index);
-      out.varint(3, mark.term);
+      out.varint(proto::SnapshotMetadata::index, mark.index);
+      out.varint(proto::SnapshotMetadata::term, mark.term);
     });
   });
   return kv::build_message([&](auto& out) {
-    out.varint(1, crc32c_extend(0, snapshot.view()));
-    out.text(2, snapshot.view());
+    out.varint(proto::SnapFile::crc, crc32c_extend(0, snapshot.view()));
+    out.text(proto::SnapFile::data, snapshot.view());
   });
 }
 

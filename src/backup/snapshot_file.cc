@@ -9,6 +9,7 @@
 #include "backup/sha256.h"
 #include "core/base/crc32c.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 #include "storage/each_row.h"
 
 namespace metastore::backup {
@@ -92,7 +93,7 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
       if (bucket != buckets::key) return Done{};
       const std::optional<ChangeKey> change = decode_change(key);
       std::string changed;
-      if (!change || !kv::read_fields(value, kv::field(1, changed))) {
+      if (!change || !kv::read_fields(value, kv::field(proto::KeyValue::key, changed))) {
         return reader.damaged("the change after revision " + std::to_string(status.revision.value()) + " is not valid");
       }
       status.revision = change->revision.main;

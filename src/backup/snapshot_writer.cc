@@ -9,6 +9,7 @@
 #include "core/base/assert.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 #include "core/replica/stored/conf_change.h"
 #include "core/replica/stored/image_reader.h"
 #include "storage/each_row.h"
@@ -40,8 +41,8 @@ Buckets small_buckets(const StoredState& state) {
   }
   for (const kv::Alarm& alarm : state.applier->alarms().list(kv::AlarmType::none)) {
     const Bytes key = kv::build_message([&](auto& out) {
-      out.varint(1, alarm.member);
-      out.varint(2, alarm.type);
+      out.varint(proto::AlarmMember::memberID, alarm.member);
+      out.varint(proto::AlarmMember::alarm, alarm.type);
     });
     all[buckets::alarm].emplace(key.view(), "");
   }
@@ -59,8 +60,8 @@ Buckets small_buckets(const StoredState& state) {
 /// its gate LeaseCheckpoint is on. Source: Renew() in etcd's server/lease/lessor.go.
 Bytes lease_message(std::uint64_t id, std::int64_t ttl_seconds) {
   return kv::build_message([&](auto& out) {
-    out.varint(1, id);
-    out.varint(2, ttl_seconds);
+    out.varint(proto::Lease::ID, id);
+    out.varint(proto::Lease::TTL, ttl_seconds);
   });
 }
 
@@ -78,7 +79,8 @@ void add_bump(BoltWriter& writer, Revision bump, Revision after, Revision before
 
 void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombstone, BytesView message) {
   // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
-  if (is_tombstone) message.remove_suffix(kv::varint_field_size(3, kv::to_varint(revision.main)));
+  if (is_tombstone)
+    message.remove_suffix(kv::varint_field_size(proto::KeyValue::mod_revision, kv::to_varint(revision.main)));
   writer.add(mvcc::EtcdKey(revision, is_tombstone).view(), message);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::backup {
 namespace {
@@ -33,16 +34,18 @@ std::int64_t expiry_of(BytesView text) {
 }  // namespace
 
 std::optional<V2Request> v2_request(BytesView data) {
+  using F = proto::V2Request;
   // Such a request is the whole entry, with its method in field 2, or it is field 2 of an InternalRaftRequest.
   BytesView second;
-  if (!kv::read_fields(data, kv::field(2, second)) || second.empty()) return std::nullopt;
+  if (!kv::read_fields(data, kv::field(F::Method, second)) || second.empty()) return std::nullopt;
   const bool is_method = std::ranges::all_of(second, [](char c) { return c >= 'A' && c <= 'Z'; });
   V2Request out;
-  const bool is_valid =
-      kv::read_fields(is_method ? data : second, kv::field(2, out.method), kv::field(3, out.path),
-                      kv::field(4, out.value), kv::field(5, out.is_directory), kv::field(6, out.previous_value),
-                      kv::field(7, out.previous_index), kv::field(8, out.must_exist), kv::field(9, out.expires_at_ns),
-                      kv::field(12, out.is_recursive), kv::field(15, out.now_ns), kv::field(17, out.keeps_value));
+  const bool is_valid = kv::read_fields(
+      is_method ? data : second, kv::field(F::Method, out.method), kv::field(F::Path, out.path),
+      kv::field(F::Val, out.value), kv::field(F::Dir, out.is_directory), kv::field(F::PrevValue, out.previous_value),
+      kv::field(F::PrevIndex, out.previous_index), kv::field(F::PrevExist, out.must_exist),
+      kv::field(F::Expiration, out.expires_at_ns), kv::field(F::Recursive, out.is_recursive),
+      kv::field(F::Time, out.now_ns), kv::field(F::Refresh, out.keeps_value));
   return is_valid ? std::optional(out) : std::nullopt;
 }
 

@@ -4,24 +4,30 @@
 
 #include "api/locks/lock_service.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::explain {
 
 WatchReport WatchReport::of(BytesView message) {
+  using F = proto::WatchResponse;
   using kv::field;
   using kv::read_fields;
   WatchReport report;
-  const auto read_header = [&](BytesView header) { return read_fields(header, field(3, report.revision)); };
+  const auto read_header = [&](BytesView header) {
+    return read_fields(header, field(proto::ResponseHeader::revision, report.revision));
+  };
   const auto read_event = [&](BytesView bytes) {
     Event& event = report.events.emplace_back();
     BytesView record;
-    return read_fields(bytes, field(1, event.is_delete), field(2, record)) &&
-           read_fields(record, field(1, event.key), field(3, event.revision));
+    return read_fields(bytes, field(proto::Event::type, event.is_delete), field(proto::Event::kv, record)) &&
+           read_fields(record, field(proto::KeyValue::key, event.key),
+                       field(proto::KeyValue::mod_revision, event.revision));
   };
   // The replica has encoded it.
-  ASSERT(read_fields(message, kv::part(1, read_header), field(2, report.watch_id), field(3, report.is_created),
-                     field(4, report.is_canceled), field(5, report.compact_revision), field(6, report.cancel_reason),
-                     kv::part(11, read_event)));
+  ASSERT(read_fields(message, kv::part(F::header, read_header), field(F::watch_id, report.watch_id),
+                     field(F::created, report.is_created), field(F::canceled, report.is_canceled),
+                     field(F::compact_revision, report.compact_revision), field(F::cancel_reason, report.cancel_reason),
+                     kv::part(F::events, read_event)));
   return report;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 #include "explain/texts.h"
 
 namespace metastore::explain {
@@ -118,7 +119,10 @@ void LeaseQuestion::on_keep_alive(const Scene& scene, const Dialogue::Line& line
   }
   std::int64_t lease = 0;
   std::int64_t ttl_seconds = 0;
-  if (!kv::read_fields(line.message.view(), kv::field(line.kind == asked ? 1 : 2, lease), kv::field(3, ttl_seconds)) ||
+  if (!kv::read_fields(
+          line.message.view(),
+          kv::field(line.kind == asked ? proto::LeaseKeepAliveRequest::ID : proto::LeaseKeepAliveResponse::ID, lease),
+          kv::field(proto::LeaseKeepAliveResponse::TTL, ttl_seconds)) ||
       lease != id_.value()) {
     return;
   }

@@ -7,6 +7,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/text.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::explain {
 namespace {
@@ -39,7 +40,8 @@ std::string fields_text(const api::MessageType& type, BytesView message, Extent 
     std::int64_t revision = 0;
     if (name == "header") {
       // Its other fields are the same in each response.
-      if (depth == 0 && kv::read_fields(reader.bytes(), kv::field(3, revision)) && revision != 0)
+      if (depth == 0 && kv::read_fields(reader.bytes(), kv::field(proto::ResponseHeader::revision, revision)) &&
+          revision != 0)
         add("revision=" + std::to_string(revision));
     } else if (field->kind == api::FieldKind::message) {
       add(name + "={" + fields_text(*field->message, reader.bytes(), extent, depth + 1) + "}");

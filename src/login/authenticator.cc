@@ -6,6 +6,7 @@
 #include "core/host/host.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::login {
 namespace {
@@ -196,12 +197,13 @@ void Authenticator::reply(std::vector<Reply> replies) {
 Bytes Authenticator::with_token(BytesView response, const Login& login) const {
   BytesView header;
   std::string index;
-  ASSERT(kv::read_fields(response, kv::field(1, header), kv::field(2, index)));
+  ASSERT(kv::read_fields(response, kv::field(proto::AuthenticateResponse::header, header),
+                         kv::field(proto::AuthenticateResponse::token, index)));
   std::string token = signs_tokens_ ? login.token : login.token + "." + index;
   if (!login.wants_token) token = std::to_string(login.check.auth_revision);
   return kv::build_message([&](auto& out) {
-    out.part(1, header);
-    out.text(2, token);
+    out.part(proto::AuthenticateResponse::header, header);
+    out.text(proto::AuthenticateResponse::token, token);
   });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/wire.h"
+#include "core/proto/field_numbers.h"
 #include "core/replica/stored/checkpoint.h"
 #include "core/replica/stored/state_rows.h"
 
@@ -34,9 +35,12 @@ void Redaction::replace(Message kind, char* bytes, std::size_t size, int depth) 
     Message is;
   };
   using enum Message;
-  constexpr Part parts[] = {{command, 4, put},   {command, 6, txn},    {put, 2, value},     {txn, 1, compare},
-                            {txn, 2, operation}, {txn, 3, operation},  {compare, 7, value}, {operation, 2, put},
-                            {operation, 4, txn}, {key_value, 5, value}};
+  constexpr Part parts[] = {
+      {command, proto::InternalRaftRequest::put, put}, {command, proto::InternalRaftRequest::txn, txn},
+      {put, proto::PutRequest::value, value},          {txn, proto::TxnRequest::compare, compare},
+      {txn, proto::TxnRequest::success, operation},    {txn, proto::TxnRequest::failure, operation},
+      {compare, proto::Compare::value, value},         {operation, proto::RequestOp::request_put, put},
+      {operation, proto::RequestOp::request_txn, txn}, {key_value, proto::KeyValue::value, value}};
   constexpr int depth_max = 1'000;  // The core refuses requests long before.
   kv::WireReader reader({bytes, size});
   while (depth < depth_max && reader.next()) {

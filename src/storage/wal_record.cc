@@ -4,6 +4,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/encoder.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::storage {
 
@@ -31,26 +32,26 @@ void append_bytes_header(std::string& out, std::uint64_t number, std::size_t siz
 }
 
 void append_conf_state(std::string& out, const raft::ConfState& state) {
-  for (const MemberId id : state.voters) append_field(out, 1, id.value());
-  for (const MemberId id : state.learners) append_field(out, 2, id.value());
+  for (const MemberId id : state.voters) append_field(out, proto::ConfState::voters, id.value());
+  for (const MemberId id : state.learners) append_field(out, proto::ConfState::learners, id.value());
   // Fields 3 to 5 are those of a joint configuration. The lists are empty, and the flag is written though it is zero.
-  append_field(out, 5, 0);
+  append_field(out, proto::ConfState::auto_leave, 0);
 }
 
 std::size_t padding_of(std::size_t record_size) { return (8 - record_size % 8) % 8; }
 
 /// Reads the fields of a record. Returns why they are not valid, or nothing.
 std::optional<Damage> decode_record(Decoder& record, Frame& frame) {
-  const bool has_type = record.u64() == (1 << 3 | wire_varint);
+  const bool has_type = record.u64() == (proto::WalRecord::type << 3 | wire_varint);
   const std::uint64_t type = record.u64();
-  const bool has_crc = record.u64() == (2 << 3 | wire_varint);
+  const bool has_crc = record.u64() == (proto::WalRecord::crc << 3 | wire_varint);
   const std::uint64_t crc = record.u64();
   if (!record.ok() || !has_type || !has_crc || crc > 0xffff'ffff) return Damage{"a record's head is malformed"};
   if (type < 1 || type > 5) return Damage{"a record has an unknown type"};
   frame.type = static_cast<RecordType>(type);
   frame.crc = static_cast<std::uint32_t>(crc);
   if (frame.type == RecordType::crc) return std::nullopt;
-  const bool has_data = record.u64() == (3 << 3 | wire_bytes);
+  const bool has_data = record.u64() == (proto::WalRecord::data << 3 | wire_bytes);
   frame.data = record.bytes();
   if (!record.ok() || !has_data) return Damage{"a record's data is malformed"};
   return std::nullopt;
@@ -91,9 +92,11 @@ class Fields {
 std::optional<raft::ConfState> decode_conf_state(BytesView data) {
   Fields fields(data);
   raft::ConfState state;
-  while (fields.has(1, wire_varint)) state.voters.emplace_back(fields.number(1));
-  while (fields.has(2, wire_varint)) state.learners.emplace_back(fields.number(2));
-  const bool is_joint = fields.number(5) != 0;
+  while (fields.has(proto::ConfState::voters, wire_varint))
+    state.voters.emplace_back(fields.number(proto::ConfState::voters));
+  while (fields.has(proto::ConfState::learners, wire_varint))
+    state.learners.emplace_back(fields.number(proto::ConfState::learners));
+  const bool is_joint = fields.number(proto::ConfState::auto_leave) != 0;
   if (is_joint || !fields.finished()) return std::nullopt;
   return state;
 }
@@ -103,33 +106,33 @@ std::optional<raft::ConfState> decode_conf_state(BytesView data) {
 void FrameBuffer::add_crc() { add_frame(RecordType::crc, {}); }
 
 void FrameBuffer::add(const Metadata& metadata) {
-  append_field(body_, 1, metadata.member_id.value());
-  append_field(body_, 2, metadata.cluster_id.value());
+  append_field(body_, proto::WalMetadata::NodeID, metadata.member_id.value());
+  append_field(body_, proto::WalMetadata::ClusterID, metadata.cluster_id.value());
   add_frame(RecordType::metadata, {});
 }
 
 void FrameBuffer::add(const raft::Entry& entry) {
-  append_field(body_, 1, static_cast<std::uint64_t>(entry.type));
-  append_field(body_, 2, entry.term.value());
-  append_field(body_, 3, entry.index.value());
-  if (!entry.data.empty()) append_bytes_header(body_, 4, entry.data.size());
+  append_field(body_, proto::Entry::Type, static_cast<std::uint64_t>(entry.type));
+  append_field(body_, proto::Entry::Term, entry.term.value());
+  append_field(body_, proto::Entry::Index, entry.index.value());
+  if (!entry.data.empty()) append_bytes_header(body_, proto::Entry::Data, entry.data.size());
   add_frame(RecordType::entry, entry.data.view());
 }
 
 void FrameBuffer::add(const raft::HardState& hard_state) {
-  append_field(body_, 1, hard_state.term.value());
-  append_field(body_, 2, hard_state.vote.value());
-  append_field(body_, 3, hard_state.commit.value());
+  append_field(body_, proto::HardState::term, hard_state.term.value());
+  append_field(body_, proto::HardState::vote, hard_state.vote.value());
+  append_field(body_, proto::HardState::commit, hard_state.commit.value());
   add_frame(RecordType::hard_state, {});
 }
 
 void FrameBuffer::add(const raft::Mark& mark) {
-  append_field(body_, 1, mark.index.value());
-  append_field(body_, 2, mark.term.value());
+  append_field(body_, proto::WalSnapshot::index, mark.index.value());
+  append_field(body_, proto::WalSnapshot::term, mark.term.value());
   if (mark.conf_state != raft::ConfState()) {
     std::string conf_state;
     append_conf_state(conf_state, mark.conf_state);
-    append_bytes_header(body_, 3, conf_state.size());
+    append_bytes_header(body_, proto::WalSnapshot::conf_state, conf_state.size());
     body_ += conf_state;
   }
   add_frame(RecordType::snapshot, {});
@@ -138,11 +141,11 @@ void FrameBuffer::add(const raft::Mark& mark) {
 void FrameBuffer::add_frame(RecordType type, BytesView payload) {
   const std::size_t frame_begin = buffer_.size();
   buffer_.append(length_word_size, '\0');
-  append_field(buffer_, 1, static_cast<std::uint64_t>(type));
+  append_field(buffer_, proto::WalRecord::type, static_cast<std::uint64_t>(type));
   crc_ = crc32c_extend(crc32c_extend(crc_, body_), payload);
-  append_field(buffer_, 2, crc_);
+  append_field(buffer_, proto::WalRecord::crc, crc_);
   if (!body_.empty()) {
-    append_bytes_header(buffer_, 3, body_.size() + payload.size());
+    append_bytes_header(buffer_, proto::WalRecord::data, body_.size() + payload.size());
     buffer_ += body_;
     body_.clear();
   }
@@ -242,8 +245,8 @@ bool follows(const Frame& frame, std::uint32_t crc_before) {
 
 std::optional<Metadata> decode_metadata(BytesView data) {
   Fields fields(data);
-  const MemberId member_id(fields.number(1));
-  const ClusterId cluster_id(fields.number(2));
+  const MemberId member_id(fields.number(proto::WalMetadata::NodeID));
+  const ClusterId cluster_id(fields.number(proto::WalMetadata::ClusterID));
   if (!fields.finished()) return std::nullopt;
   return Metadata{member_id, cluster_id};
 }
@@ -251,10 +254,10 @@ std::optional<Metadata> decode_metadata(BytesView data) {
 std::optional<raft::Entry> decode_entry(BytesView data) {
   Fields fields(data);
   raft::Entry entry;
-  const std::uint64_t type = fields.number(1);
-  entry.term = Term(fields.number(2));
-  entry.index = LogIndex(fields.number(3));
-  const BytesView payload = fields.bytes(4);
+  const std::uint64_t type = fields.number(proto::Entry::Type);
+  entry.term = Term(fields.number(proto::Entry::Term));
+  entry.index = LogIndex(fields.number(proto::Entry::Index));
+  const BytesView payload = fields.bytes(proto::Entry::Data);
   if (!fields.finished() || type > 1) return std::nullopt;
   entry.type = static_cast<raft::EntryType>(type);
   entry.data = Bytes::copy_of(payload);
@@ -264,9 +267,9 @@ std::optional<raft::Entry> decode_entry(BytesView data) {
 std::optional<raft::HardState> decode_hard_state(BytesView data) {
   Fields fields(data);
   raft::HardState state;
-  state.term = Term(fields.number(1));
-  state.vote = MemberId(fields.number(2));
-  state.commit = LogIndex(fields.number(3));
+  state.term = Term(fields.number(proto::HardState::term));
+  state.vote = MemberId(fields.number(proto::HardState::vote));
+  state.commit = LogIndex(fields.number(proto::HardState::commit));
   if (!fields.finished()) return std::nullopt;
   return state;
 }
@@ -274,9 +277,9 @@ std::optional<raft::HardState> decode_hard_state(BytesView data) {
 std::optional<raft::Mark> decode_mark(BytesView data) {
   Fields fields(data);
   raft::Mark mark;
-  mark.index = LogIndex(fields.number(1));
-  mark.term = Term(fields.number(2));
-  const std::optional<raft::ConfState> conf_state = decode_conf_state(fields.bytes(3));
+  mark.index = LogIndex(fields.number(proto::WalSnapshot::index));
+  mark.term = Term(fields.number(proto::WalSnapshot::term));
+  const std::optional<raft::ConfState> conf_state = decode_conf_state(fields.bytes(proto::WalSnapshot::conf_state));
   if (!fields.finished() || !conf_state) return std::nullopt;
   mark.conf_state = *conf_state;
   return mark;

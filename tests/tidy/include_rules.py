@@ -131,7 +131,7 @@ def includes_resolve(tree):
     """A quoted include is a path from src/ of a file that exists or is generated."""
     for path in tree.cpp():
         for number, name, quoted in includes(tree, path):
-            generated = re.sub(r"(\.grpc)?\.pb\.h$", ".proto", name)
+            generated = re.sub(r"(\.grpc)?\.pb\.h$", ".proto", name).replace("field_numbers.h", "field_numbers.py")
             if quoted and "src/" + name not in tree and "src/" + generated not in tree and name not in tree:
                 yield path, number, f'"{name}" is no file below src/; system headers go in angle brackets'
 

@@ -6,6 +6,7 @@
 #include "core/kv/first_key.h"
 #include "core/mvcc/hash.h"
 #include "core/mvcc/prefixes.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::api {
 namespace {
@@ -66,7 +67,9 @@ BytesView parent_prefix(BytesView prefix) {
   return prefix.substr(0, prefix.rfind('/') + 1);
 }
 
-BytesView watched_key(BytesView request) { return kv::first_field(kv::first_field(request, 1), 1); }
+BytesView watched_key(BytesView request) {
+  return kv::first_field(kv::first_field(request, proto::WatchRequest::create_request), proto::WatchCreateRequest::key);
+}
 
 BytesView first_event_key(std::span<const Bytes> parts) {
   // The first part has the fields before the events. Those are in field 11, and have their record in field 2.

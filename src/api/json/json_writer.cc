@@ -9,13 +9,14 @@
 #include "core/base/encoder.h"
 #include "core/base/text.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::api {
 namespace {
 
 /// `response` with its headers merged into one. Empty if it has at most one.
 Bytes merge_headers(BytesView response) {
-  constexpr std::uint32_t header_tag = kv::bytes_tag(1);
+  constexpr std::uint32_t header_tag = kv::bytes_tag(proto::RangeResponse::header);
   int headers = 0;
   for (kv::WireReader field(response); field.next();) headers += field.tag() == header_tag ? 1 : 0;
   if (headers < 2) return {};
@@ -25,13 +26,14 @@ Bytes merge_headers(BytesView response) {
     for (kv::WireReader inner(field.bytes()); inner.next();) numbers[inner.tag() >> 3] = inner.u64();
   }
   return kv::build_message([&](auto& out) {
-    out.message(1, [&] {
+    out.message(proto::RangeResponse::header, [&] {
       for (const auto& [number, value] : numbers) out.varint(number, value);
     });
     for (kv::WireReader field(response); field.next();) {
       const std::uint32_t number = field.tag() >> 3;
       if (field.tag() == kv::varint_tag(number)) out.varint(number, field.u64());
-      if (field.tag() == kv::bytes_tag(number) && number != 1) out.part(number, field.bytes());
+      if (field.tag() == kv::bytes_tag(number) && number != proto::RangeResponse::header)
+        out.part(number, field.bytes());
     }
   });
 }

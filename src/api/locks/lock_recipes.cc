@@ -8,6 +8,7 @@
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/kv/response.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::api {
 namespace {
@@ -32,19 +33,20 @@ StoreRequest leader_request(BytesView name, std::int64_t revision) {
 /// All responses of the two services have a header and at most one more field.
 Bytes recipe_response(BytesView header, BytesView second_field = {}) {
   return kv::build_message([&](auto& out) {
-    out.part(1, header);
-    out.text(2, second_field);
+    out.part(proto::LockResponse::header, header);
+    out.text(proto::LockResponse::key, second_field);
   });
 }
 
 /// Its header has a revision at which `leader` led, although the store may be further.
 Bytes observed(BytesView store_header, std::int64_t revision, const KeyValueView& leader) {
+  using F = proto::ResponseHeader;
   kv::Header header;
-  ASSERT(kv::read_fields(store_header, kv::field(1, header.cluster), kv::field(2, header.member),
-                         kv::field(4, header.term)));
+  ASSERT(kv::read_fields(store_header, kv::field(F::cluster_id, header.cluster), kv::field(F::member_id, header.member),
+                         kv::field(F::raft_term, header.term)));
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, Revision(revision));
-    out.text(2, leader.encoded);
+    out.text(proto::LeaderResponse::kv, leader.encoded);
   });
 }
 
@@ -64,10 +66,13 @@ Result<Recipe> leader_recipe(kv::Method method, BytesView request) {
   std::int64_t revision = 0;
   std::int64_t lease = 0;
   const auto read_leader = [&](BytesView leader) {
+    using F = proto::LeaderKey;
     has_leader = true;
-    return kv::read_fields(leader, kv::field(2, key), kv::field(3, revision), kv::field(4, lease));
+    return kv::read_fields(leader, kv::field(F::key, key), kv::field(F::rev, revision), kv::field(F::lease, lease));
   };
-  if (!kv::read_fields(request, kv::part(1, read_leader), kv::field(2, value))) return ErrorCode::undecodable;
+  if (!kv::read_fields(request, kv::part(proto::ProclaimRequest::leader, read_leader),
+                       kv::field(proto::ProclaimRequest::value, value)))
+    return ErrorCode::undecodable;
   if (!has_leader) return ErrorCode::leader_key_missing;
   const StoreRequest change = method == kv::Method::resign
                                   ? delete_request({std::string(key)})
@@ -82,7 +87,8 @@ Result<Recipe> recipe_for(kv::Method method, BytesView request) {
   BytesView name;
   BytesView value;
   std::int64_t lease = 0;
-  if (!kv::read_fields(request, kv::field(1, name), kv::field(2, lease), kv::field(3, value)))
+  using F = proto::CampaignRequest;
+  if (!kv::read_fields(request, kv::field(F::name, name), kv::field(F::lease, lease), kv::field(F::value, value)))
     return ErrorCode::undecodable;
   switch (method) {
     case kv::Method::lock:
@@ -180,10 +186,10 @@ RecipeStep Acquisition::on_watched(BytesView response) {
 RecipeStep Acquisition::succeed(BytesView response) const {
   if (!is_campaign_) return done(response, key_);
   const Bytes leader_key = kv::build_message([this](auto& out) {
-    out.text(1, name_);
-    out.text(2, key_);
-    out.varint(3, create_revision_);
-    out.varint(4, lease_);
+    out.text(proto::LeaderKey::name, name_);
+    out.text(proto::LeaderKey::key, key_);
+    out.varint(proto::LeaderKey::rev, create_revision_);
+    out.varint(proto::LeaderKey::lease, lease_);
   });
   return done(response, leader_key.view());
 }

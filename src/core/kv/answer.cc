@@ -8,13 +8,13 @@
 
 #include "core/base/assert.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
 
 using Of = AnswerItem::Of;
 
-constexpr std::uint32_t responses_field = 3;
 /// A fixed estimate, so that it is equal with every compiler.
 constexpr std::uint64_t item_bytes = 384;
 
@@ -27,8 +27,8 @@ std::uint64_t operation_size(const AnswerItem& item) {
 template <typename Out>
 void write_end(Out& out, const AnswerItem& item) {
   if (item.of != Of::range) return;
-  out.varint(3, item.listing->has_more());
-  out.varint(4, item.listing->count());
+  out.varint(proto::RangeResponse::more, item.listing->has_more());
+  out.varint(proto::RangeResponse::count, item.listing->count());
 }
 
 /// What one part has of one item.
@@ -56,7 +56,8 @@ template <typename Out>
 void Answer::write_start(Out& out, const AnswerItem& item) const {
   if (item.of == Of::nothing) return;
   write_header(out, item.depth == 0 ? header_ : Header{}, item.revision);
-  out.varint(2, item.number);
+  static_assert(proto::TxnResponse::succeeded == proto::DeleteRangeResponse::deleted);
+  out.varint(proto::TxnResponse::succeeded, item.number);
 }
 
 bool Answer::measure(const mvcc::Store& store, std::uint64_t& keys) {
@@ -83,7 +84,7 @@ void Answer::add_up_sizes() {
     write_end(out, *item);
     item->size_bytes =
         out.size() + (item->listing ? item->listing->size_bytes() : std::exchange(operations[item->depth + 1], 0));
-    operations[item->depth] += message_field_size(responses_field, operation_size(*item));
+    operations[item->depth] += message_field_size(proto::TxnResponse::responses, operation_size(*item));
   }
 }
 
@@ -113,17 +114,18 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
       for (const Portion& portion : portions) {
         const AnswerItem& item = *portion.item;
         if (portion.has_start && item.depth > 0) {
-          out.open(responses_field, operation_size(item));
+          out.open(proto::TxnResponse::responses, operation_size(item));
           if (item.of != Of::nothing) out.open(static_cast<std::uint32_t>(item.of), item.size_bytes);
         }
         if (portion.has_start) write_start(out, item);
-        const std::uint32_t field = item.of == Of::delete_range ? 3 : 2;
+        const std::uint32_t field =
+            item.of == Of::delete_range ? proto::DeleteRangeResponse::prev_kvs : proto::RangeResponse::kvs;
         for (std::size_t i = 0; i < portion.records; ++i) write_one(field, *record++, item.listing->shown());
         out.sized(portion.records_bytes, [] {});
         if (portion.has_end) write_end(out, item);
       }
     };
-    is_stream_ ? out.message(1, write_portions) : write_portions();
+    is_stream_ ? out.message(proto::RangeStreamResponse::range_response, write_portions) : write_portions();
   };
   const bool is_whole = is_first && is_finished() && !is_stream_;
   const auto is_shared = [&](mvcc::Record record, Shown shown) {

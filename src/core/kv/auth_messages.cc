@@ -9,6 +9,7 @@
 #include "core/base/utf8.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
@@ -28,23 +29,55 @@ struct Layout {
 };
 
 constexpr Layout layouts[] = {
-    {.method = Method::auth_enable, .command = 1000},
-    {.method = Method::auth_disable, .command = 1011},
+    {.method = Method::auth_enable, .command = proto::InternalRaftRequest::auth_enable},
+    {.method = Method::auth_disable, .command = proto::InternalRaftRequest::auth_disable},
     {.method = Method::auth_status},
-    {.method = Method::authenticate, .command = 1012, .user = 1, .password = 2, .hash = 3},
-    {.method = Method::user_add, .command = 1100, .user = 1, .password = 2, .hash = 4, .options = 3},
-    {.method = Method::user_get, .user = 1},
+    {.method = Method::authenticate,
+     .command = proto::InternalRaftRequest::authenticate,
+     .user = proto::InternalAuthenticateRequest::name,
+     .password = proto::InternalAuthenticateRequest::password,
+     .hash = proto::InternalAuthenticateRequest::simple_token},
+    {.method = Method::user_add,
+     .command = proto::InternalRaftRequest::auth_user_add,
+     .user = proto::AuthUserAddRequest::name,
+     .password = proto::AuthUserAddRequest::password,
+     .hash = proto::AuthUserAddRequest::hashedPassword,
+     .options = proto::AuthUserAddRequest::options},
+    {.method = Method::user_get, .user = proto::AuthUserGetRequest::name},
     {.method = Method::user_list},
-    {.method = Method::user_delete, .command = 1101, .user = 1},
-    {.method = Method::user_change_password, .command = 1103, .user = 1, .password = 2, .hash = 3},
-    {.method = Method::user_grant_role, .command = 1104, .user = 1, .role = 2},
-    {.method = Method::user_revoke_role, .command = 1105, .user = 1, .role = 2},
-    {.method = Method::role_add, .command = 1200, .role = 1},
-    {.method = Method::role_get, .role = 1},
+    {.method = Method::user_delete,
+     .command = proto::InternalRaftRequest::auth_user_delete,
+     .user = proto::AuthUserDeleteRequest::name},
+    {.method = Method::user_change_password,
+     .command = proto::InternalRaftRequest::auth_user_change_password,
+     .user = proto::AuthUserChangePasswordRequest::name,
+     .password = proto::AuthUserChangePasswordRequest::password,
+     .hash = proto::AuthUserChangePasswordRequest::hashedPassword},
+    {.method = Method::user_grant_role,
+     .command = proto::InternalRaftRequest::auth_user_grant_role,
+     .user = proto::AuthUserGrantRoleRequest::user,
+     .role = proto::AuthUserGrantRoleRequest::role},
+    {.method = Method::user_revoke_role,
+     .command = proto::InternalRaftRequest::auth_user_revoke_role,
+     .user = proto::AuthUserRevokeRoleRequest::name,
+     .role = proto::AuthUserRevokeRoleRequest::role},
+    {.method = Method::role_add,
+     .command = proto::InternalRaftRequest::auth_role_add,
+     .role = proto::AuthRoleAddRequest::name},
+    {.method = Method::role_get, .role = proto::AuthRoleGetRequest::role},
     {.method = Method::role_list},
-    {.method = Method::role_delete, .command = 1201, .role = 1},
-    {.method = Method::role_grant_permission, .command = 1203, .role = 1, .permission = 2},
-    {.method = Method::role_revoke_permission, .command = 1204, .role = 1, .key = 2, .range_end = 3},
+    {.method = Method::role_delete,
+     .command = proto::InternalRaftRequest::auth_role_delete,
+     .role = proto::AuthRoleDeleteRequest::role},
+    {.method = Method::role_grant_permission,
+     .command = proto::InternalRaftRequest::auth_role_grant_permission,
+     .role = proto::AuthRoleGrantPermissionRequest::name,
+     .permission = proto::AuthRoleGrantPermissionRequest::perm},
+    {.method = Method::role_revoke_permission,
+     .command = proto::InternalRaftRequest::auth_role_revoke_permission,
+     .role = proto::AuthRoleRevokePermissionRequest::role,
+     .key = proto::AuthRoleRevokePermissionRequest::key,
+     .range_end = proto::AuthRoleRevokePermissionRequest::range_end},
 };
 
 const Layout& layout_of(Method method) {
@@ -57,10 +90,14 @@ const Layout& layout_of(Method method) {
 
 bool read(BytesView message, AuthRequest& out) {
   const Layout& at = layout_of(out.method);
-  const auto options = [&](BytesView bytes) { return read_fields(bytes, field(1, out.has_no_password)); };
+  const auto options = [&](BytesView bytes) {
+    return read_fields(bytes, field(proto::UserAddOptions::no_password, out.has_no_password));
+  };
   const auto permission = [&](BytesView bytes) {
     out.access = out.access.value_or(auth::Access::read);
-    return read_fields(bytes, field(1, *out.access), field(2, out.range.key), field(3, out.range.end));
+    return read_fields(bytes, field(proto::Permission::permType, *out.access),
+                       field(proto::Permission::key, out.range.key),
+                       field(proto::Permission::range_end, out.range.end));
   };
   return read_fields(message, field(at.user, out.user), field(at.role, out.role), field(at.password, out.password),
                      field(at.hash, out.hash), part(at.options, options), part(at.permission, permission),
@@ -72,10 +109,9 @@ bool has_password(Method method) { return is_auth(method) && layout_of(method).p
 
 Bytes encode_without_password(const AuthRequest& request) {
   const Layout& at = layout_of(request.method);
-  constexpr BytesView no_password_option = "\x08\x01";
   return build_message([&](auto& out) {
     out.text(at.user, request.user);
-    if (request.has_no_password) out.part(at.options, no_password_option);
+    if (request.has_no_password) out.message(at.options, [&] { out.varint(proto::UserAddOptions::no_password, true); });
     out.text(at.hash, request.hash);
   });
 }
@@ -91,25 +127,26 @@ std::optional<Method> auth_method_of(std::uint32_t command_tag) {
 
 Bytes encode_user(BytesView name, const auth::User& user) {
   return build_message([&](auto& out) {
-    out.text(1, name);
-    out.text(2, user.password_hash);
-    for (const std::string& role : user.roles) out.part(3, role);
-    out.message(4, [&] { out.varint(1, user.has_no_password); });
+    out.text(proto::User::name, name);
+    out.text(proto::User::password, user.password_hash);
+    for (const std::string& role : user.roles) out.part(proto::User::roles, role);
+    out.message(proto::User::options, [&] { out.varint(proto::UserAddOptions::no_password, user.has_no_password); });
   });
 }
 
 Bytes encode_permission(const auth::Permission& permission) {
   return build_message([&](auto& out) {
-    out.varint(1, permission.access);
-    out.text(2, permission.key);
-    out.text(3, permission.range_end);
+    out.varint(proto::Permission::permType, permission.access);
+    out.text(proto::Permission::key, permission.key);
+    out.text(proto::Permission::range_end, permission.range_end);
   });
 }
 
 Bytes encode_role(BytesView name, const auth::Role& role) {
   return build_message([&](auto& out) {
-    out.text(1, name);
-    for (const auth::Permission& permission : role.permissions()) out.part(2, encode_permission(permission).view());
+    out.text(proto::Role::name, name);
+    for (const auth::Permission& permission : role.permissions())
+      out.part(proto::Role::keyPermission, encode_permission(permission).view());
   });
 }
 
@@ -119,8 +156,12 @@ std::optional<auth::User> decode_user(BytesView message) {
     user.roles.emplace(name);
     return true;
   };
-  const auto options = [&](BytesView bytes) { return read_fields(bytes, field(1, user.has_no_password)); };
-  if (!read_fields(message, field(2, user.password_hash), part(3, role), part(4, options))) return std::nullopt;
+  const auto options = [&](BytesView bytes) {
+    return read_fields(bytes, field(proto::UserAddOptions::no_password, user.has_no_password));
+  };
+  if (!read_fields(message, field(proto::User::password, user.password_hash), part(proto::User::roles, role),
+                   part(proto::User::options, options)))
+    return std::nullopt;
   return user;
 }
 
@@ -128,9 +169,10 @@ std::optional<auth::Role> decode_role(BytesView message) {
   std::vector<auth::Permission> permissions;
   const auto permission = [&](BytesView bytes) {
     auth::Permission& out = permissions.emplace_back();
-    return read_fields(bytes, field(1, out.access), field(2, out.key), field(3, out.range_end));
+    return read_fields(bytes, field(proto::Permission::permType, out.access), field(proto::Permission::key, out.key),
+                       field(proto::Permission::range_end, out.range_end));
   };
-  if (!read_fields(message, part(2, permission))) return std::nullopt;
+  if (!read_fields(message, part(proto::Role::keyPermission, permission))) return std::nullopt;
   return auth::Role(std::move(permissions));
 }
 

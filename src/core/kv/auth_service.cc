@@ -7,6 +7,7 @@
 #include "core/base/base64.h"
 #include "core/base/text.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
@@ -94,22 +95,22 @@ Result<Bytes> auth_response(const auth::Accounts& accounts, const AuthRequest& r
     write_header(out, header, revision);
     switch (request.method) {
       case Method::auth_status:
-        out.varint(2, accounts.is_enabled());
-        out.varint(3, accounts.revision());
+        out.varint(proto::AuthStatusResponse::enabled, accounts.is_enabled());
+        out.varint(proto::AuthStatusResponse::authRevision, accounts.revision());
         break;
       case Method::user_get:
-        for (const std::string& name : user->roles) out.part(2, name);
+        for (const std::string& name : user->roles) out.part(proto::AuthUserGetResponse::roles, name);
         break;
       case Method::user_list:
-        for (const auto& named : accounts.users()) out.part(2, named.first);
+        for (const auto& named : accounts.users()) out.part(proto::AuthUserListResponse::users, named.first);
         break;
       case Method::role_get:
         for (const auth::Permission& permission : request.role == auth::root ? everything : role->permissions()) {
-          out.part(2, encode_permission(permission).view());
+          out.part(proto::AuthRoleGetResponse::perm, encode_permission(permission).view());
         }
         break;
       case Method::role_list:
-        for (const auto& named : accounts.roles()) out.part(2, named.first);
+        for (const auto& named : accounts.roles()) out.part(proto::AuthRoleListResponse::roles, named.first);
         break;
       default:
         break;

@@ -5,37 +5,32 @@
 #include "core/kv/first_key.h"
 #include "core/kv/message.h"
 #include "core/kv/wire.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
 
 /// The fields of InternalRaftRequest.
 enum Field : std::uint32_t {
-  plain_id = 1,
-  put = 4,
-  delete_range = 5,
-  txn = 6,
-  compaction = 7,
-  lease_grant = 8,
-  lease_revoke = 9,
-  alarm = 10,
-  lease_checkpoint = 11,
-  header = 100,
-  cluster_version_set = 1300,
-  cluster_member_attr_set = 1301,
-  downgrade_info_set = 1302,
+  plain_id = proto::InternalRaftRequest::ID,
+  put = proto::InternalRaftRequest::put,
+  delete_range = proto::InternalRaftRequest::delete_range,
+  txn = proto::InternalRaftRequest::txn,
+  compaction = proto::InternalRaftRequest::compaction,
+  lease_grant = proto::InternalRaftRequest::lease_grant,
+  lease_revoke = proto::InternalRaftRequest::lease_revoke,
+  alarm = proto::InternalRaftRequest::alarm,
+  lease_checkpoint = proto::InternalRaftRequest::lease_checkpoint,
+  header = proto::InternalRaftRequest::header,
+  cluster_version_set = proto::InternalRaftRequest::cluster_version_set,
+  cluster_member_attr_set = proto::InternalRaftRequest::cluster_member_attr_set,
+  downgrade_info_set = proto::InternalRaftRequest::downgrade_info_set,
   state_hash_point = 2000,  ///< Only ours.
 };
 
 /// Former releases wrote this byte before a command of our own. etcd's tools fail on it.
 constexpr char own_mark = '\0';
 
-constexpr std::uint32_t header_id = 1;
-constexpr std::uint32_t header_user = 2;
-constexpr std::uint32_t header_auth_revision = 3;
-constexpr std::uint32_t header_is_member = 101;  ///< etcd does not have it.
-constexpr std::uint32_t data_id_field = 101;
-constexpr std::uint32_t version_field = 102;
 constexpr std::uint32_t baseline_field = 101;
 constexpr std::size_t header_bytes = 1 + 10;
 constexpr std::uint64_t id_mark = std::uint64_t{1} << 63;
@@ -68,11 +63,11 @@ std::size_t size_around(Field field, std::size_t size) {
 template <typename Out>
 void write_request_header(Out& out, std::uint64_t id, const auth::Caller& caller) {
   out.message(Field::header, [&] {
-    out.varint(header_id, id);
-    out.varint(header_is_member, caller.kind == auth::Caller::Kind::member);
+    out.varint(proto::RequestHeader::ID, id);
+    out.varint(proto::RequestHeader::is_member, caller.kind == auth::Caller::Kind::member);
     if (caller.kind != auth::Caller::Kind::user) return;
-    out.text(header_user, caller.name.view());
-    out.varint(header_auth_revision, caller.proven_at);
+    out.text(proto::RequestHeader::username, caller.name.view());
+    out.varint(proto::RequestHeader::auth_revision, caller.proven_at);
   });
 }
 
@@ -103,19 +98,22 @@ Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
 bool read(BytesView, StateHashPoint&) { return true; }
 
 bool read(BytesView message, lease::Remaining& out) {
-  return read_fields(message, field(1, out.id), field(2, out.seconds));
+  return read_fields(message, field(proto::LeaseCheckpoint::ID, out.id),
+                     field(proto::LeaseCheckpoint::remaining_TTL, out.seconds));
 }
 
 bool read(BytesView message, LeaseCheckpoint& out) {
-  return read_fields(message, part(1, [&](BytesView bytes) { return read(bytes, out.leases.emplace_back()); }));
+  return read_fields(message, part(proto::LeaseCheckpointRequest::checkpoints,
+                                   [&](BytesView bytes) { return read(bytes, out.leases.emplace_back()); }));
 }
 
 bool read_header(BytesView message, Command& out) {
   BytesView user;
   std::uint64_t revision = 0;
   bool is_member = false;
-  if (!read_fields(message, field(header_id, out.id), field(header_user, user), field(header_auth_revision, revision),
-                   field(header_is_member, is_member))) {
+  if (!read_fields(message, field(proto::RequestHeader::ID, out.id), field(proto::RequestHeader::username, user),
+                   field(proto::RequestHeader::auth_revision, revision),
+                   field(proto::RequestHeader::is_member, is_member))) {
     return false;
   }
   out.caller = is_member ? auth::Caller::member() : user.empty() ? auth::Caller() : auth::Caller::user(user, revision);
@@ -123,7 +121,8 @@ bool read_header(BytesView message, Command& out) {
 }
 
 bool read(BytesView message, ClusterVersion& out) {
-  return read_fields(message, field(1, out.version), field(baseline_field, out.baseline));
+  return read_fields(message, field(proto::ClusterVersionSetRequest::ver, out.version),
+                     field(baseline_field, out.baseline));
 }
 
 bool read_attributes(BytesView message, MemberAttributes& out) {
@@ -131,13 +130,16 @@ bool read_attributes(BytesView message, MemberAttributes& out) {
     out.client_urls.emplace_back(url);
     return true;
   };
-  return read_fields(message, field(1, out.name), part(2, add_url));
+  return read_fields(message, field(proto::MemberAttributes::name, out.name),
+                     part(proto::MemberAttributes::client_urls, add_url));
 }
 
 bool read(BytesView message, MemberAttributes& out) {
-  return read_fields(message, field(1, out.member),
-                     part(2, [&](BytesView attributes) { return read_attributes(attributes, out); }),
-                     field(data_id_field, out.data_id), field(version_field, out.version));
+  return read_fields(message, field(proto::ClusterMemberAttrSetRequest::member_ID, out.member),
+                     part(proto::ClusterMemberAttrSetRequest::member_attributes,
+                          [&](BytesView attributes) { return read_attributes(attributes, out); }),
+                     field(proto::ClusterMemberAttrSetRequest::data_id, out.data_id),
+                     field(proto::ClusterMemberAttrSetRequest::version, out.version));
 }
 
 }  // namespace
@@ -157,18 +159,20 @@ Bytes encode_command(std::uint64_t id, Method method, BytesView message, const a
 }
 
 Bytes encode_lease_revoke(std::uint64_t id, LeaseId lease) {
-  return encode(id, Field::lease_revoke, auth::Caller::member(), [&](auto& out) { out.varint(1, lease); });
+  return encode(id, Field::lease_revoke, auth::Caller::member(),
+                [&](auto& out) { out.varint(proto::LeaseRevokeRequest::ID, lease); });
 }
 
 Bytes encode_compaction(std::uint64_t id, Revision revision) {
-  return encode(id, Field::compaction, auth::Caller::member(), [&](auto& out) { out.varint(1, revision); });
+  return encode(id, Field::compaction, auth::Caller::member(),
+                [&](auto& out) { out.varint(proto::CompactionRequest::revision, revision); });
 }
 
 Bytes encode_alarm(std::uint64_t id, const Alarm& alarm, AlarmAction action, bool is_for_memory) {
   return encode(id, Field::alarm, auth::Caller::member(), [&](auto& out) {
-    out.varint(1, action);
-    out.varint(2, alarm.member);
-    out.varint(3, alarm.type);
+    out.varint(proto::AlarmRequest::action, action);
+    out.varint(proto::AlarmRequest::memberID, alarm.member);
+    out.varint(proto::AlarmRequest::alarm, alarm.type);
     if (is_for_memory) out.varint(AlarmRequest::memory_field, std::uint64_t{1});
   });
 }
@@ -177,27 +181,27 @@ Bytes with_lease(BytesView message, LeaseId lease, std::int64_t ttl_seconds) {
   // If a field occurs twice, the last one counts. So the received bytes can stay as they are.
   return build_message([&](auto& out) {
     out.raw(message);
-    out.varint(1, ttl_seconds);
-    out.varint(2, lease);
+    out.varint(proto::LeaseGrantRequest::TTL, ttl_seconds);
+    out.varint(proto::LeaseGrantRequest::ID, lease);
   });
 }
 
 Bytes encode_cluster_version(std::uint64_t id, std::string_view version, BytesView baseline) {
   return encode(id, Field::cluster_version_set, {}, [&](auto& out) {
-    out.text(1, version);
+    out.text(proto::ClusterVersionSetRequest::ver, version);
     out.text(baseline_field, baseline);
   });
 }
 
 Bytes encode_member_attributes(std::uint64_t id, const MemberAttributes& attributes) {
   return encode(id, Field::cluster_member_attr_set, {}, [&](auto& out) {
-    out.varint(1, attributes.member);
-    out.message(2, [&] {
-      out.text(1, attributes.name);
-      for (const std::string& url : attributes.client_urls) out.part(2, url);
+    out.varint(proto::ClusterMemberAttrSetRequest::member_ID, attributes.member);
+    out.message(proto::ClusterMemberAttrSetRequest::member_attributes, [&] {
+      out.text(proto::MemberAttributes::name, attributes.name);
+      for (const std::string& url : attributes.client_urls) out.part(proto::MemberAttributes::client_urls, url);
     });
-    out.varint(data_id_field, attributes.data_id.value());
-    out.text(version_field, attributes.version);
+    out.varint(proto::ClusterMemberAttrSetRequest::data_id, attributes.data_id.value());
+    out.text(proto::ClusterMemberAttrSetRequest::version, attributes.version);
   });
 }
 
@@ -208,9 +212,9 @@ Bytes encode_state_hash_point(std::uint64_t id) {
 Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaining>& leases) {
   return encode_own(id, Field::lease_checkpoint, [&](auto& out) {
     for (const lease::Remaining& remaining : leases) {
-      out.message(1, [&] {
-        out.varint(1, remaining.id);
-        out.varint(2, remaining.seconds);
+      out.message(proto::LeaseCheckpointRequest::checkpoints, [&] {
+        out.varint(proto::LeaseCheckpoint::ID, remaining.id);
+        out.varint(proto::LeaseCheckpoint::remaining_TTL, remaining.seconds);
       });
     }
   });

@@ -1,4 +1,4 @@
-// Reads protobuf messages with one line each: read_fields(message, field(1, out.key), field(3, out.lease)). A field is
+// Reads protobuf messages with one call each: read_fields(message, field(proto::PutRequest::key, key), ...). A field is
 // recognized by its number and by the wire type of its target; others are skipped. If a field occurs twice, the last
 // one counts, as in protobuf. Reading allocates nothing.
 #ifndef METASTORE_CORE_KV_FIELDS_H_

@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/kv/method.h"
 #include "core/kv/wire.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 
@@ -23,13 +24,15 @@ inline BytesView first_field(BytesView message, std::uint32_t number) {
 constexpr bool has_keys(Method method) { return method <= Method::txn; }
 /// Empty if it has none.   Requires: has_keys(method).
 inline BytesView first_key(Method method, BytesView request) {
-  if (method != Method::txn) return first_field(request, 1);
+  if (method != Method::txn) return first_field(request, proto::RangeRequest::key);
   WireReader txn(request);
   if (!txn.next()) return {};
-  if (txn.tag() == bytes_tag(1)) return first_field(txn.bytes(), 3);
+  if (txn.tag() == bytes_tag(proto::TxnRequest::compare)) return first_field(txn.bytes(), proto::Compare::key);
   // An operation has one field: a range, a put, a delete, or a txn, which is not searched.
   WireReader operation(txn.bytes());
-  return operation.next() && operation.tag() != bytes_tag(4) ? first_field(operation.bytes(), 1) : BytesView();
+  return operation.next() && operation.tag() != bytes_tag(proto::RequestOp::request_txn)
+             ? first_field(operation.bytes(), proto::RangeRequest::key)
+             : BytesView();
 }
 
 }  // namespace metastore::kv

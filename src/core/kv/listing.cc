@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/selection.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
@@ -30,7 +31,7 @@ std::uint64_t Listing::limited(std::uint64_t records) const {
 
 void Listing::add(Record record) {
   ++selected_;
-  selected_bytes_ += record_field_size(2, record, shown_);
+  selected_bytes_ += record_field_size(proto::RangeResponse::kvs, record, shown_);
 }
 
 bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys, std::vector<Record>& sorted) {
@@ -158,7 +159,7 @@ bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, 
                    std::string& next_key) const {
   ASSERT(phase_ == Phase::reading);
   const auto take = [&](Record record) {
-    const std::size_t size = record_field_size(2, record, shown_);
+    const std::size_t size = record_field_size(proto::RangeResponse::kvs, record, shown_);
     if (done == selected_ || (!slice.records.empty() && slice.bytes + size > slice.bytes_max)) return false;
     slice.bytes += size;
     slice.records.push_back(record);

@@ -2,8 +2,8 @@
 // add up the sizes, then to write.
 //
 //   build_message([&](auto& out) {
-//     out.varint(1, id);
-//     out.message(2, [&] { out.text(1, name); });
+//     out.varint(proto::Event::type, type);
+//     out.message(proto::Event::kv, [&] { out.text(proto::KeyValue::key, key); });
 //   });
 #ifndef METASTORE_CORE_KV_MESSAGE_H_
 #define METASTORE_CORE_KV_MESSAGE_H_

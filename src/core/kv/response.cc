@@ -1,14 +1,15 @@
 #include "core/kv/response.h"
 
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
 
 template <typename Out>
 void write_id_and_ttl(Out& out, LeaseId id, std::int64_t ttl_seconds) {
-  out.varint(2, id);
-  out.varint(3, ttl_seconds);
+  out.varint(proto::LeaseGrantResponse::ID, id);
+  out.varint(proto::LeaseGrantResponse::TTL, ttl_seconds);
 }
 
 /// A response with a header, and the fields that `write_body` writes.
@@ -31,13 +32,13 @@ std::size_t record_field_size(std::uint32_t field, mvcc::Record record, Shown sh
 
 Bytes encode(const Header& header, const GetResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
-    if (response.record) write_record(out, 2, response.record, response.shown);
-    out.varint(4, response.exists);
+    if (response.record) write_record(out, proto::RangeResponse::kvs, response.record, response.shown);
+    out.varint(proto::RangeResponse::count, response.exists);
   });
 }
 Bytes encode(const Header& header, const PutResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
-    if (response.previous) write_record(out, 2, response.previous);
+    if (response.previous) write_record(out, proto::PutResponse::prev_kv, response.previous);
   });
 }
 Bytes encode(const Header& header, const CompactionResponse& response) {
@@ -56,38 +57,39 @@ Bytes encode(const Header& header, const LeaseKeepAliveResponse& response) {
 }
 
 Bytes encode_keep_alive(LeaseId lease) {
-  return build_message([&](auto& out) { out.varint(1, lease); });
+  return build_message([&](auto& out) { out.varint(proto::LeaseKeepAliveRequest::ID, lease); });
 }
 
 Bytes with_member(BytesView response, MemberId member) {
   // A message field that occurs twice is merged, and for each field in it the last one counts.
   return build_message([&](auto& out) {
     out.raw(response);
-    out.message(1, [&] { out.varint(2, member); });
+    out.message(proto::RangeResponse::header, [&] { out.varint(proto::ResponseHeader::member_id, member); });
   });
 }
 
 Bytes encode(const Header& header, const LeaseTimeToLiveResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
-    out.varint(2, response.id);
-    out.varint(3, response.remaining_seconds);
-    out.varint(4, response.granted_seconds);
-    for (const std::string& key : response.keys) out.part(5, key);
+    out.varint(proto::LeaseTimeToLiveResponse::ID, response.id);
+    out.varint(proto::LeaseTimeToLiveResponse::TTL, response.remaining_seconds);
+    out.varint(proto::LeaseTimeToLiveResponse::grantedTTL, response.granted_seconds);
+    for (const std::string& key : response.keys) out.part(proto::LeaseTimeToLiveResponse::keys, key);
   });
 }
 
 Bytes encode(const Header& header, const LeaseLeasesResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
-    for (const LeaseId id : response.leases) out.message(2, [&] { out.varint(1, id); });
+    for (const LeaseId id : response.leases)
+      out.message(proto::LeaseLeasesResponse::leases, [&] { out.varint(proto::LeaseStatus::ID, id); });
   });
 }
 
 Bytes encode(const Header& header, const AlarmResponse& response) {
   return encode_with_header(header, response.revision, [&](auto& out) {
     for (const Alarm& alarm : response.alarms) {
-      out.message(2, [&] {
-        out.varint(1, alarm.member);
-        out.varint(2, alarm.type);
+      out.message(proto::AlarmResponse::alarms, [&] {
+        out.varint(proto::AlarmMember::memberID, alarm.member);
+        out.varint(proto::AlarmMember::alarm, alarm.type);
       });
     }
   });

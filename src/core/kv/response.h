@@ -14,6 +14,7 @@
 #include "core/kv/alarms.h"
 #include "core/kv/wire.h"
 #include "core/mvcc/record.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 
@@ -29,11 +30,11 @@ struct Header {
 /// Writes the header, which is field 1 of each response. `out`: see message.h.
 template <typename Out>
 void write_header(Out& out, const Header& header, Revision revision) {
-  out.message(1, [&] {
-    out.varint(1, header.cluster);
-    out.varint(2, header.member);
-    out.varint(3, revision);
-    out.varint(4, header.term);
+  out.message(proto::RangeResponse::header, [&] {
+    out.varint(proto::ResponseHeader::cluster_id, header.cluster);
+    out.varint(proto::ResponseHeader::member_id, header.member);
+    out.varint(proto::ResponseHeader::revision, revision);
+    out.varint(proto::ResponseHeader::raft_term, header.term);
   });
 }
 

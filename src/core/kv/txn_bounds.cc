@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/kv/selection.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
@@ -83,7 +84,7 @@ void TxnBounds::add(const RangeRequest& request) {
     largest_bytes = std::max(largest_bytes, size);
   };
   const auto fetch = [&](mvcc::Record record) {
-    if (passes(request, record)) add(record_field_size(2, record, shown(request)));
+    if (passes(request, record)) add(record_field_size(proto::RangeResponse::kvs, record, shown(request)));
     return ++fetched < limit && (request.limit > 0 || bytes_ + bytes <= bytes_max);
   };
   if (request.range.is_single()) {

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/encoder.h"
 #include "core/mvcc/hash.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::mvcc {
 namespace {
@@ -42,12 +43,12 @@ constexpr std::size_t far_at = Older::at + Older::size;
 
 /// The fields of mvccpb.KeyValue with their wire tags.
 enum Tag : char {
-  key_tag = 1 << 3 | 2,
-  create_revision_tag = 2 << 3,
-  mod_revision_tag = 3 << 3,
-  version_tag = 4 << 3,
-  value_tag = 5 << 3 | 2,
-  lease_tag = 6 << 3,
+  key_tag = proto::KeyValue::key << 3 | 2,
+  create_revision_tag = proto::KeyValue::create_revision << 3,
+  mod_revision_tag = proto::KeyValue::mod_revision << 3,
+  version_tag = proto::KeyValue::version << 3,
+  value_tag = proto::KeyValue::value << 3 | 2,
+  lease_tag = proto::KeyValue::lease << 3,
 };
 
 [[gnu::always_inline]] inline std::uint64_t read_varint(const char*& in) {

@@ -23,6 +23,7 @@
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/mvcc/revision.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::mvcc {
 
@@ -66,12 +67,12 @@ class Record {
   bool operator==(const Record&) const = default;
 
   BytesView key() const;
-  Revision create_revision() const { return Revision(integer(2)); }
-  Revision mod_revision() const { return Revision(integer(3)); }
-  std::int64_t version() const { return integer(4); }
+  Revision create_revision() const { return Revision(integer(proto::KeyValue::create_revision)); }
+  Revision mod_revision() const { return Revision(integer(proto::KeyValue::mod_revision)); }
+  std::int64_t version() const { return integer(proto::KeyValue::version); }
   /// Requires: !is_missing().
   BytesView value() const;
-  LeaseId lease() const { return LeaseId(integer(6)); }
+  LeaseId lease() const { return LeaseId(integer(proto::KeyValue::lease)); }
   bool tombstone() const;
   /// Its place among the changes of its revision.
   std::int64_t sub() const;

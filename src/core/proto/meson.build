@@ -3,6 +3,7 @@
 proto_names = ['auth', 'election', 'health', 'lock', 'mvcc', 'raft', 'raft_internal', 'rpc']
 proto_sources = []
 proto_headers = []
+proto_files = ['stored.proto']
 foreach name : proto_names
   generated = custom_target(name + '_pb',
     input: name + '.proto',
@@ -11,7 +12,12 @@ foreach name : proto_names
       'core/proto' / name + '.proto'])
   proto_sources += generated
   proto_headers += generated[1]
+  proto_files += name + '.proto'
 endforeach
+# The field numbers for those codecs, because protoc's headers are slow to compile. It is written when the build is
+# configured, so no target has to depend on it.
+configure_file(input: ['field_numbers.py'] + proto_files, output: 'field_numbers.h', capture: true,
+  command: [python, '@INPUT@'])
 proto_lib = static_library('proto', proto_sources, include_directories: root_inc, dependencies: protobuf_dep,
   override_options: ['optimization=0', 'unity=off', 'werror=false', 'warning_level=0', 'debug=false'])
 proto_dep = declare_dependency(link_with: proto_lib, sources: proto_headers, include_directories: root_inc,

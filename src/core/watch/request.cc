@@ -1,6 +1,7 @@
 #include "core/watch/request.h"
 
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::watch {
 namespace {
@@ -22,8 +23,8 @@ struct Filters {
   CreateRequest& out;
 
   bool take(const kv::WireReader& reader) const {
-    if (reader.tag() == kv::varint_tag(5)) add_filter(out, reader.u64());
-    if (reader.tag() != kv::bytes_tag(5)) return true;
+    if (reader.tag() == kv::varint_tag(proto::WatchCreateRequest::filters)) add_filter(out, reader.u64());
+    if (reader.tag() != kv::bytes_tag(proto::WatchCreateRequest::filters)) return true;
     Decoder packed(reader.bytes());
     while (packed.ok() && !packed.at_end()) add_filter(out, packed.u64());
     return packed.ok();
@@ -31,12 +32,16 @@ struct Filters {
 };
 
 bool read(BytesView message, CreateRequest& out) {
-  return read_fields(message, field(1, out.key), field(2, out.range_end), field(3, out.start_revision),
-                     field(4, out.progress_notify), Filters{out}, field(6, out.prev_kv), field(7, out.watch_id),
-                     field(8, out.fragment));
+  using F = proto::WatchCreateRequest;
+  return read_fields(message, field(F::key, out.key), field(F::range_end, out.range_end),
+                     field(F::start_revision, out.start_revision), field(F::progress_notify, out.progress_notify),
+                     Filters{out}, field(F::prev_kv, out.prev_kv), field(F::watch_id, out.watch_id),
+                     field(F::fragment, out.fragment));
 }
 
-bool read(BytesView message, CancelRequest& out) { return read_fields(message, field(1, out.watch_id)); }
+bool read(BytesView message, CancelRequest& out) {
+  return read_fields(message, field(proto::WatchCancelRequest::watch_id, out.watch_id));
+}
 bool read(BytesView message, ProgressRequest&) { return read_fields(message); }
 
 /// If several members of a union are sent, the last one counts. If the same member is sent twice, it is merged.
@@ -52,8 +57,9 @@ auto member(std::uint32_t number, Request& request) {
 
 std::optional<Request> decode(BytesView message) {
   Request request;
-  if (!read_fields(message, member<CreateRequest>(1, request), member<CancelRequest>(2, request),
-                   member<ProgressRequest>(3, request))) {
+  if (!read_fields(message, member<CreateRequest>(proto::WatchRequest::create_request, request),
+                   member<CancelRequest>(proto::WatchRequest::cancel_request, request),
+                   member<ProgressRequest>(proto::WatchRequest::progress_request, request))) {
     return std::nullopt;
   }
   return request;

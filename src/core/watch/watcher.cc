@@ -1,18 +1,19 @@
 #include "core/watch/watcher.h"
 
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::watch {
 
 Bytes encode(const kv::Header& header, Revision revision, const Head& head) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, revision);
-    out.varint(2, head.watch_id);
-    out.varint(3, head.created);
-    out.varint(4, head.canceled);
-    out.varint(5, head.compact_revision);
-    out.text(6, head.cancel_reason);
-    out.varint(7, head.fragment);
+    out.varint(proto::WatchResponse::watch_id, head.watch_id);
+    out.varint(proto::WatchResponse::created, head.created);
+    out.varint(proto::WatchResponse::canceled, head.canceled);
+    out.varint(proto::WatchResponse::compact_revision, head.compact_revision);
+    out.text(proto::WatchResponse::cancel_reason, head.cancel_reason);
+    out.varint(proto::WatchResponse::fragment, head.fragment);
   });
 }
 

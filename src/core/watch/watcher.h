@@ -13,6 +13,7 @@
 #include "core/kv/response.h"
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/store.h"
+#include "core/proto/field_numbers.h"
 #include "core/watch/batches.h"
 
 namespace metastore::watch {
@@ -82,10 +83,10 @@ mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_
 /// Writes one event as a field of a WatchResponse. `previous` is none unless it must be sent.
 template <typename Out>
 void write_event(Out& out, mvcc::Record record, mvcc::Record previous) {
-  out.message(11, [&] {
-    out.varint(1, record.tombstone());  // DELETE is 1.
-    kv::write_record(out, 2, record);
-    if (previous) kv::write_record(out, 3, previous);
+  out.message(proto::WatchResponse::events, [&] {
+    out.varint(proto::Event::type, record.tombstone());  // DELETE is 1.
+    kv::write_record(out, proto::Event::kv, record);
+    if (previous) kv::write_record(out, proto::Event::prev_kv, previous);
   });
 }
 std::uint64_t event_size(mvcc::Record record, mvcc::Record previous);

@@ -10,6 +10,7 @@
 #include "api/gateway.h"
 #include "core/base/version.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::server {
 
@@ -27,7 +28,9 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
     const auto* request = get_if<ClientRequest>(&event);
     if (request == nullptr) return;
     bool is_serializable = false;
-    const bool passes = kv::read_fields(request->message.view(), kv::field(7, is_serializable)) && is_serializable;
+    const bool passes =
+        kv::read_fields(request->message.view(), kv::field(proto::RangeRequest::serializable, is_serializable)) &&
+        is_serializable;
     replies_.push_back(passes ? Reply{request->id, Bytes()} : Reply{request->id, ErrorCode::no_leader});
     loop_.run_soon(*this);
   }

@@ -5,6 +5,7 @@
 #include "backup/etcd_database.h"
 #include "backup/snapshot_file.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 #include "sim/oracles/archive/restored_cluster.h"
 #include "storage/files_memory.h"
 
@@ -36,7 +37,9 @@ void BackupCall::read() {
 std::string BackupCall::take(BytesView message) {
   std::uint64_t remaining = 0;
   BytesView blob;
-  if (!kv::read_fields(message, kv::field(2, remaining), kv::field(3, blob))) return "a message cannot be read";
+  if (!kv::read_fields(message, kv::field(proto::SnapshotResponse::remaining_bytes, remaining),
+                       kv::field(proto::SnapshotResponse::blob, blob)))
+    return "a message cannot be read";
   if (blob.empty() || blob.size() > 32'768) return "a message has " + std::to_string(blob.size()) + " bytes";
   file_ += blob;
   const std::uint64_t before = remaining_bytes_.value_or(remaining + blob.size());

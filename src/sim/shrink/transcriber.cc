@@ -6,6 +6,7 @@
 #include "core/base/stable_sort.h"
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 #include "sim/run/scenario.h"
 #include "sim/shrink/resolver.h"
 #include "sim/shrink/set_up.h"
@@ -38,7 +39,9 @@ std::optional<Request> any_request(kv::Method method, BytesView message) {
   if (method == kv::Method::lease_leases) return Leases();
   if (method == kv::Method::defragment) return Defragment();
   if (method == kv::Method::hash) return HashState();
-  if (HashKv hash; method == kv::Method::hash_kv && kv::read_fields(message, kv::field(1, hash.revision))) return hash;
+  if (HashKv hash; method == kv::Method::hash_kv &&
+                   kv::read_fields(message, kv::field(proto::HashKVRequest::revision, hash.revision)))
+    return hash;
   std::optional<Request> request = decode_request(method, message);
   if (request && method == kv::Method::range_stream) get_as<Get>(*request).is_streamed = true;
   return request;
@@ -223,7 +226,7 @@ Caller Transcriber::caller_of(const Call& call) {
 void Transcriber::on_stream_line(const Line& line) {
   const Call& call = *line.call;
   if (std::int64_t lease = 0; call.method == kv::Method::lease_keep_alive && line.kind == Line::Kind::asked &&
-                              kv::read_fields(line.message.view(), kv::field(1, lease)))
+                              kv::read_fields(line.message.view(), kv::field(proto::LeaseKeepAliveRequest::ID, lease)))
     add(Renew{1, 1, lease, false, caller_of(call)}, &call);
   if (call.method != kv::Method::watch) return;
   if (line.kind == Line::Kind::opened) {
@@ -261,8 +264,8 @@ void Transcriber::on_answer(const Replica& replica, const Line& line) {
   BytesView header;
   std::int64_t read = 0;
   const std::int64_t newest = revision_;
-  if (kv::read_fields(line.message.view(), kv::field(1, header)) && kv::read_fields(header, kv::field(3, read)) &&
-      read >= anchor_.revision)
+  if (kv::read_fields(line.message.view(), kv::field(proto::RangeResponse::header, header)) &&
+      kv::read_fields(header, kv::field(proto::ResponseHeader::revision, read)) && read >= anchor_.revision)
     revision_ = std::min(read, newest);
   add_request(replica, call.method, call.request.view(), caller_of(call), &call);
   revision_ = newest;

@@ -4,6 +4,7 @@
 
 #include "core/base/scheduler.h"
 #include "core/kv/fields.h"
+#include "core/proto/field_numbers.h"
 #include "sim/transport/client_transport.h"
 
 namespace metastore::sim {
@@ -95,7 +96,8 @@ void ClientCall::on_chunk(const Chunk& chunk) {
   check_credit();
   if (bytes_.size() >= message_bytes_) {
     bool is_fragment = false;
-    const bool is_watch = exchange_.method == kv::Method::watch && kv::read_fields(bytes_, kv::field(7, is_fragment));
+    const bool is_watch = exchange_.method == kv::Method::watch &&
+                          kv::read_fields(bytes_, kv::field(proto::WatchResponse::fragment, is_fragment));
     fragments_bytes_ = is_watch && is_fragment ? fragments_bytes_ + message_bytes_ : 0;
     exchange_.messages.push_back(std::exchange(bytes_, {}));
     ++words_answered_;

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/limit_line.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore {
 namespace {
@@ -126,10 +127,11 @@ void Backups::produce(RequestId id, Effects& effects) {
   Bytes& pages = backup.unsent.pages;
   const auto send = [&](const Bytes& blob) {
     Bytes before = kv::build_message([&](auto& out) {
-      out.varint(2, backup.unsent.remaining_bytes + pages.size());
-      out.open(3, blob.size());
+      out.varint(proto::SnapshotResponse::remaining_bytes, backup.unsent.remaining_bytes + pages.size());
+      out.open(proto::SnapshotResponse::blob, blob.size());
     });
-    Bytes after = kv::build_message([&](auto& out) { out.text(4, state_.cluster_version); });
+    Bytes after =
+        kv::build_message([&](auto& out) { out.text(proto::SnapshotResponse::version, state_.cluster_version); });
     const std::uint64_t bytes = before.size() + blob.size() + after.size();
     calls_.scheduler.on_sent(backup.cursor, bytes);
     calls_.scheduler.charge(backup.cursor.connection, bytes);

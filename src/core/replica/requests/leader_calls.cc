@@ -7,6 +7,7 @@
 #include "core/kv/message.h"
 #include "core/kv/origin.h"
 #include "core/kv/response.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore {
 namespace {
@@ -21,7 +22,7 @@ std::optional<kv::Method> method_of(BytesView wanted) {
 Bytes without_keys(BytesView time_to_live) {
   kv::LeaseTimeToLiveRequest request;
   ASSERT(kv::read(time_to_live, request));
-  return kv::build_message([&](auto& out) { out.varint(1, request.id); });
+  return kv::build_message([&](auto& out) { out.varint(proto::LeaseTimeToLiveRequest::ID, request.id); });
 }
 
 }  // namespace
@@ -91,8 +92,9 @@ Bytes LeaderCalls::with_keys(const Read& read) const {
                                        .remaining_seconds = -1};
   if (state_.lessor().exists(response.id)) {
     response.remaining_seconds = 0;
-    ASSERT(kv::read_fields(read.leaders_answer.view(), kv::field(3, response.remaining_seconds),
-                           kv::field(4, response.granted_seconds)));
+    ASSERT(kv::read_fields(read.leaders_answer.view(),
+                           kv::field(proto::LeaseTimeToLiveResponse::TTL, response.remaining_seconds),
+                           kv::field(proto::LeaseTimeToLiveResponse::grantedTTL, response.granted_seconds)));
     response.keys = state_.lessor().keys(response.id).value();
   }
   return kv::encode(state_.header(), response);

@@ -3,6 +3,7 @@
 #include "core/base/limit_line.h"
 #include "core/kv/command.h"
 #include "core/kv/message.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore {
 
@@ -47,7 +48,7 @@ void Logins::on_applied(Waiting::Key key, const Result<Bytes>& reply, Effects& e
 void Logins::accept(Waiting::Key key, Effects& effects) {
   const Bytes response = kv::build_message([&](auto& out) {
     kv::write_header(out, state_.header(), state_.store().current_revision());
-    out.text(2, std::to_string(state_.applied_index.value()));
+    out.text(proto::AuthenticateResponse::token, std::to_string(state_.applied_index.value()));
   });
   users_.erase(key);
   calls_.answer(key, response, effects);

@@ -6,6 +6,7 @@
 #include "core/base/version.h"
 #include "core/kv/message.h"
 #include "core/mvcc/hash.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore {
 namespace {
@@ -13,11 +14,11 @@ namespace {
 template <typename Out>
 void write_member(Out& out, std::uint32_t field, const Member& member) {
   out.message(field, [&] {
-    out.varint(1, member.id);
-    out.text(2, member.name);
-    for (const std::string& url : member.peer_urls) out.part(3, url);
-    for (const std::string& url : member.client_urls) out.part(4, url);
-    out.varint(5, member.is_learner);
+    out.varint(proto::Member::ID, member.id);
+    out.text(proto::Member::name, member.name);
+    for (const std::string& url : member.peer_urls) out.part(proto::Member::peerURLs, url);
+    for (const std::string& url : member.client_urls) out.part(proto::Member::clientURLs, url);
+    out.varint(proto::Member::isLearner, member.is_learner);
   });
 }
 
@@ -34,43 +35,44 @@ std::uint32_t folded(std::uint64_t hash) {
 Bytes members_response(const kv::Header& header, const Members& members) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, Revision());
-    for (const auto& [id, member] : members.all()) write_member(out, 2, member);
+    for (const auto& [id, member] : members.all()) write_member(out, proto::MemberListResponse::members, member);
   });
 }
 
 Bytes member_add_response(const kv::Header& header, const Members& members, MemberId added) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, Revision());
-    if (const Member* member = members.find(added)) write_member(out, 2, *member);
-    for (const auto& [id, member] : members.all()) write_member(out, 3, member);
+    if (const Member* member = members.find(added)) write_member(out, proto::MemberAddResponse::member, *member);
+    for (const auto& [id, member] : members.all()) write_member(out, proto::MemberAddResponse::members, member);
   });
 }
 
 Bytes hash_kv_response(const kv::Header& header, Revision current, const mvcc::HashOfKeys& hash) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, current);
-    out.varint(2, hash.hash);
-    out.varint(3, hash.compacted);
-    out.varint(4, hash.revision);
+    out.varint(proto::HashKVResponse::hash, hash.hash);
+    out.varint(proto::HashKVResponse::compact_revision, hash.compacted);
+    out.varint(proto::HashKVResponse::hash_revision, hash.revision);
   });
 }
 
 Bytes downgrade_response(const kv::Header& header, Revision current, std::string_view cluster_version) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, current);
-    out.text(2, cluster_version.substr(0, cluster_version.rfind('.')));
+    out.text(proto::DowngradeResponse::version, cluster_version.substr(0, cluster_version.rfind('.')));
   });
 }
 
 Bytes hash_response(const kv::Header& header, Revision current, std::uint64_t hash) {
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, current);
-    out.varint(2, folded(hash));
+    out.varint(proto::HashResponse::hash, folded(hash));
   });
 }
 
 Bytes health_response(HealthStatus status) {
-  return kv::build_message([&](auto& out) { out.varint(1, static_cast<std::uint64_t>(status)); });
+  return kv::build_message(
+      [&](auto& out) { out.varint(proto::HealthCheckResponse::status, static_cast<std::uint64_t>(status)); });
 }
 
 Bytes status_response(const kv::Header& header, const ReplicaStatus& status) {
@@ -81,18 +83,18 @@ Bytes status_response(const kv::Header& header, const ReplicaStatus& status) {
   }
   return kv::build_message([&](auto& out) {
     kv::write_header(out, header, status.revision);
-    out.text(2, etcd_version);
-    out.varint(3, status.size_bytes);
-    out.varint(4, status.leader);
-    out.varint(5, status.commit_index);
-    out.varint(6, status.term);
-    out.varint(7, status.applied_index);
-    for (const std::string& error : errors) out.part(8, error);
-    out.varint(9, status.size_in_use_bytes);
-    out.varint(10, status.is_learner);
-    out.text(11, status.cluster_version);
-    out.varint(12, status.quota_bytes);
-    out.message(13, [] {});  // DowngradeInfo: none is under way.
+    out.text(proto::StatusResponse::version, etcd_version);
+    out.varint(proto::StatusResponse::dbSize, status.size_bytes);
+    out.varint(proto::StatusResponse::leader, status.leader);
+    out.varint(proto::StatusResponse::raftIndex, status.commit_index);
+    out.varint(proto::StatusResponse::raftTerm, status.term);
+    out.varint(proto::StatusResponse::raftAppliedIndex, status.applied_index);
+    for (const std::string& error : errors) out.part(proto::StatusResponse::errors, error);
+    out.varint(proto::StatusResponse::dbSizeInUse, status.size_in_use_bytes);
+    out.varint(proto::StatusResponse::isLearner, status.is_learner);
+    out.text(proto::StatusResponse::storageVersion, status.cluster_version);
+    out.varint(proto::StatusResponse::dbSizeQuota, status.quota_bytes);
+    out.message(proto::StatusResponse::downgradeInfo, [] {});  // None is under way.
   });
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/crc32c.h"
 #include "core/kv/message.h"
 #include "core/mvcc/store.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::sim {
 
@@ -34,7 +35,8 @@ inline std::uint32_t plain_hash(const mvcc::Store& store, Revision revision) {
       key[16 - i] = static_cast<char>(static_cast<std::uint64_t>(pair.sub) >> (8 * i));
     }
     if (record.tombstone())
-      key.append("t").append(kv::build_message([&](auto& out) { out.text(1, record.key()); }).view());
+      key.append("t").append(
+          kv::build_message([&](auto& out) { out.text(proto::KeyValue::key, record.key()); }).view());
     hash = crc32c_extend(crc32c_extend(hash, key), record.tombstone() ? "" : store.values().recall(record));
   }
   return hash;
