@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/integer.h"
 
 namespace metastore::archive {
 
@@ -85,8 +85,9 @@ std::optional<FileName> FileName::parse(std::string_view text) {
   for (std::size_t i = numbers.size(); i-- > 0;) {
     const std::size_t dash = text.rfind('-');
     if (dash == std::string_view::npos) return std::nullopt;
-    const auto [end, error] = std::from_chars(text.data() + dash + 1, text.data() + text.size(), numbers[i]);
-    if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+    const auto number = to_integer<std::uint64_t>(text.substr(dash + 1));
+    if (!number) return std::nullopt;
+    numbers[i] = *number;
     text = text.substr(0, dash);
   }
   const auto [series, data_id, first, last, seconds, bytes] = numbers;

@@ -3,12 +3,12 @@
 #ifndef METASTORE_BACKUP_ETCD_SCHEMA_H_
 #define METASTORE_BACKUP_ETCD_SCHEMA_H_
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 
 #include "core/base/bytes.h"
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/mvcc/etcd_key.h"
 #include "core/replica/stored/state_rows.h"
@@ -47,9 +47,8 @@ inline constexpr std::int64_t revision_max = std::int64_t{1} << 62;
 inline std::string member_key(MemberId id) { return hexadecimal(id.value()); }
 
 inline std::optional<MemberId> decode_member_key(BytesView key) {
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(key.data(), key.data() + key.size(), id, 16);
-  if (error != std::errc() || end != key.data() + key.size() || id == 0) return std::nullopt;
+  const std::uint64_t id = to_integer<std::uint64_t>(key, 16).value_or(0);
+  if (id == 0) return std::nullopt;
   return MemberId(id);
 }
 

@@ -1,11 +1,11 @@
 #include "login/callers.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "core/auth/accounts.h"
 #include "core/base/base64.h"
+#include "core/base/integer.h"
 
 namespace metastore::login {
 namespace {
@@ -40,11 +40,9 @@ auth::Caller Callers::proven_by(const port::Credentials& credentials) {
 auth::Caller Callers::of_simple_token(BytesView token) const {
   const std::size_t dot = token.find('.');
   if (dot == BytesView::npos) return {Kind::bad_token};
-  std::uint64_t index = 0;
-  const char* const end = token.data() + token.size();
-  const auto parsed = std::from_chars(token.data() + dot + 1, end, index);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return {Kind::bad_token};
-  return {Kind::token, Bytes::copy_of(token_digest(hashes_, token.substr(0, dot))), index};
+  const auto index = to_integer<std::uint64_t>(token.substr(dot + 1));
+  if (!index) return {Kind::bad_token};
+  return {Kind::token, Bytes::copy_of(token_digest(hashes_, token.substr(0, dot))), *index};
 }
 
 auth::Caller Callers::of_signed_token(BytesView token) {

@@ -1,9 +1,9 @@
 #include "storage/identity.h"
 
-#include <charconv>
 #include <memory>
 
 #include "core/base/crc32c.h"
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/host/port/remedy.h"
 
@@ -24,11 +24,8 @@ constexpr std::size_t identity_bytes_max = 256;
 std::optional<std::uint64_t> take_line(std::string_view& text, std::string_view name, int base) {
   const std::size_t line_end = text.find('\n');
   if (line_end == std::string_view::npos || !text.starts_with(name) || line_end < name.size()) return std::nullopt;
-  const std::string_view digits = text.substr(name.size(), line_end - name.size());
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, base);
-  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  text.remove_prefix(line_end + 1);
+  const auto value = to_integer<std::uint64_t>(text.substr(name.size(), line_end - name.size()), base);
+  if (value) text.remove_prefix(line_end + 1);
   return value;
 }
 

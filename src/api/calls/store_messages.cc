@@ -1,9 +1,9 @@
 #include "api/calls/store_messages.h"
 
-#include <charconv>
 #include <string_view>
 
 #include "core/base/assert.h"
+#include "core/base/integer.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/mvcc/prefixes.h"
@@ -175,10 +175,8 @@ std::int64_t lease_of(BytesView grant_response) {
 }
 
 std::uint64_t auth_revision_of(BytesView authenticate_response) {
-  const auto digits = field_of<BytesView>(authenticate_response, proto::AuthenticateResponse::token);
-  std::uint64_t revision = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), revision);
-  return revision;
+  return to_integer<std::uint64_t>(field_of<BytesView>(authenticate_response, proto::AuthenticateResponse::token))
+      .value_or(0);
 }
 
 TxnView view_txn(BytesView response) {

@@ -1,9 +1,9 @@
 #include "api/http/query.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/base64.h"
+#include "core/base/integer.h"
 
 namespace metastore::api {
 namespace {
@@ -13,10 +13,8 @@ constexpr std::string_view basic_scheme = "basic ";
 }  // namespace
 
 std::optional<std::int64_t> decimal(std::string_view text, std::int64_t min) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() && number >= min ? std::optional(number)
-                                                                                   : std::nullopt;
+  const auto number = to_integer<std::int64_t>(text);
+  return number >= min ? number : std::nullopt;
 }
 
 std::optional<std::string> url_decoded(std::string_view text) {
@@ -55,10 +53,9 @@ std::int64_t Query::take_between(std::string_view name, std::int64_t min, std::i
 std::optional<std::int64_t> Query::take_id(std::string_view name) {
   const std::optional<std::string_view> value = take(name);
   if (!value) return std::nullopt;
-  std::int64_t id = 0;
-  const auto [end, error] = std::from_chars(value->data(), value->data() + value->size(), id, 16);
-  if (error != std::errc() || end != value->data() + value->size()) refuse(name, *value, "a hexadecimal id");
-  return id;
+  const auto id = to_integer<std::int64_t>(*value, 16);
+  if (!id) refuse(name, *value, "a hexadecimal id");
+  return id.value_or(0);
 }
 
 std::string Query::take_bytes(std::string_view name) {

@@ -1,8 +1,8 @@
 #include "api/json/json_scanner.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "core/base/integer.h"
 #include "core/base/utf8.h"
 
 namespace metastore::api {
@@ -51,9 +51,8 @@ std::optional<NumberParts> take_number_parts(std::string_view& text) {
 /// Reads "\u" and four hexadecimal digits.
 std::optional<std::uint32_t> take_code_unit(std::string_view& text) {
   if (text.size() < 6 || !text.starts_with("\\u")) return std::nullopt;
-  std::uint32_t unit = 0;
-  if (std::from_chars(text.data() + 2, text.data() + 6, unit, 16).ptr != text.data() + 6) return std::nullopt;
-  text.remove_prefix(6);
+  const auto unit = to_integer<std::uint32_t>(text.substr(2, 4), 16);
+  if (unit) text.remove_prefix(6);
   return unit;
 }
 

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/integer.h"
 #include "core/base/utf8.h"
 
 namespace metastore {
@@ -94,10 +95,10 @@ std::optional<char> take_byte(std::string_view& text) {
     return whole[0];
   }
   if (whole.size() < 4 || whole[1] != 'x') return std::nullopt;
-  std::uint8_t byte = 0;
-  if (std::from_chars(whole.data() + 2, whole.data() + 4, byte, 16).ptr != whole.data() + 4) return std::nullopt;
+  const auto byte = to_integer<std::uint8_t>(whole.substr(2, 2), 16);
+  if (!byte) return std::nullopt;
   text.remove_prefix(4);
-  return static_cast<char>(byte);
+  return static_cast<char>(*byte);
 }
 
 void append_json_string(std::string& out, BytesView text, JsonStyle style) {

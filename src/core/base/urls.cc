@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 
@@ -97,11 +98,8 @@ Result<Url, std::string> parse_url(std::string_view text) {
   if (rest.find_first_of("/?#") != std::string_view::npos) return wrong("has text after its port; remove it");
   const std::size_t colon = rest.rfind(':');
   if (colon == std::string_view::npos || rest.ends_with(']')) return wrong("has no port; write http://HOST:PORT");
-  const std::string_view port = rest.substr(colon + 1);
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), url.port);
-  if (error != std::errc() || end != port.data() + port.size() || url.port < 0 || url.port > 65535) {
-    return wrong("has a port that is not a number up to 65535");
-  }
+  url.port = to_integer<int>(rest.substr(colon + 1)).value_or(-1);
+  if (url.port < 0 || url.port > 65535) return wrong("has a port that is not a number up to 65535");
   std::string_view host = rest.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);

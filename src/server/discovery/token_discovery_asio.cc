@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <set>
 #include <string_view>
 
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
 #include "core/replica/stored/member_id.h"
@@ -88,11 +88,8 @@ class Registration {
     if (!response) return response.error();
     const std::string remedy = "; put the number of members into " + request.key();
     if (response.value().kvs().empty()) return mistake("size key not found" + remedy);
-    const std::string_view text = trimmed(response.value().kvs(0).value());
-    std::int64_t size = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-    if (error != std::errc() || end != text.data() + text.size() || size <= 0)
-      return mistake("size key is bad" + remedy);
+    const std::int64_t size = to_integer<std::int64_t>(trimmed(response.value().kvs(0).value())).value_or(0);
+    if (size <= 0) return mistake("size key is bad" + remedy);
     return size;
   }
 

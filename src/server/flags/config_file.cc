@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 #include <vector>
 
+#include "core/base/integer.h"
 #include "server/flags/yaml_settings.h"
 
 namespace metastore::server {
@@ -44,9 +44,9 @@ std::string whole_number_text(std::string value) {
   digits.erase(point, 1);
   std::uint8_t exponent = 0;
   if (end < value.size()) {
-    const char* const first = value.data() + end + (value[end + 1] == '+' ? 2 : 1);
-    const auto parsed = std::from_chars(first, value.data() + value.size(), exponent);
-    if (parsed.ec != std::errc() || parsed.ptr != value.data() + value.size()) return value;
+    const auto parsed = to_integer<std::uint8_t>(value.substr(end + (value[end + 1] == '+' ? 2 : 1)));
+    if (!parsed) return value;
+    exponent = *parsed;
   }
   const std::size_t size = point + exponent;
   if (size == 0 || digits.empty() || digits.find_first_not_of('0', size) != std::string::npos) return value;

@@ -1,10 +1,10 @@
 #include "server/flags/configuration.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
+#include "core/base/integer.h"
 #include "core/base/memory.h"
 #include "core/base/utf8.h"
 #include "core/replica/boundary/config.h"
@@ -208,9 +208,8 @@ Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std:
   }
   constexpr std::int64_t hour = 3'600;
   constexpr std::int64_t number_max = Duration::max().nanoseconds() / 1'000'000'000 / hour;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0;
+  const std::int64_t number = to_integer<std::int64_t>(text).value_or(-1);
+  const bool is_number = number >= 0;
   if (is_number && by_revisions) return Retention{.revisions = static_cast<std::uint64_t>(number)};
   if (is_number && number <= number_max) return Retention{.period = Duration::seconds(number * hour)};
   const std::optional<Duration> period = cli::parse_duration(text);

@@ -1,10 +1,10 @@
 #include "server/flags/log_flags.h"
 
-#include <charconv>
 #include <map>
 #include <set>
 #include <string_view>
 
+#include "core/base/integer.h"
 #include "core/base/urls.h"
 #include "server/flags/yaml_settings.h"
 
@@ -34,10 +34,9 @@ Result<LogRotation, std::string> parse_rotation(const std::string& json) {
   for (const auto& [key, value, line] : settings.value()) {
     const std::string wrong = "invalid log rotation config: " + key + " must be ";
     if (numbers.contains(key)) {
-      std::uint32_t number = 0;
-      const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-      if (error != std::errc() || end != value.data() + value.size()) return wrong + "a whole number from 0";
-      *numbers.at(key) = number;
+      const auto number = to_integer<std::uint32_t>(value);
+      if (!number) return wrong + "a whole number from 0";
+      *numbers.at(key) = *number;
     } else if (booleans.contains(key)) {
       if (value != "true" && value != "false") return wrong + "true or false";
       *booleans.at(key) = value == "true";

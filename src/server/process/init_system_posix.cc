@@ -6,11 +6,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <utility>
+
+#include "core/base/integer.h"
 
 namespace metastore::server {
 namespace {
@@ -28,11 +29,7 @@ std::string_view value_of(std::span<const std::string_view> environment, std::st
 }
 
 /// 0 if `text` is not a number.
-std::int64_t number_of(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? number : 0;
-}
+std::int64_t number_of(std::string_view text) { return to_integer<std::int64_t>(text).value_or(0); }
 
 }  // namespace
 

@@ -1,7 +1,6 @@
 #include "server/takeover/drift_check_asio.h"
 
 #include <algorithm>
-#include <charconv>
 #include <list>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "api/json/json_reader.h"
 #include "backup/offline_state.h"
 #include "core/base/crc32c.h"
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
 #include "core/replica/stored/conf_change.h"
@@ -38,9 +38,7 @@ constexpr int applied_state_attempts_max = 10;
 
 Result<std::vector<Member>, std::string> read_members_page(const PageAnswer& answer, ClusterId expected) {
   if (answer.status == 0) return to_notation(answer.body);
-  const std::string_view header = answer.header("x-etcd-cluster-id");
-  std::uint64_t cluster = 0;
-  std::from_chars(header.data(), header.data() + header.size(), cluster, 16);
+  const std::uint64_t cluster = to_integer<std::uint64_t>(answer.header("x-etcd-cluster-id"), 16).value_or(0);
   auto members = decode_members_json(answer.body);
   if (answer.status != 200 || !members) return "/members has the status " + std::to_string(answer.status);
   if (ClusterId(cluster) != expected) return std::string("a member of another cluster answers");

@@ -1,9 +1,9 @@
 // The table of settings. It writes a plan as lines, reads it back, and generates docs/reference/simulator_settings.md.
 #include <array>
-#include <charconv>
 #include <map>
 #include <utility>
 
+#include "core/base/integer.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/words.h"
 
@@ -206,8 +206,9 @@ struct Reader {
   void number(std::string_view name, Number& place) {
     const auto text = take(name);
     if (!text) return;
-    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), place);
-    if (error != std::errc() || end != text->data() + text->size()) wrong = std::string(name);
+    const auto parsed = to_integer<Number>(*text);
+    if (!parsed) wrong = std::string(name);
+    place = parsed.value_or(place);
   }
   void operator()(std::string_view name, std::uint64_t& place) { number(name, place); }
   void operator()(std::string_view name, std::int64_t& place) { number(name, place); }

@@ -4,20 +4,13 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/integer.h"
 #include "core/base/text.h"
 
 namespace metastore::sim {
 namespace {
 
 bool is_plain(char letter) { return letter > ' ' && letter <= '~' && letter != '"' && letter != '\\'; }
-
-template <typename Number>
-std::optional<Number> parse_number(std::string_view text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 }  // namespace
 
@@ -71,8 +64,8 @@ std::string quoted_word(std::string_view word) {
   return out + "\"";
 }
 
-std::optional<std::int64_t> parse_integer(std::string_view text) { return parse_number<std::int64_t>(text); }
-std::optional<std::uint64_t> parse_count(std::string_view text) { return parse_number<std::uint64_t>(text); }
+std::optional<std::int64_t> parse_integer(std::string_view text) { return to_integer<std::int64_t>(text); }
+std::optional<std::uint64_t> parse_count(std::string_view text) { return to_integer<std::uint64_t>(text); }
 
 std::optional<Duration> parse_duration(std::string_view text) {
   std::size_t digits_after_point = 9;  // The number of digits of a nanosecond in this unit.

@@ -1,8 +1,8 @@
 // `explain`: answers one question from the traces of one or more members, as text or as JSON.
-#include <charconv>
 #include <map>
 
 #include "api/calls/store_messages.h"
+#include "core/base/integer.h"
 #include "explain/key_question.h"
 #include "explain/lease_question.h"
 #include "explain/slow_question.h"
@@ -34,9 +34,7 @@ class Asked {
   std::vector<LeaseId> leases() const {
     std::vector<LeaseId> ids;
     const std::string_view text = value("--lease");
-    std::uint64_t id = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-    if (error == std::errc() && end == text.data() + text.size()) ids.emplace_back(static_cast<std::int64_t>(id));
+    if (const auto id = to_integer<std::uint64_t>(text, 16)) ids.emplace_back(static_cast<std::int64_t>(*id));
     if (const auto decimal = parse_integer(text)) ids.emplace_back(*decimal);
     std::erase(ids, LeaseId());
     return ids;

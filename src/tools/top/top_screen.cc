@@ -1,7 +1,6 @@
 #include "tools/top/top_screen.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -9,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
 
@@ -44,8 +44,7 @@ Json parsed(const EndpointAnswer& answer) {
 std::string printable(std::string_view text) {
   std::string bytes;
   while (!text.empty()) {
-    unsigned char byte = 0;
-    if (text.size() >= 3 && text[0] == '%') std::from_chars(text.data() + 1, text.data() + 3, byte, 16);
+    const int byte = text[0] == '%' ? to_integer<std::uint8_t>(text.substr(1, 2), 16).value_or(0) : 0;
     bytes += byte >= 0x80 ? static_cast<char>(byte) : text[0];
     text.remove_prefix(byte >= 0x80 ? 3 : 1);
   }
