@@ -117,6 +117,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
 
   LogIndex applied_index() const override { return replica().status().applied_index; }
   bool has_member(MemberId id) const override { return replica().members().find(id) != nullptr; }
+  bool has_voter(MemberId id) const override { return has_member(id) && !replica().members().find(id)->is_learner; }
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;

@@ -142,12 +142,13 @@ CASES = [
         "KEEPS_ONLY_IF_REPLICATED": COPY_VOTES,
         "FOLLOWS_OWN_URL": CUT_OFF,
         "FOLLOWS_ONLY_IF_REPLICATED": COPY_VOTES,
+        "FOLLOWS_ONLY_IF_CONFIRMED": LEFT_BEHIND,
+        "CONFIRMATION_IS_FOR_ONE_RUN": LEFT_BEHIND,
         "REFUSES_EARLIER_RUN": LEFT_BEHIND,
         "LANES_SWITCH_TOGETHER": "a peer talks to one process",
         "LEARNS_ONLY_COMMITTED": "a peer uses only committed URLs",
         "LEARNS_ONLY_NEWER": "a peer never returns to an older URL",
         "REVERSAL_NEEDS_TLS": "no plain connection opens",
-        "PEER_REMEMBERS": LEFT_BEHIND,
     }),
 ]
 

@@ -13,14 +13,13 @@ const
   KEEPS_ONLY_IF_REPLICATED: true;
   FOLLOWS_OWN_URL: true;  -- In a reversal, a process presents the newest URL that it knows, not that of its flags.
   FOLLOWS_ONLY_IF_REPLICATED: true;
+  FOLLOWS_ONLY_IF_CONFIRMED: true;
+  CONFIRMATION_IS_FOR_ONE_RUN: true;
   REFUSES_EARLIER_RUN: true;
   LANES_SWITCH_TOGETHER: true;
   LEARNS_ONLY_COMMITTED: true;
   LEARNS_ONLY_NEWER: true;
   REVERSAL_NEEDS_TLS: true;
-
-  -- Assumptions
-  PEER_REMEMBERS: true;  -- A peer that has dialed the second process does not restart while the first one runs.
 
 type
   Url: 0..UPDATES;
@@ -32,29 +31,33 @@ type
     flags: Url;
     known: Url;
     has_replicated: boolean;
+    is_confirmed: array [Role] of boolean;  -- For a reversal to that peer.
     is_misplaced: boolean;  -- For the invariants: it has never run at the registered URL.
   end;
   Peer: record
     known: Url;
     sends_to: array [Lane] of Run;
-    dialed: Run;              -- The last process that answered a dial.
-    has_met_second: boolean;  -- For the invariants: `dialed` is 2, or was before a restart.
+    dialed: Run;    -- The last process that answered a dial.
+    accepted: Run;  -- The last process that it has sent to.
   end;
 
 var
   committed: Url;
   process: array [1..2] of Process;
   peer: array [Role] of Peer;
+  -- For the invariants: a peer has restarted when the other one had left the first process, and both knew of the move.
+  is_left_behind: boolean;
 
-function presented(run: 1..2): Url;
+function presented(role: Role; run: 1..2): Url;
 begin
   alias p: process[run] do
-    return FOLLOWS_OWN_URL & (p.has_replicated | !FOLLOWS_ONLY_IF_REPLICATED) ? p.known : p.flags;
+    return FOLLOWS_OWN_URL & (p.has_replicated | !FOLLOWS_ONLY_IF_REPLICATED) &
+           (p.is_confirmed[role] | !FOLLOWS_ONLY_IF_CONFIRMED) ? p.known : p.flags;
   end;
 end;
 
 function may_reverse(role: Role; run: 1..2): boolean;
-begin return presented(run) = peer[role].known & (run >= peer[role].dialed | !REFUSES_EARLIER_RUN); end;
+begin return presented(role, run) = peer[role].known & (run >= peer[role].dialed | !REFUSES_EARLIER_RUN); end;
 
 procedure learn(role: Role; url: Url);
 var run: Run;
@@ -74,11 +77,12 @@ end;
 procedure connect(role: Role; lane: Lane; run: 1..2);
 begin
   peer[role].sends_to[lane] := run;
+  peer[role].accepted := run;
   if LANES_SWITCH_TOGETHER & peer[role].sends_to[1 - lane] != run then peer[role].sends_to[1 - lane] := 0; end;
 end;
 
 startstate "the first process runs"
-begin committed := 0; clear process; clear peer; process[1].state := RUNNING; end;
+begin committed := 0; clear process; clear peer; is_left_behind := false; process[1].state := RUNNING; end;
 
 rule "member update" committed < UPDATES ==>
 begin
@@ -96,8 +100,14 @@ ruleset url: Url do
 end;
 
 ruleset role: Role do
-  rule "a peer restarts" !(PEER_REMEMBERS & peer[role].dialed = 2 & process[1].state = RUNNING) ==>
-  begin clear peer[role].sends_to; peer[role].dialed := 0; end;
+  rule "a peer restarts" true ==>
+  begin
+    clear peer[role].sends_to; peer[role].dialed := 0; peer[role].accepted := 0;
+    if CONFIRMATION_IS_FOR_ONE_RUN then for run: 1..2 do process[run].is_confirmed[role] := false; end; end;
+    if process[1].state = RUNNING & peer[FOLLOWER].known > 0 & exists other: Role do peer[other].dialed = 2 end then
+      is_left_behind := true;
+    end;
+  end;
 
   ruleset lane: Lane do
     rule "a connection breaks" true ==> begin peer[role].sends_to[lane] := 0; end;
@@ -108,6 +118,8 @@ ruleset run: 1..2 do alias p: process[run] do
   rule "a process stops" p.state = RUNNING ==>
   begin
     clear p; p.state := STOPPED;
+    if run = 1 then is_left_behind := false; end;
+    for role: Role do if peer[role].accepted = run then peer[role].accepted := 0; end; end;
     for role: Role do for lane: Lane do
       if peer[role].sends_to[lane] = run then peer[role].sends_to[lane] := 0; end;
     end; end;
@@ -119,9 +131,17 @@ ruleset run: 1..2 do alias p: process[run] do
   rule "a peer believes a caller's flags" !LEARNS_ONLY_COMMITTED & p.flags > peer[FOLLOWER].known ==>
   begin learn(FOLLOWER, p.flags); end;
 
+  -- With three voters, the process and the third one are the majority of those besides the peer.
+  ruleset role: Role; witness: Role do
+    rule "a pong confirms the process"
+      (p.has_replicated | !FOLLOWS_ONLY_IF_REPLICATED) & p.known != p.flags & peer[witness].accepted = run
+    ==>
+    begin p.is_confirmed[role] := true; end;
+  end;
+
   ruleset role: Role; lane: Lane do
     rule "dial the URL" p.state = RUNNING & p.flags = peer[role].known ==>
-    begin connect(role, lane, run); peer[role].dialed := run; peer[role].has_met_second := run = 2; end;
+    begin connect(role, lane, run); peer[role].dialed := run; end;
 
     -- Any dial may have failed.
     ruleset has_tls: boolean do
@@ -131,7 +151,7 @@ ruleset run: 1..2 do alias p: process[run] do
       ==>
       begin
         assert has_tls | peer[role].known < UPDATES "no plain connection opens to an https member";
-        assert run = 2 | !peer[role].has_met_second "a process that was left behind never returns";
+        assert run = 2 | !(is_left_behind | peer[role].dialed = 2) "a process that was left behind never returns";
         connect(role, lane, run);
       end;
     end;
@@ -145,7 +165,8 @@ invariant "a copy never votes"
   forall role: Role do peer[role].known = committed & process[2].is_misplaced -> peer[role].sends_to[0] != 2 end;
 
 invariant "an update cuts no member off"
-  process[1].has_replicated & process[1].known = committed & process[2].state = UNSTARTED -> may_reverse(LEADER, 1);
+  process[1].has_replicated & process[1].is_confirmed[LEADER] & process[1].known = committed &
+  process[2].state = UNSTARTED -> may_reverse(LEADER, 1);
 
 cover "a restarted peer reaches the member at its former URL"
   peer[FOLLOWER].known = UPDATES & peer[FOLLOWER].dialed = 0 & peer[FOLLOWER].sends_to[0] = 1;

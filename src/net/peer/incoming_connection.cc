@@ -100,6 +100,7 @@ void PeerAcceptor::IncomingConnection::on_hello(const Frame& frame) {
   const auto hello = decode_hello(frame.payload);
   if (!hello) return refuse({RefusalReason::not_a_peer, "a hello of another protocol, or of another version of it"});
   hello_ = *hello;
+  if (reversed_for_ != MemberId() && hello_.from.incarnation != asker_) return end();
   if (const auto refusal = acceptor_.judge(hello_)) return refuse(*refusal);
   state_ = State::pending;
   review();
@@ -145,9 +146,10 @@ void PeerAcceptor::IncomingConnection::on_used() {
   is_in_use_ = true;
 }
 
-void PeerAcceptor::IncomingConnection::reverse(const Reversal& reversal) {
+void PeerAcceptor::IncomingConnection::reverse(const Reversal& reversal, Incarnation asker) {
   loop().run_at(*this, loop().now() + call_patience(acceptor_.context_.limits));
   reversed_for_ = reversal.hello.to;
+  asker_ = asker;
   append_frame(outgoing_, FrameKind::reversal, encode(reversal));
   flush();
 }
@@ -225,6 +227,7 @@ void PeerAcceptor::IncomingConnection::flush() {
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
     Ping pong = acceptor_.context_.ping(*number, urls_index_);
     pong.wants_reversal = has_asked_reversal_ = wants_reversal();
+    pong.confirms_caller = channel(Lane::urgent).accepted() == hello_.from;
     append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
   if (outgoing_.empty()) return;

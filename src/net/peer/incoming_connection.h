@@ -31,7 +31,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   /// refuses the caller, and the end of its connection admits it.
   void review();
   /// This member has opened the connection, so it speaks first.
-  void reverse(const Reversal& reversal);
+  void reverse(const Reversal& reversal, Incarnation asker);
   void refuse(const Refusal& refusal);
   void end();
 
@@ -89,6 +89,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   Instant heard_;
   Instant admitted_at_;
   MemberId reversed_for_;  ///< 0 unless this member has opened the connection.
+  Incarnation asker_;      ///< Of that peer.
 };
 
 }  // namespace metastore::net

@@ -60,8 +60,9 @@ void PeerAcceptor::on_accepted(std::unique_ptr<port::Connection> connection) {
   connections_.push_back(std::make_unique<IncomingConnection>(*this, std::move(connection)));
 }
 
-void PeerAcceptor::reverse(std::unique_ptr<port::Connection> connection, const Reversal& reversal) {
-  connections_.emplace_back(std::make_unique<IncomingConnection>(*this, std::move(connection)))->reverse(reversal);
+void PeerAcceptor::reverse(std::unique_ptr<port::Connection> connection, const Reversal& reversal, Incarnation asker) {
+  connections_.emplace_back(std::make_unique<IncomingConnection>(*this, std::move(connection)))
+      ->reverse(reversal, asker);
 }
 
 void PeerAcceptor::set_peers(const std::vector<Peer>& peers) {

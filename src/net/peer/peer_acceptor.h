@@ -48,8 +48,9 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   PeerAcceptor& operator=(const PeerAcceptor&) = delete;
 
   void on_accepted(std::unique_ptr<port::Connection> connection) override;
-  /// Sends the reversal on a connection that this member has opened, and then treats it as an accepted one.
-  void reverse(std::unique_ptr<port::Connection> connection, const Reversal& reversal);
+  /// Sends the reversal on a connection that this member has opened, and then treats it as an accepted one. Only
+  /// the incarnation of the peer that has asked may use it.
+  void reverse(std::unique_ptr<port::Connection> connection, const Reversal& reversal, Incarnation asker);
   /// Connections that begin with a request of HTTP/1 are passed on to `pages`.
   void pass_http_to(port::Acceptor& pages) { pages_ = &pages; }
   /// Accepted connections of members that are no longer in `peers` are refused.

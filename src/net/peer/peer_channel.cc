@@ -289,12 +289,20 @@ void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
   } else if (address && pong.urls_index && !pong.has_replicated) {
     return connection.end(Ending::silent, "the process at the peer's former URL may run on a copy");
   }
+  accepted_ = connection.answering();
   PeerChannel& other = *context_.channels.at({peer_, lane_ == Lane::bulk ? Lane::urgent : Lane::bulk});
   if (pong.number == 0 && other.is_connected() && !other.is_at_url(*other.current_) &&
       other.answering()->run_id.is_known() && *other.answering() != connection.answering())
     other.current_->end(Ending::silent, other_process);
   if (address && (address->is_encrypted || !pong.wants_reversal || allows_plain(urls_)))
-    reversal_dialer_.on_pong(pong.wants_reversal, *address);
+    reversal_dialer_.on_pong(pong, *address, accepted_.incarnation);
+  // Versions before 0.6 do not say it, but they send to a run that they neither refuse nor ask for a connection.
+  const bool confirms =
+      pong.urls_index ? pong.confirms_caller : !pong.wants_reversal && context_.acceptor->is_admitted(peer_);
+  confirmed_ping_ = confirms ? pong.number : 0;
+  if (lane_ == Lane::urgent) {
+    for (const auto& [key, channel] : context_.channels) channel->reversal_dialer_.dial_if_confirmed();
+  }
   if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
   const bool is_timing = answered_ping_ < timed_ping_;
   answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));

@@ -47,6 +47,8 @@ class PeerChannel final : private port::Task {
   const PeerIdentity* answering() const;
   /// The last run that has answered a dial.
   const PeerIdentity& dialed() const { return dialed_; }
+  /// The last run that has got the messages.
+  const PeerIdentity& accepted() const { return accepted_; }
   /// Whether it has no connection, and a call has failed that began at `since` or later.
   bool cannot_dial(Instant since) const { return !is_connected() && failed_call_at_ && *failed_call_at_ >= since; }
   /// Uses a connection that the peer has opened for this channel. Requires: !is_connected().
@@ -54,6 +56,8 @@ class PeerChannel final : private port::Task {
   /// Pings that run now. Returns a number for has_answered().
   std::uint64_t probe();
   bool has_answered(std::uint64_t probe) const { return answered_ping_ >= probe; }
+  /// Whether the last pong is no older than the probe, and confirms this run as the member.
+  bool has_confirmed(std::uint64_t probe) const { return is_connected() && confirmed_ping_ >= probe; }
   /// For metrics.
   PeerQueue waiting() const;
   /// The peer has read everything that was queued, so messages on another connection cannot overtake it.
@@ -126,6 +130,7 @@ class PeerChannel final : private port::Task {
   std::optional<Instant> failed_call_at_;  ///< Of the last call since the last welcome that did not reach the peer.
   bool refuses_data_ = false;
   PeerIdentity dialed_;
+  PeerIdentity accepted_;
   ReversalDialer reversal_dialer_{context_, peer_, lane_};
 
   std::deque<Queued> queue_;
@@ -133,6 +138,7 @@ class PeerChannel final : private port::Task {
   std::uint64_t next_ping_ = 1;
   std::uint64_t settling_ping_ = 0;  ///< Its pong proves that the peer has read everything before it.
   std::uint64_t answered_ping_ = 0;
+  std::uint64_t confirmed_ping_ = 0;
   std::uint64_t probing_ping_ = 0;
   std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
   std::uint64_t draining_ping_ = 0;

@@ -94,6 +94,39 @@ TEST_CASE("a peer that connects anew reaches a member at its former URL, if that
   CHECK(pair.lanes(pair.one, *pair.two) == 2);
 }
 
+TEST_CASE("a restarted peer accepts a process at its former URL only if the third voter confirms it") {
+  enum class Third { confirms, has_met_moved_member, is_down };
+  for (const Third third : {Third::confirms, Third::has_met_moved_member, Third::is_down}) {
+    CAPTURE(third);
+    Moving pair;
+    auto three = std::make_unique<Member>(pair.world, pair.network, identity(3));
+    three->listen(port_of(3));
+    std::vector<Peer> table;
+    for (const std::uint64_t address : {2, 5}) {
+      table = table_with(address);
+      table.push_back(peer(3, 103));
+      for (Member* member : {&pair.one, pair.two.get(), three.get()}) member->apply(address, table);
+      pair.run(Duration::seconds(1));
+      REQUIRE(pair.lanes(pair.one, *pair.two) == 2);
+    }
+    pair.two->loop.pause();
+    // As in a restart, it forgets the runs of its peers.
+    pair.one.link.set_peers({});
+    if (third == Third::has_met_moved_member) {
+      const auto moved = pair.begin_run(2, 5);
+      moved->apply(5, table);
+      pair.run(Duration::seconds(3));
+      REQUIRE(three->link.answering(MemberId(2))->incarnation == Incarnation(2));
+    }
+    if (third == Third::is_down) three.reset();
+    pair.one.apply(5, table);
+    pair.run(Duration::seconds(1));
+    pair.two->loop.resume();
+    pair.run(Duration::seconds(10));
+    CHECK(pair.lanes(pair.one, *pair.two) == (third == Third::confirms ? 2 : 0));
+  }
+}
+
 TEST_CASE("a process at the former URL that no leader has accepted gets no messages") {
   Moving pair;
   pair.update(5);

@@ -84,6 +84,7 @@ std::string encode(const Ping& ping) {
   if (!ping.urls_index) return bytes;
   out.tagged(*ping.urls_index);
   out.boolean(ping.has_replicated);
+  out.boolean(ping.confirms_caller);
   out.tagged(ping.urls.index);
   out.u64(ping.urls.members.size());
   for (const auto& [id, urls] : ping.urls.members) {
@@ -154,6 +155,7 @@ Ping decode_ping(BytesView bytes) {
   if (in.at_end()) return ping;
   ping.urls_index = in.tagged<LogIndex>();
   ping.has_replicated = in.boolean();
+  ping.confirms_caller = in.boolean();
   ping.urls.index = in.tagged<LogIndex>();
   for (std::uint64_t members = in.u64(); members > 0 && in.ok(); --members) {
     std::vector<std::string>& urls = ping.urls.members[in.tagged<MemberId>()];

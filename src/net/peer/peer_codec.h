@@ -85,7 +85,8 @@ struct Ping {
   // From 0.6 on.
   std::optional<LogIndex> urls_index = {};  ///< Of the newest URLs that the sender knows.
   bool has_replicated = false;              ///< See PeerContext.
-  CommittedUrls urls = {};                  ///< Empty unless the receiver has reported a lower index.
+  bool confirms_caller = false;  ///< In a pong: of the caller's member, this run was the last one to get messages.
+  CommittedUrls urls = {};       ///< Empty unless the receiver has reported a lower index.
 };
 
 enum class RefusalReason : std::uint8_t {

@@ -25,6 +25,7 @@ class MemberTable {
  public:
   virtual LogIndex applied_index() const = 0;
   virtual bool has_member(MemberId id) const = 0;
+  virtual bool has_voter(MemberId id) const = 0;
 
  protected:
   ~MemberTable() = default;

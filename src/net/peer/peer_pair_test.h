@@ -48,6 +48,7 @@ struct Member final : port::Inbox, port::Logger, MemberTable {
   }
   LogIndex applied_index() const override { return applied; }
   bool has_member(MemberId) const override { return true; }
+  bool has_voter(MemberId) const override { return true; }
   void post(Event event) override {
     if (auto* message = get_if<Envelope>(&event)) {
       messages.push_back(std::move(*message));

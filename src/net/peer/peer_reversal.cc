@@ -5,6 +5,7 @@
 
 #include "core/mvcc/hash.h"
 #include "net/peer/peer_acceptor.h"
+#include "net/peer/peer_channel.h"
 
 namespace metastore::net {
 namespace {
@@ -40,7 +41,9 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
     return refusal("the caller has another --name, so it may run on a copy of that member's data directory");
   }
   if (reversal.urls_hash != hash_of_urls(registered.urls)) {
-    return refusal("the caller has other --initial-advertise-peer-urls; if the member has moved, run 'member update'");
+    return refusal(
+        "the caller has other --initial-advertise-peer-urls; if the member has moved, run 'member update', and start "
+        "it with the new URLs");
   }
   const PeerIdentity& caller = reversal.hello.from;
   if (dialed.run_id.is_known() && caller.run_id != dialed.run_id && caller.incarnation <= dialed.incarnation) {
@@ -52,8 +55,14 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
   return std::nullopt;
 }
 
-void ReversalDialer::on_pong(bool wants_reversal, const PeerAddress& address) {
-  if (!wants_reversal || context_.is_second_run) return dialed_at_.reset();
+void ReversalDialer::on_pong(const Ping& pong, const PeerAddress& address, Incarnation asker) {
+  const bool is_wanted = pong.wants_reversal && !context_.is_second_run;
+  if (std::exchange(asker_, asker) != asker || !is_wanted) {
+    attempt_.reset();
+    dialed_at_.reset();
+    probes_.clear();
+  }
+  if (!is_wanted) return;
   const Instant now = context_.ports.loop.now();
   if (dialed_at_ && now < *dialed_at_ + (attempt_ != nullptr ? call_patience(context_.limits) : between_reversals))
     return;
@@ -63,21 +72,48 @@ void ReversalDialer::on_pong(bool wants_reversal, const PeerAddress& address) {
                                 {{"remote-peer-id", raft::describe(peer_)}}}});
   }
   dialed_at_ = now;
-  attempt_ = context_.ports.networks.to(address)->connect(address.host, address.port, *this);
+  address_ = address;
+  const std::uint64_t of_flags = hash_of_urls(context_.flags.urls);
+  if (pong.confirms_caller || newest_urls_hash() == of_flags) return dial(newest_urls_hash());
+  // Nobody has confirmed this run. The peer refuses its flags, and both sides log why.
+  if (!probes_.empty()) return dial(of_flags);
+  for (const auto& [key, channel] : context_.channels) {
+    if (key.first != peer_ && key.second == Lane::urgent && context_.ports.table->has_voter(key.first))
+      probes_[key.first] = channel->probe();
+  }
+  // With no third voter, nothing was committed without the peer.
+  if (probes_.empty()) dial(newest_urls_hash());
+}
+
+void ReversalDialer::dial_if_confirmed() {
+  if (probes_.empty() || context_.is_second_run) return;
+  const auto confirmed = std::ranges::count_if(probes_, [this](const auto& probe) {
+    const auto channel = context_.channels.find({probe.first, Lane::urgent});
+    return channel != context_.channels.end() && channel->second->has_confirmed(probe.second);
+  });
+  // This member counts too.
+  if (2 * (confirmed + 1) <= std::ssize(probes_) + 1) return;
+  probes_.clear();
+  dial(newest_urls_hash());
+}
+
+std::uint64_t ReversalDialer::newest_urls_hash() const {
+  const auto self = std::ranges::find(context_.members, context_.self.member, &Peer::id);
+  const auto applied = context_.applied_urls.members.find(context_.self.member);
+  const bool follows_update = context_.has_replicated && self != context_.members.end() &&
+                              applied != context_.applied_urls.members.end() && applied->second == self->urls;
+  return hash_of_urls(follows_update ? self->urls : context_.flags.urls);
+}
+
+void ReversalDialer::dial(std::uint64_t urls_hash) {
+  urls_hash_ = urls_hash;
+  attempt_ = context_.ports.networks.to(address_)->connect(address_.host, address_.port, *this);
 }
 
 void ReversalDialer::on_connected(std::unique_ptr<port::Connection> connection) {
   attempt_.reset();
-  const PeerFlags& flags = context_.flags;
-  const auto self = std::ranges::find(context_.members, context_.self.member, &Peer::id);
-  // After `member update`, the flags of the running member are out of date. But a process that has not applied the
-  // update may have been cut off during the whole move, while the member went on at the new URL.
-  const auto applied = context_.applied_urls.members.find(context_.self.member);
-  const bool follows_update = context_.has_replicated && self != context_.members.end() &&
-                              applied != context_.applied_urls.members.end() && applied->second == self->urls;
-  const std::vector<std::string>& urls = follows_update ? self->urls : flags.urls;
-  context_.acceptor->reverse(std::move(connection),
-                             {{context_.self, peer_, lane_}, mvcc::hash_of(flags.name), hash_of_urls(urls)});
+  const Reversal reversal{{context_.self, peer_, lane_}, mvcc::hash_of(context_.flags.name), urls_hash_};
+  context_.acceptor->reverse(std::move(connection), reversal, asker_);
 }
 
 }  // namespace metastore::net

@@ -1,9 +1,15 @@
 // Reverses a connection between two members of which only one can dial the other (decisions: Reversed connections).
 // The member that cannot dial asks for it in a pong. The other one opens a connection and sends a Reversal. Then the
 // first one sends its hello there, and everything goes on as on a connection that it has dialed.
+//
+// A Reversal presents the caller's URLs, which must be the registered ones. After `member update`, a running member
+// presents its new URLs instead of its flags. But it may have been cut off, while another process took over at the new
+// URL. So it first needs confirmation that it is still the member: from the peer that asks, or from a majority of the
+// other voters if that peer has restarted (tests/model/move.m).
 #ifndef METASTORE_NET_PEER_PEER_REVERSAL_H_
 #define METASTORE_NET_PEER_PEER_REVERSAL_H_
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,9 +33,14 @@ class ReversalDialer final : private port::Connector {
   ReversalDialer(PeerContext& context, MemberId peer, Lane lane) : context_(context), peer_(peer), lane_(lane) {}
 
   /// Called with each pong of the peer, which runs at `address`.
-  void on_pong(bool wants_reversal, const PeerAddress& address);
+  void on_pong(const Ping& pong, const PeerAddress& address, Incarnation asker);
+  /// Called after the pongs of all peers.
+  void dial_if_confirmed();
 
  private:
+  /// Of this member's URLs: those of its flags, or those of an update that it has applied.
+  std::uint64_t newest_urls_hash() const;
+  void dial(std::uint64_t urls_hash);
   void on_connected(std::unique_ptr<port::Connection> connection) override;
   /// The peer asks again.
   void on_connect_failed(const port::ConnectError&) override { attempt_.reset(); }
@@ -39,6 +50,10 @@ class ReversalDialer final : private port::Connector {
   const Lane lane_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
   std::optional<Instant> dialed_at_;  ///< None while the peer wants nothing.
+  PeerAddress address_;
+  Incarnation asker_;
+  std::uint64_t urls_hash_ = 0;               ///< What the attempt will present.
+  std::map<MemberId, std::uint64_t> probes_;  ///< Of the other voters, while it waits for their confirmation.
 };
 
 }  // namespace metastore::net
