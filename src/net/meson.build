@@ -6,7 +6,7 @@ peer_lib = static_library('peer',
   'peer/incoming_connection.cc', 'peer/outgoing_connection.cc', 'peer/peer_acceptor.cc', 'peer/peer_address.cc',
   'peer/peer_channel.cc', 'peer/peer_codec.cc', 'peer/peer_context.cc', 'peer/peer_frame.cc', 'peer/peer_inquiry.cc',
   'peer/peer_link.cc', 'peer/peer_reversal.cc', 'peer/waiting_port.cc',
-  include_directories: root_inc, dependencies: [replica_dep, xxhash_dep])
+  include_directories: root_inc, dependencies: replica_dep)
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: replica_dep)
 
 if part != 'pure'

@@ -2,10 +2,7 @@
 
 #include <xxhash.h>
 
-#include "core/mvcc/hash_avx2.h"
-
 namespace metastore::mvcc {
-namespace {
 
 std::uint64_t seeded_hash(BytesView bytes, std::uint64_t seed) {
 #if defined(__x86_64__)
@@ -16,7 +13,15 @@ std::uint64_t seeded_hash(BytesView bytes, std::uint64_t seed) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 
-}  // namespace
+std::uint64_t seeded_hash(std::span<const HashedPart> parts, std::uint64_t seed) {
+#if defined(__x86_64__)
+  if (__builtin_cpu_supports("avx2")) return hash_with_avx2(parts.data(), parts.size(), seed);
+#endif
+  XXH3_state_t state{};
+  XXH3_64bits_reset_withSeed(&state, seed);
+  for (const HashedPart& part : parts) XXH3_64bits_update(&state, part.bytes, part.size);
+  return XXH3_64bits_digest(&state);
+}
 
 std::uint64_t hash_of(Record record) {
   if (record.is_large()) return record.digest().hash;

@@ -4,8 +4,10 @@
 #define METASTORE_CORE_MVCC_HASH_H_
 
 #include <cstdint>
+#include <span>
 
 #include "core/base/bytes.h"
+#include "core/mvcc/hash_avx2.h"
 #include "core/mvcc/record.h"
 
 namespace metastore::mvcc {
@@ -14,6 +16,11 @@ namespace metastore::mvcc {
 std::uint64_t hash_of(Record record);
 std::uint64_t hash_of(BytesView message, RevisionPair revision, bool is_tombstone);
 std::uint64_t hash_of(BytesView bytes);
+
+/// XXH3, with AVX2 if the processor has it.
+std::uint64_t seeded_hash(BytesView bytes, std::uint64_t seed);
+/// The same for bytes that lie in several places.
+std::uint64_t seeded_hash(std::span<const HashedPart> parts, std::uint64_t seed);
 
 }  // namespace metastore::mvcc
 

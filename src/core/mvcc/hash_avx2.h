@@ -8,8 +8,14 @@
 
 namespace metastore::mvcc {
 
+struct HashedPart {
+  const char* bytes;
+  std::size_t size;
+};
+
 /// Equal to XXH3_64bits_withSeed().   Requires: an amd64 processor with AVX2.
 std::uint64_t hash_with_avx2(const char* bytes, std::size_t size, std::uint64_t seed);
+std::uint64_t hash_with_avx2(const HashedPart* parts, std::size_t count, std::uint64_t seed);
 
 }  // namespace metastore::mvcc
 

@@ -43,7 +43,7 @@ void PeerChannel::OutgoingConnection::on_connect_failed(const port::ConnectError
   end(error.kind == port::ConnectError::Kind::refused ? Ending::gone : Ending::silent, error.message);
 }
 
-void PeerChannel::OutgoingConnection::write(std::string bytes) {
+void PeerChannel::OutgoingConnection::write(Rope bytes) {
   is_writing_ = true;
   connection_->write(std::move(bytes));
 }

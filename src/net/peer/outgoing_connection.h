@@ -45,7 +45,7 @@ class PeerChannel::OutgoingConnection final : private port::Connector,
   /// What it still waits for, as the error of a log line.
   std::string timeout_text() const;
 
-  void write(std::string bytes);
+  void write(Rope bytes);
   /// Sends a last frame, and then ends as refused.
   void part(std::string frame);
   /// Closes the connection and tells the channel.

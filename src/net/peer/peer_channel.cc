@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/encoder.h"
 #include "net/peer/outgoing_connection.h"
 #include "net/peer/peer_acceptor.h"
 
@@ -28,13 +27,6 @@ constexpr std::uint64_t entry_overhead_bytes = 32;
 /// More doublings exceed every possible limit.
 constexpr std::uint64_t doublings_max = 20;
 constexpr std::string_view other_process = "another process of the peer answers";
-
-void append_message(std::string& out, const Envelope& message) {
-  const std::size_t begin = begin_frame(out);
-  Encoder encoder(out);
-  encode(encoder, message);
-  end_frame(out, begin, FrameKind::message);
-}
 
 }  // namespace
 
@@ -90,9 +82,9 @@ const PeerIdentity* PeerChannel::answering() const { return is_connected() ? &cu
 void PeerChannel::queue(Envelope message) {
   if (holds_alternative<RejoinReply>(message.message)) {
     if (call_ == nullptr || call_->state() != OutgoingConnection::State::judging) return;
-    std::string frame;
+    Rope frame;
     append_message(frame, message);
-    return call_->part(std::move(frame));
+    return call_->part(std::move(frame).join());
   }
   const bool knows_reminders = is_connected() && answering()->run_id.is_known();
   if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
@@ -141,7 +133,7 @@ PeerQueue PeerChannel::waiting() const {
 
 void PeerChannel::flush() {
   if (!is_connected() || current_->is_writing()) return;
-  std::string out;
+  Rope out;
   const bool has_messages = !queue_.empty() && successor_ == nullptr;
   while (has_messages && !queue_.empty() && out.size() < context_.limits.connection_write_bytes) {
     append_message(out, queue_.front().message);
@@ -157,7 +149,7 @@ void PeerChannel::flush() {
       timed_ping_ = settling_ping_;
       pinged_at_ = now();
     }
-    append_frame(out, FrameKind::ping, encode(context_.ping(settling_ping_, current_->urls_index())));
+    append_frame(out.tail(), FrameKind::ping, encode(context_.ping(settling_ping_, current_->urls_index())));
   } else if (has_messages) {
     // No ping behind these messages has been sent yet; the next one will settle them.
     settling_ping_ = next_ping_;

@@ -1,10 +1,13 @@
 #include "net/peer/peer_frame.h"
 
-#include <xxhash.h>
-
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
+#include "core/mvcc/hash.h"
+#include "core/raft/wire_codec.h"
+#include "core/replica/boundary/peer_messages.h"
 
 namespace metastore::net {
 namespace {
@@ -22,9 +25,30 @@ std::uint64_t read_number(const char* in, std::size_t bytes) {
   return value;
 }
 
-std::uint64_t checksum(std::uint64_t kind, BytesView payload) {
-  return XXH3_64bits_withSeed(payload.data(), payload.size(), payload.size() | kind << 32);
+std::uint64_t checksum(std::uint64_t kind, const auto& payload, std::size_t size) {
+  return mvcc::seeded_hash(payload, size | kind << 32);
 }
+
+void write_frame_header(char* out, FrameKind kind, const auto& payload, std::size_t size) {
+  ASSERT(size <= UINT32_MAX);
+  const auto number = static_cast<std::uint64_t>(kind);
+  write_number(out, size, 4);
+  write_number(out + 4, number, 4);
+  write_number(out + 8, checksum(number, payload, size), 8);
+}
+
+/// Writes the same bytes as encode() of an Envelope.
+struct SharingWriter : raft::Writer {
+  using raft::Writer::put;
+  void put(const Bytes* value) {
+    u64(value->size());
+    if (value->size() >= Rope::shared_bytes_min) shared.emplace_back(rope.tail().size(), value->view());
+    rope.append(*value, 0, value->size());
+  }
+
+  Rope& rope;
+  std::vector<std::pair<std::size_t, BytesView>> shared = {};  ///< Each with its offset in the rope's tail.
+};
 
 struct Header {
   explicit Header(BytesView bytes)
@@ -43,26 +67,31 @@ bool is_known(std::uint64_t kind) {
 
 }  // namespace
 
-std::size_t begin_frame(std::string& out) {
-  const std::size_t begin = out.size();
-  out.append(frame_header_bytes, '\0');
-  return begin;
-}
-
-void end_frame(std::string& out, std::size_t begin, FrameKind kind) {
-  const BytesView payload = BytesView(out).substr(begin + frame_header_bytes);
-  ASSERT(payload.size() <= UINT32_MAX);
-  const auto number = static_cast<std::uint64_t>(kind);
-  const std::uint64_t sum = checksum(number, payload);
-  write_number(out.data() + begin, payload.size(), 4);
-  write_number(out.data() + begin + 4, number, 4);
-  write_number(out.data() + begin + 8, sum, 8);
-}
-
 void append_frame(std::string& out, FrameKind kind, BytesView payload) {
-  const std::size_t begin = begin_frame(out);
-  out.append(payload);
-  end_frame(out, begin, kind);
+  char header[frame_header_bytes];
+  write_frame_header(header, kind, payload, payload.size());
+  out.append(header, sizeof header).append(payload);
+}
+
+void append_message(Rope& out, const Envelope& message) {
+  std::string& tail = out.tail().append(frame_header_bytes, '\0');
+  std::size_t at = tail.size();
+  const std::size_t size_before = out.size();
+  SharingWriter writer{{Encoder(tail)}, out};
+  write_value(writer, message);
+
+  char* const header = tail.data() + at - frame_header_bytes;
+  const std::size_t size = out.size() - size_before;
+  if (writer.shared.empty()) return write_frame_header(header, FrameKind::message, BytesView(tail).substr(at), size);
+  std::vector<mvcc::HashedPart> parts;
+  parts.reserve(2 * writer.shared.size() + 1);
+  for (const auto& [offset, bytes] : writer.shared) {
+    parts.push_back({tail.data() + at, offset - at});
+    parts.push_back({bytes.data(), bytes.size()});
+    at = offset;
+  }
+  parts.push_back({tail.data() + at, tail.size() - at});
+  write_frame_header(header, FrameKind::message, parts, size);
 }
 
 std::string_view describe(FrameFault fault) {
@@ -107,7 +136,7 @@ Result<std::optional<Frame>, FrameFault> FrameReader::next(BytesView& rest) {
     whole = buffer_;
   }
   const BytesView payload = whole.substr(frame_header_bytes);
-  if (checksum(header.kind, payload) != header.sum) return FrameFault::damaged;
+  if (checksum(header.kind, payload, payload.size()) != header.sum) return FrameFault::damaged;
   return std::optional<Frame>(Frame{static_cast<FrameKind>(header.kind), payload});
 }
 

@@ -10,6 +10,11 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/base/rope.h"
+
+namespace metastore {
+struct Envelope;
+}
 
 namespace metastore::net {
 
@@ -34,11 +39,9 @@ struct Frame {
 /// Little-endian: payload's length (4 bytes), kind (4), XXH3 of the payload seeded with both (8).
 inline constexpr std::size_t frame_header_bytes = 16;
 
-/// Makes room for a header at the end of `out`; the payload is appended behind it. Returns where the frame begins.
-std::size_t begin_frame(std::string& out);
-/// Fills in the header of the frame that begins at `begin` and ends with `out`.
-void end_frame(std::string& out, std::size_t begin, FrameKind kind);
 void append_frame(std::string& out, FrameKind kind, BytesView payload);
+/// The rope shares the long entries and values of the message.
+void append_message(Rope& out, const Envelope& message);
 
 enum class FrameFault : std::uint8_t {
   too_long,      ///< Longer than this connection may send.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
+#include "core/replica/boundary/peer_messages.h"
 #include "net/peer/peer_address.h"
 #include "net/peer/peer_codec.h"
 
@@ -36,6 +37,28 @@ Read read(BytesView bytes, std::uint64_t seed, std::uint64_t piece_max, std::opt
     if (!piece.empty()) FAIL("bytes were left");
   }
   return frames;
+}
+
+TEST_CASE("a message shares its long entries, and has the bytes and the checksum of a copied one") {
+  Prng prng(1, "entries");
+  Rope shared;
+  std::string copied;
+  for (int i = 0; i < 100; ++i) {
+    raft::AppendRequest request;
+    for (std::uint64_t left = prng.below(5); left > 0; --left) {
+      std::string data(prng.below(5'000), '\0');
+      for (char& byte : data) byte = static_cast<char>(prng.below(256));
+      request.entries.emplace_back().data = Bytes::copy_of(data);
+    }
+    const Envelope message{MemberId(1), MemberId(2), request};
+    append_message(shared, message);
+    std::string payload;
+    Encoder out(payload);
+    encode(out, message);
+    append_frame(copied, FrameKind::message, payload);
+  }
+  CHECK(shared.has_shared_parts());
+  CHECK((std::move(shared).join() == copied));
 }
 
 TEST_CASE("any chunking of the same bytes gives the same frames, and nothing stays reserved") {
