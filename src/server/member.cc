@@ -260,6 +260,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                                                            *ports_.storage->bulk_fetch_worker, host_);
     fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
                                                   *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
+    for (const auto& worker : ports_.storage->more_bulk_fetch_workers) fetcher_->add_bulk_lane(*worker);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
                                                             host_, config.limits, ports_.loop, ports_.logger);
     const std::optional<Image>& image = recovery.recovered.image;

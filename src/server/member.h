@@ -49,6 +49,7 @@ struct StoragePorts {
   std::unique_ptr<port::Worker> bulk_fetch_worker;
   port::Directory* archive = nullptr;  ///< Null if there is none, like its worker.
   std::unique_ptr<port::Worker> archive_worker = nullptr;
+  std::vector<std::unique_ptr<port::Worker>> more_bulk_fetch_workers = {};
 };
 
 /// All of them outlive the member.

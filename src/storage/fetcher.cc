@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/host/port/remedy.h"
 #include "core/mvcc/hash.h"
 #include "storage/schema.h"
@@ -21,17 +22,40 @@ port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::Re
   return Done{};
 }
 
+Fetcher::Fetcher(port::RecordSource& source, port::Worker& light, port::Worker& bulk, port::Inbox& inbox,
+                 std::uint64_t job_bytes)
+    : source_(source), inbox_(inbox), job_bytes_(job_bytes) {
+  add_lane(light_, light);
+  add_lane(bulk_, bulk);
+}
+
+void Fetcher::add_lane(Queue& queue, port::Worker& worker) {
+  const auto lane = static_cast<port::RecordSource::Lane>(lanes_.size());
+  ASSERT(lane <= port::RecordSource::Lane::last);
+  queue.idle.push_back(&lanes_.emplace_back(*this, queue, worker, lane));
+}
+
 void Fetcher::fetch(std::vector<mvcc::Fetch> fetches) {
   for (mvcc::Fetch& fetch : fetches) (fetch.is_bulk ? bulk_ : light_).waiting.push_back(std::move(fetch));
-  light_.begin();
-  bulk_.begin();
+  begin_jobs(light_);
+  begin_jobs(bulk_);
+}
+
+void Fetcher::begin_jobs(Queue& queue) {
+  while (!queue.waiting.empty() && !queue.idle.empty()) {
+    Lane* const lane = queue.idle.front();
+    queue.idle.pop_front();
+    lane->begin();
+  }
 }
 
 void Fetcher::Lane::begin() {
-  if (!under_way.empty() || waiting.empty()) return;
+  std::deque<mvcc::Fetch>& waiting = queue.waiting;
   reads.clear();
   for (std::uint64_t bytes = 0; !waiting.empty() && (bytes == 0 || bytes < owner.job_bytes_); waiting.pop_front()) {
+    if (bytes > 0 && !queue.idle.empty() && bytes + waiting.front().bytes() > owner.job_bytes_) break;
     Fetched& fetched = under_way.emplace_back(Fetched{waiting.front().id, {}});
+    fetched.messages.reserve(waiting.front().records.size());
     for (const mvcc::Wanted& record : waiting.front().records) {
       fetched.messages.push_back(Bytes::build(record.digest.size, [&](char* out) { reads.push_back({record, out}); }));
       bytes += record.digest.size;
@@ -50,7 +74,8 @@ void Fetcher::Lane::done() {
     }
     owner.inbox_.post(std::move(fetched));
   }
-  begin();
+  queue.idle.push_back(this);
+  begin_jobs(queue);
 }
 
 }  // namespace metastore::storage

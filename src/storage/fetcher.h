@@ -1,6 +1,6 @@
 // Executes the replica's fetches. Each lane has a worker thread of its own, so a small read waits neither for a list
-// nor for a checkpoint. Fetches that wait share one job. A value that does not have its hash never reaches the replica:
-// the member stops (law 4).
+// nor for a checkpoint. Bulk fetches may have several lanes, which take turns. Fetches that wait share one job. A value
+// that does not have its hash never reaches the replica: the member stops (law 4).
 #ifndef METASTORE_STORAGE_FETCHER_H_
 #define METASTORE_STORAGE_FETCHER_H_
 
@@ -19,41 +19,47 @@ namespace metastore::storage {
 port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::RecordRead> reads,
                                   port::RecordSource::Lane lane);
 
-/// Must outlive the last jobs of both workers: destroy them first.
+/// Must outlive the last jobs of all workers: destroy them first.
 class Fetcher final : public port::FetchExecutor {
  public:
   Fetcher(port::RecordSource& source, port::Worker& light, port::Worker& bulk, port::Inbox& inbox,
-          std::uint64_t job_bytes)
-      : source_(source),
-        inbox_(inbox),
-        job_bytes_(job_bytes),
-        light_(*this, light, port::RecordSource::Lane::light),
-        bulk_(*this, bulk, port::RecordSource::Lane::bulk) {}
+          std::uint64_t job_bytes);
+  /// Requires: there are fewer than RecordSource::bulk_lanes_max.
+  void add_bulk_lane(port::Worker& worker) { add_lane(bulk_, worker); }
 
   void fetch(std::vector<mvcc::Fetch> fetches) override;
 
  private:
+  struct Lane;
+  struct Queue {
+    std::deque<mvcc::Fetch> waiting;
+    std::deque<Lane*> idle;
+  };
   struct Lane final : port::Job {
-    Lane(Fetcher& owner_, port::Worker& worker_, port::RecordSource::Lane lane_)
-        : owner(owner_), worker(worker_), lane(lane_) {}
+    Lane(Fetcher& owner_, Queue& queue_, port::Worker& worker_, port::RecordSource::Lane lane_)
+        : owner(owner_), queue(queue_), worker(worker_), lane(lane_) {}
     void begin();
     void run() override { status = fetch_checked(owner.source_, reads, lane); }
     void done() override;
 
     Fetcher& owner;
+    Queue& queue;
     port::Worker& worker;
     const port::RecordSource::Lane lane;
-    std::deque<mvcc::Fetch> waiting;
     std::vector<Fetched> under_way;  ///< The worker fills their messages.
     std::vector<port::RecordRead> reads;
     port::StorageStatus status = Done{};
   };
 
+  void add_lane(Queue& queue, port::Worker& worker);
+  static void begin_jobs(Queue& queue);
+
   port::RecordSource& source_;
   port::Inbox& inbox_;
   const std::uint64_t job_bytes_;
-  Lane light_;
-  Lane bulk_;
+  Queue light_;
+  Queue bulk_;
+  std::deque<Lane> lanes_;
 };
 
 }  // namespace metastore::storage

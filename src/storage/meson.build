@@ -24,7 +24,7 @@ readers_test_source = files('lmdb/readers_lmdb_test.cc')
 if part == 'all' or part == 'checked'
   test('storage', executable('storage_test',
     'checkpointer_test.cc', 'log_replay_test.cc', 'log_salvage_test.cc', 'log_store_test.cc', 'scrub_test.cc',
-    'compacted_records_test.cc', 'diverged_copy_test.cc', 'entry_reader_test.cc',
+    'compacted_records_test.cc', 'diverged_copy_test.cc', 'entry_reader_test.cc', 'fetcher_test.cc',
     'wal_crash_test.cc', 'wal_damage_test.cc', 'wal_dump_test.cc', 'wal_record_test.cc', 'wal_test.cc',
     'lmdb/engine_lmdb_test.cc', 'posix/files_posix_test.cc', readers_test_source,
     dependencies: [storage_posix_dep, storage_lmdb_dep, wal_dump_dep, sim_world_dep, doctest_dep]), suite: 'unit',

@@ -41,7 +41,7 @@ class Readers {
 
   std::shared_ptr<const Opened> file_;
   std::uint64_t map_bytes_ = 0;
-  std::array<Reader, 2> readers_;
+  std::array<Reader, 1 + port::RecordSource::bulk_lanes_max> readers_;
 };
 
 }  // namespace metastore::storage

@@ -42,8 +42,9 @@ struct RecordRead {
 /// A file from which the missing values of a store can be read.
 class RecordSource {
  public:
-  /// One thread may read in each lane, beside all other calls.
-  enum class Lane : std::uint8_t { light, bulk };
+  /// One thread may read in each lane, beside all other calls. Further bulk lanes have the numbers after `bulk`.
+  enum class Lane : std::uint8_t { light = 0, bulk = 1, last = 4 };
+  static constexpr auto bulk_lanes_max = static_cast<std::size_t>(Lane::last);
 
   virtual ~RecordSource() = default;
   /// For errors.
