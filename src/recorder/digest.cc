@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include <array>
 #include <bit>
 #include <cstring>
 
@@ -30,6 +31,20 @@ std::uint64_t hash_of(BytesView bytes) {
   return XXH3_64bits(sums, sizeof sums) + bytes.size();
 }
 
+/// The hash of the bytes at one address.
+class Remembered {
+ public:
+  std::uint64_t hash(BytesView bytes) {
+    if (bytes.data() != bytes_.data() || bytes.size() != bytes_.size()) hash_ = hash_of(bytes);
+    bytes_ = bytes;
+    return hash_;
+  }
+
+ private:
+  BytesView bytes_;
+  std::uint64_t hash_ = 0;
+};
+
 /// An output for write_value() that hashes instead of copying.
 struct Digest {
   void u64(std::uint64_t value) { sum = std::rotl((sum ^ value) * 0x9e37'79b9'7f4a'7c15, 29); }
@@ -40,9 +55,19 @@ struct Digest {
     // shared blocks, and must not replace that hash.
     constexpr std::size_t head_bytes_max = 128;
     if (value.size() <= head_bytes_max) return u64(hash_of(value));
-    if (value.data() != last.data() || value.size() != last.size()) last_hash = hash_of(value);
-    last = value;
-    u64(last_hash);
+    u64(last.hash(value));
+  }
+
+  /// A new entry occurs in the log write, and in a message to each follower.
+  void put(const raft::Entry* entry) {
+    constexpr std::size_t remembered_bytes_min = 1'024;
+    if (entry->data.size() >= remembered_bytes_min) {
+      if (!entries) entries.emplace();
+      Remembered& known = (*entries)[entry->index.value() % entries->size()];
+      known.hash(entry->data.view());
+      last = known;
+    }
+    Fields::visit(*entry, [this](std::string_view, const auto&... fields) { (write_value(*this, fields), ...); });
   }
 
   void put(const Chunk* chunk) {
@@ -68,8 +93,8 @@ struct Digest {
   }
 
   std::uint64_t sum = 1;
-  BytesView last;
-  std::uint64_t last_hash = 0;
+  Remembered last;
+  std::optional<std::array<Remembered, 64>> entries;  ///< By index.
 };
 
 }  // namespace
