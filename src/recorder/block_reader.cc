@@ -236,15 +236,24 @@ class BlockReader : public Decoder {
   std::string failure_ = "this build cannot decode it";
 };
 
+Config read_config(BlockReader& in) {
+  // The anchors of those versions lack this field.
+  Config config{.is_before_0_6 = true};
+  read_value(in, config);
+  return config;
+}
+
 /// The records of an anchor must be large or small as they were in its member.
 mvcc::Residence residence_of(const Block& anchor, bool has_disk) {
   const LogEntries none;
   BlockReader in(anchor, none, nullptr);
-  Config config;
-  read_value(in, config);
+  const Config config = read_config(in);
   // The rows of a redacted trace lack the values that were written after the anchor.
   has_disk = has_disk && !config.is_redacted;
-  return {.small_value_bytes = config.limits.small_value_bytes, .has_disk = has_disk, .keeps_copies = !has_disk};
+  return {.small_value_bytes = config.limits.small_value_bytes,
+          .has_disk = has_disk,
+          .keeps_copies = !has_disk,
+          .copies_events = config.is_before_0_6};
 }
 
 }  // namespace
@@ -340,8 +349,7 @@ Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
   BlockReader in(anchor_, log_, redaction_, &store, disk_);
-  Config config;
-  read_value(in, config);
+  Config config = read_config(in);
   if (!in.ok()) return in.failure();
   config.keeps_copies = store.values().residence().keeps_copies;
   auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);

@@ -74,6 +74,10 @@ struct Digest {
     u64(chunk->id.value());
     u64(chunk->message_bytes);
     if (chunk->is_of_backup) return;
+    if (chunk->events_hash != 0) {
+      u64(chunk->events_hash);
+      return bytes(chunk->parts.front().view());
+    }
     if (chunk->records_hash == 0) return write_value(*this, chunk->parts);
     u64(chunk->records_hash);
     for (std::size_t i = 0; i < chunk->parts.size(); i += 2) bytes(chunk->parts[i].view());

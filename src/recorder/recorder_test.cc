@@ -233,6 +233,15 @@ TEST_CASE("a trace has only the size of a backup's pages, and their digest does 
   CHECK(digest_of(sending(pages.slice(0, 5))) != turns[0].digest);
 }
 
+TEST_CASE("the digest covers events with shared values by their hash, and their head by its bytes") {
+  const auto of = [](BytesView head, std::uint64_t hash) {
+    const std::vector parts = {Bytes::copy_of(head), Bytes::copy_of("events")};
+    return digest_of({.chunks = {{.id = RequestId(1), .parts = parts, .events_hash = hash}}});
+  };
+  CHECK(of("a", 1) != of("b", 1));
+  CHECK(of("a", 1) != of("a", 2));
+}
+
 TEST_CASE("the digest covers the shared records of a list by their hash, and the other parts by their bytes") {
   const auto digest = [](BytesView head, BytesView end, std::uint64_t hash) {
     const std::vector parts = {Bytes::copy_of(head), Bytes::copy_of("record"), Bytes::copy_of(end)};

@@ -157,6 +157,18 @@ class Keys(WithMember):
             self.assertEqual(got, status, body)
             self.assertIn(reason, json.loads(body)["message"])
 
+    def test_a_watch_gets_a_revision_that_is_too_large_to_convert_at_once(self):
+        # The limit of 4 MiB falls between the head of the ninth event and its value.
+        value = "v" * 524_240
+        for number in range(9):
+            self.http.put_all([f"large/{number}"], value)
+        keys = {"key": b64("large/"), "range_end": b64("large0")}
+        stream = self.http.open("POST", "/v3/watch", json.dumps({"create_request": {**keys, "prev_kv": True}}))
+        stream.readline()
+        self.http.request("POST", "/v3/kv/deleterange", json.dumps(keys))
+        events = json.loads(stream.readline())["result"]["events"]
+        self.assertEqual([True] * 9, [event["prev_kv"]["value"] == b64(value) for event in events])
+
     def test_a_watch_resumes_behind_every_id(self):
         stream = self.http.open("GET", "/keys/?prefix&watch")
         self.http.put_all("abc")

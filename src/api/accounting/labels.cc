@@ -72,8 +72,13 @@ BytesView watched_key(BytesView request) {
 }
 
 BytesView first_event_key(std::span<const Bytes> parts) {
-  // The first part has the fields before the events. Those are in field 11, and have their record in field 2.
-  return parts.size() < 2 ? BytesView() : kv::first_field(kv::first_field(kv::first_field(parts[1].view(), 11), 2), 1);
+  // The first part has the fields before the events. The second may end before a long record, which is then the third.
+  if (parts.size() < 2) return {};
+  Decoder event(parts[1].view());
+  event.u64();  // Its tag.
+  event.u64();  // Its length.
+  const BytesView record = kv::first_field(event.rest(), proto::Event::kv);
+  return kv::first_field(record.empty() && parts.size() > 2 ? parts[2].view() : record, proto::KeyValue::key);
 }
 
 }  // namespace metastore::api

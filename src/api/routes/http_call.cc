@@ -7,11 +7,20 @@
 #include "api/http/query.h"
 #include "api/http/web_socket.h"
 #include "api/routes/http_access.h"
+#include "core/kv/wire.h"
 
 namespace metastore::api {
 
 /// A larger message of a stream is converted and sent in pieces.
 constexpr std::size_t whole_message_bytes_max = 4 << 20;
+
+/// An event with a long record comes in several parts.
+bool are_whole_fields(BytesView bytes) {
+  kv::WireReader reader(bytes);
+  while (reader.next()) {
+  }
+  return reader.ok();
+}
 
 HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out,
                    port::Task& on_ready, Format format)
@@ -167,7 +176,7 @@ bool HttpCall::convert_part(std::uint64_t bytes_max) {
   BytesView fields = part.bytes.view();
   if (rpc_.streams_responses) {
     fields = message_.append(fields);
-    if (!part.ends_message && message_.size() < whole_message_bytes_max) return true;
+    if (!part.ends_message && (message_.size() < whole_message_bytes_max || !are_whole_fields(fields))) return true;
   }
   const auto is_finished =
       visit([&](auto& format) { return format.write(fields, part.ends_message, response_, bytes_max); }, format_);

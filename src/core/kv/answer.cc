@@ -3,7 +3,6 @@
 #include <absl/container/inlined_vector.h>
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -132,37 +131,24 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
     return !is_whole && shown == Shown::all && store.values().is_worth_sharing(record);
   };
   Part part;
+  std::uint64_t shared_bytes = 0;
   MessageSizer sizer;
   describe(sizer, [&](std::uint32_t, mvcc::Record record, Shown shown) {
-    if (is_shared(record, shown)) part.shared_bytes += record.size();
+    if (is_shared(record, shown)) shared_bytes += record.size();
   });
   part.message_bytes = is_stream_ ? sizer.size() : is_first ? message_bytes() : 0;
-  const std::size_t copied_bytes = sizer.size() - part.shared_bytes;
-  if (part.shared_bytes > 0) part.shared.reserve(slice.records.size());
+  const std::size_t copied_bytes = sizer.size() - shared_bytes;
+  if (shared_bytes > 0) part.shared.reserve(slice.records.size());
   part.bytes = Bytes::build(copied_bytes, [&](char* begin) {
     MessageWriter out(begin, sizer.inner());
     describe(out, [&](std::uint32_t field, mvcc::Record record, Shown shown) {
       if (!is_shared(record, shown)) return write_record(out, field, record, shown);
       out.open(field, record.size());
-      part.shared.emplace_back(out.end() - begin, store.values().share(record));
-      part.shared_hash = std::rotl(part.shared_hash, 1) + record.digest().hash;
+      part.share(static_cast<std::size_t>(out.end() - begin), store.values(), record);
     });
     ASSERT(out.end() == begin + copied_bytes);
   });
   return part;
-}
-
-std::vector<Bytes> Answer::Part::pieces() const {
-  std::vector<Bytes> all;
-  all.reserve(2 * shared.size() + 1);
-  std::size_t at = 0;
-  for (const auto& [before, message] : shared) {
-    all.push_back(bytes.slice(at, before - at));
-    all.push_back(message);
-    at = before;
-  }
-  if (at < bytes.size()) all.push_back(bytes.slice(at, bytes.size() - at));
-  return all;
 }
 
 std::vector<mvcc::Record> Answer::ahead(const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes_max) const {

@@ -13,6 +13,7 @@
 #include "core/base/fields.h"
 #include "core/kv/listing.h"
 #include "core/kv/response.h"
+#include "core/kv/spliced.h"
 
 namespace metastore::kv {
 
@@ -52,18 +53,10 @@ class Answer {
   /// The size of the whole response, if it is one message.   Requires: measured.
   std::uint64_t message_bytes() const { return items_.front().size_bytes; }
 
-  struct Part {
+  /// It is empty if `keys` was used up before the next record. A unary answer of one part shares nothing.
+  struct Part : Spliced {
     /// The size of the message that begins here; 0 if this part continues the last one.
     std::uint64_t message_bytes = 0;
-    Bytes bytes;  ///< All but the shared messages. Empty if `keys` was used up before the next record.
-    /// Long messages of the store, each with the size of the `bytes` before it. A unary answer of one part has none.
-    std::vector<std::pair<std::size_t, Bytes>> shared = {};
-    std::uint64_t shared_bytes = 0;
-    std::uint64_t shared_hash = 0;  ///< Made of the hashes that the store has of these messages.
-
-    std::uint64_t size() const { return bytes.size() + shared_bytes; }
-    /// Slices of `bytes` and shared messages in turn.
-    std::vector<Bytes> pieces() const;
   };
   /// The next part, with at most `bytes_max` bytes of records; a larger record is a part of its own.
   /// Requires: measured, and not finished. None of ahead() is missing.

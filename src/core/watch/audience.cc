@@ -71,7 +71,8 @@ Batch Audience::batch_for(const Group& group, const Watcher& watcher, Revision e
     if (change.revision > end) break;
     if (!change.is_for(watcher)) continue;
     std::optional<Batches::Offer>& event = change.events[watcher.prev_kv ? 1 : 0];
-    if (!event.has_value()) event = batches.offer(encode_event(change.record, previous(change, watcher.prev_kv)));
+    if (!event.has_value())
+      event = batches.offer(encode_event(store_, change.record, previous(change, watcher.prev_kv)));
     batches.add(*event, last_batch_);
   }
   return last_batch_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/kv/spliced.h"
 
 namespace metastore::watch {
 
@@ -25,7 +26,7 @@ class Batches {
     Batch before = Batch::empty;
     Batch after = Batch::empty;
   };
-  Offer offer(Bytes event);
+  Offer offer(kv::Spliced event);
   void add(Offer& offer, Batch& batch) {
     if (offer.after == Batch::empty || offer.before != batch) offer = {offer.event, batch, link(batch, offer.event)};
     batch = offer.after;
@@ -37,9 +38,13 @@ class Batches {
   /// The size of all events.
   std::uint64_t bytes() const { return bytes_; }
 
-  /// Returns the head, then the events. They are joined into one block if they fit. The next call shares that block if
-  /// it has the same events.
-  std::vector<Bytes> join(Bytes head, Events events, std::uint64_t block_bytes_max);
+  struct Joined {
+    std::vector<Bytes> parts;
+    std::uint64_t events_hash = 0;  ///< See Response.
+  };
+  /// Returns the head, then the events. They are joined into one block if they fit, except for their shared values. The
+  /// next call shares that block if it has the same events.
+  Joined join(Bytes head, Events events, std::uint64_t block_bytes_max);
 
   /// What join() has returned without a copy.
   std::uint64_t shared_bytes() const { return shared_bytes_; }
@@ -53,15 +58,19 @@ class Batches {
     Event event;
   };
   Batch link(Batch before, Event event);
+  void make_block(Events events, std::uint64_t copied_bytes);
+  /// Counts the events in shared_bytes().
+  void share(const kv::Spliced& events, std::vector<Bytes>& parts);
 
-  std::vector<Bytes> events_;
+  std::vector<kv::Spliced> events_;
   std::uint64_t bytes_ = 0;
   std::uint64_t shared_bytes_ = 0;
   std::vector<Link> links_;  ///< Batch n ends with link n - 1.
   Batch listed_ = Batch::empty;
   std::vector<Event> listed_events_;
   std::vector<Event> joined_events_;
-  Bytes joined_;
+  kv::Spliced joined_;
+  std::uint64_t joined_hash_ = 0;
 };
 
 }  // namespace metastore::watch

@@ -11,10 +11,12 @@ TEST_CASE("watchers share a batch and its block until their events differ") {
   Batches batches;
   std::array<Batch, 4> of{};
   const auto give = [&](BytesView event, std::initializer_list<std::size_t> watchers) {
-    Batches::Offer offer = batches.offer(Bytes::copy_of(event));
+    Batches::Offer offer = batches.offer({Bytes::copy_of(event)});
     for (const std::size_t watcher : watchers) batches.add(offer, of.at(watcher));
   };
-  const auto block = [&](std::size_t watcher) { return batches.join({}, batches.events_of(of.at(watcher)), 9).at(1); };
+  const auto block = [&](std::size_t watcher) {
+    return batches.join({}, batches.events_of(of.at(watcher)), 9).parts.at(1);
+  };
   give("a", {0, 1, 2});
   give("b", {2});
   give("c", {0, 1, 2, 3});

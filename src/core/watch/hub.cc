@@ -245,8 +245,8 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
     if (watcher.prev_kv && awaits_values_) return;
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
-      event = batches_.offer(
-          encode_event(record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())));
+      event = batches_.offer(encode_event(
+          store, record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())));
     }
     if (watcher.batch == Batch::empty) {
       touched_.push_back(&watcher);
@@ -428,7 +428,8 @@ void Hub::send(Stream& stream, const kv::Header& header, Revision revision, cons
   }
   events_sent_ += events.size();
   const std::uint64_t shared_before = batches_.shared_bytes();
-  Response response{stream.id, 0, batches_.join(encode(header, revision, head), events, limits_.watch_response_bytes)};
+  auto [parts, hash] = batches_.join(encode(header, revision, head), events, limits_.watch_response_bytes);
+  Response response{stream.id, 0, std::move(parts), hash};
   response.message_bytes = response.size_bytes();
   scheduler_.on_sent(stream.cursor, response.message_bytes, batches_.shared_bytes() - shared_before);
   out.push_back(std::move(response));

@@ -226,7 +226,7 @@ TEST_CASE("watchers that get the same events share one block, unless the events 
     REQUIRE(all.size() == 3);
     return all;
   };
-  driver.put("a", std::string(100'000, 'v'));
+  driver.put("a", std::string(3'000, 'v'));
   driver.put("a");
   const auto same = parts();
   REQUIRE(same[0].size() == 2);
@@ -238,10 +238,40 @@ TEST_CASE("watchers that get the same events share one block, unless the events 
   const auto other = parts();
   CHECK(other[0][1].data() == other[1][1].data());
   CHECK(other[2][1].size() < other[0][1].size());
-  for (int i = 0; i < 3; ++i) driver.put("a", std::string(100'000, 'v'));
+  for (int i = 0; i < 100; ++i) driver.put("a", std::string(3'000, 'v'));
   const auto large = parts();
-  REQUIRE(large[0].size() == 4);
+  REQUIRE(large[0].size() == 101);
   CHECK(large[0][1].data() == large[2][1].data());
+}
+
+TEST_CASE("live, past and large revisions share long values with the store, and their hash covers every value") {
+  const auto hash_with = [](int start, std::uint64_t response_bytes, char long_letter, const std::string& short_value) {
+    Driver driver({.watch_response_bytes = response_bytes});
+    const std::string long_value(5'000, long_letter);
+    driver.put("a", long_value);
+    const char* const stored = driver.store.get("a", Revision(2)).encoded().data();
+    driver.hub.open(stream);
+    const CreateRequest request{.key = "a", .range_end = "c", .start_revision = start, .prev_kv = true};
+    if (start == 0) driver.watch(request);
+    mvcc::Transaction transaction(driver.store);
+    transaction.delete_range({"a", {}});
+    transaction.put("b", short_value, LeaseId());
+    transaction.commit();
+    driver.hub.on_applied(driver.store);
+    if (start != 0) driver.watch(request);
+    while (driver.step()) {
+    }
+    const Response response = driver.out.back();
+    CHECK(std::ranges::count(response.parts, stored, &Bytes::data) == 1);
+    CHECK(described({driver.flush().back()}) == "0: delete a@3 was " + long_value + " put b@3 header@3\n");
+    return response.events_hash;
+  };
+  for (const int start : {0, 3}) {
+    for (const std::uint64_t bytes : {1'000, 100'000}) {
+      CHECK(hash_with(start, bytes, 'v', "1") != hash_with(start, bytes, 'w', "1"));
+      CHECK(hash_with(start, bytes, 'v', "1") != hash_with(start, bytes, 'v', "2"));
+    }
+  }
 }
 
 TEST_CASE("a stream without credit gets and buffers nothing, and continues later at its position") {

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/kv/message.h"
 
 namespace metastore::watch {
 
@@ -68,10 +67,10 @@ Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
     Span& span = spans_[next_span_];
     if (++span.begin == span.end) ++next_span_;
   }
-  part.parts.push_back(kv::build_message([&](auto& out) {
-    for (const auto& [record, previous] : events) write_event(out, record, previous);
-  }));
-  bytes_left_ -= part.parts.back().size();
+  const kv::Spliced encoded = encode_events(store, events);
+  encoded.append_pieces(part.parts);
+  part.events_hash = encoded.hash();
+  bytes_left_ -= encoded.size();
   return part;
 }
 

@@ -4,6 +4,18 @@
 #include "core/proto/field_numbers.h"
 
 namespace metastore::watch {
+namespace {
+
+/// `write(field, record)` writes each of its records.
+void write_event(auto& out, mvcc::Record record, mvcc::Record previous, const auto& write) {
+  out.message(proto::WatchResponse::events, [&] {
+    out.varint(proto::Event::type, record.tombstone());  // DELETE is 1.
+    write(proto::Event::kv, record);
+    if (previous) write(proto::Event::prev_kv, previous);
+  });
+}
+
+}  // namespace
 
 Bytes encode(const kv::Header& header, Revision revision, const Head& head) {
   return kv::build_message([&](auto& out) {
@@ -23,12 +35,42 @@ mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_
 
 std::uint64_t event_size(mvcc::Record record, mvcc::Record previous) {
   kv::MessageSizer out;
-  write_event(out, record, previous);
+  write_event(out, record, previous,
+              [&](std::uint32_t number, mvcc::Record one) { kv::write_record(out, number, one); });
   return out.size();
 }
 
-Bytes encode_event(mvcc::Record record, mvcc::Record previous) {
-  return kv::build_message([&](auto& out) { write_event(out, record, previous); });
+kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Record previous) {
+  const std::pair event(record, previous);
+  return encode_events(store, {&event, 1});
+}
+
+kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mvcc::Record, mvcc::Record>> events) {
+  const mvcc::Values& values = store.values();
+  const auto is_shared = [&](mvcc::Record record) {
+    return values.is_worth_sharing(record) && !values.residence().copies_events;
+  };
+  const auto write_all = [&](auto& out, const auto& write) {
+    for (const auto& [record, previous] : events) write_event(out, record, previous, write);
+  };
+  kv::MessageSizer sizer;
+  std::size_t shared_bytes = 0;
+  write_all(sizer, [&](std::uint32_t number, mvcc::Record record) {
+    kv::write_record(sizer, number, record);
+    if (is_shared(record)) shared_bytes += record.size();
+  });
+  kv::Spliced encoded;
+  const std::size_t copied_bytes = sizer.size() - shared_bytes;
+  encoded.bytes = Bytes::build(copied_bytes, [&](char* begin) {
+    kv::MessageWriter out(begin, sizer.inner());
+    write_all(out, [&](std::uint32_t number, mvcc::Record record) {
+      if (!is_shared(record)) return kv::write_record(out, number, record);
+      out.open(number, record.size());
+      encoded.share(static_cast<std::size_t>(out.end() - begin), values, record);
+    });
+    ASSERT(out.end() == begin + copied_bytes);
+  });
+  return encoded;
 }
 
 std::uint64_t Response::size_bytes() const {

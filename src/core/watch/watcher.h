@@ -3,8 +3,10 @@
 #define METASTORE_CORE_WATCH_WATCHER_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -13,7 +15,6 @@
 #include "core/kv/response.h"
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/store.h"
-#include "core/proto/field_numbers.h"
 #include "core/watch/batches.h"
 
 namespace metastore::watch {
@@ -80,17 +81,11 @@ Bytes encode(const kv::Header& header, Revision revision, const Head& head);
 /// `is_former_kept`: the revision before can be read, or is pinned.
 mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_former_kept);
 
-/// Writes one event as a field of a WatchResponse. `previous` is none unless it must be sent.
-template <typename Out>
-void write_event(Out& out, mvcc::Record record, mvcc::Record previous) {
-  out.message(proto::WatchResponse::events, [&] {
-    out.varint(proto::Event::type, record.tombstone());  // DELETE is 1.
-    kv::write_record(out, proto::Event::kv, record);
-    if (previous) kv::write_record(out, proto::Event::prev_kv, previous);
-  });
-}
+/// The size of one event as a field of a WatchResponse. `previous` is none unless it must be sent.
 std::uint64_t event_size(mvcc::Record record, mvcc::Record previous);
-Bytes encode_event(mvcc::Record record, mvcc::Record previous);
+kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Record previous);
+/// Each pair has a record and its previous one.
+kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mvcc::Record, mvcc::Record>> events);
 
 /// A WatchResponse, or a part of a large one. It is sent in this order: its head, then events that other responses may
 /// share.
@@ -98,6 +93,7 @@ struct Response {
   RequestId stream;
   std::uint64_t message_bytes = 0;  ///< The size of the message that begins here; 0 if this continues the last one.
   std::vector<Bytes> parts;
+  std::uint64_t events_hash = 0;  ///< Unless it is 0, it covers the events, whose shared values need no reading.
 
   std::uint64_t size_bytes() const;
 };

@@ -41,8 +41,10 @@ struct Chunk {
   bool is_of_backup = false;  ///< A trace has only the size of a backup's pages.
   /// Unless it is 0, every second part is a record of the store, and a trace's digest takes this in their place.
   std::uint64_t records_hash = 0;
+  /// Unless it is 0, a trace's digest takes this in place of all parts but the first.
+  std::uint64_t events_hash = 0;
   bool operator==(const Chunk&) const = default;
-  // No decision depends on is_of_backup and records_hash.
+  // No decision depends on is_of_backup, records_hash and events_hash.
   METASTORE_FIELDS(id, message_bytes, parts);
 };
 

@@ -79,7 +79,10 @@ void Calls::set_full(std::uint64_t connection, bool is_full, bool has_lent) {
 void Calls::send(std::vector<watch::Response> responses, Effects& effects) {
   if (effects.chunks.empty()) effects.chunks.reserve(responses.size());
   for (watch::Response& response : responses) {
-    effects.chunks.push_back({response.stream, response.message_bytes, std::move(response.parts)});
+    effects.chunks.push_back({.id = response.stream,
+                              .message_bytes = response.message_bytes,
+                              .parts = std::move(response.parts),
+                              .events_hash = response.events_hash});
   }
 }
 

@@ -43,7 +43,7 @@ void LargeAnswers::on_fetched(const mvcc::Store& store, RequestId id, Effects& e
   Sending& sending = found->second;
   if (sending.is_small) {
     if (sending.answer.message_bytes() <= scheduler_.reply_bytes_max(sending.cursor.connection))
-      return send(found, {0, sending.answer.whole(store)}, effects);
+      return send(found, {{sending.answer.whole(store)}}, effects);
     holds_.release(sending.holder());
     sending.is_small = false;
   }
