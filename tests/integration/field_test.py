@@ -100,7 +100,7 @@ class Stop(unittest.TestCase):
 
 
 class Progress(unittest.TestCase):
-    def is_notified(self, watched, reader):
+    def is_notified(self, watched, reader, conflicts=False):
         """A stream follows the reads only for a second, so a slow machine needs several attempts."""
         client = Connection(watched.client_port)
         with client.socket:
@@ -108,19 +108,24 @@ class Progress(unittest.TestCase):
             watch = client.call(b"Watch/Watch", requests, ends=False)
             exchange([client], lambda _: watch.messages >= 3)
             HttpClient(self, reader.endpoint).request("PUT", "/keys/busy", b"v")
-            if reader is not watched:
-                HttpClient(self, reader.endpoint).request("GET", "/keys/busy")
-            path, request = (b"KV/Range", field(1, b"busy")) if reader is watched else (b"Maintenance/Status", b"")
+            # The txn creates the key unless it exists.
+            txn = field(1, field(3, b"busy")) + field(2, field(2, field(1, b"busy")))
+            path, request = (b"KV/Txn", txn) if conflicts else (b"KV/Range", field(1, b"busy"))
+            with (other := Connection(reader.client_port)).socket:
+                caller = client if reader is watched else other
+                read = caller.call(path, prefixed(request))
+                exchange([caller], lambda _: read.has_ended)
             for _ in range(2):
-                call = client.call(path, prefixed(request))
+                call = client.call(b"Maintenance/Status", prefixed(b""))
                 exchange([client], lambda _, call=call: call.has_ended)
             return watch.messages > 3
 
-    def test_a_watch_that_keeps_asking_is_notified_after_a_read_at_any_member(self):
+    def test_a_watch_that_keeps_asking_is_notified_after_a_read_or_a_failed_txn_at_any_member(self):
         with Cluster(METASTORE) as cluster:
-            for watched, reader in itertools.product(cluster.members, repeat=2):
-                wait_until(functools.partial(self.is_notified, watched, reader))
+            for case in itertools.product(cluster.members, cluster.members, (False, True)):
+                wait_until(functools.partial(self.is_notified, *case))
 
     def test_a_flag_turns_that_off(self):
         with Server(METASTORE, ["--eager-watch-progress=false"]) as server:
             self.assertFalse(self.is_notified(server, server))
+            self.assertFalse(self.is_notified(server, server, conflicts=True))

@@ -41,6 +41,7 @@ class Answer {
   /// The oldest revision that it reads. It must stay pinned in the store until the answer has ended.
   Revision pinned() const { return pinned_; }
   bool is_of_range() const { return items_.front().of == AnswerItem::Of::range; }
+  bool is_of_failed_txn() const { return items_.front().of == AnswerItem::Of::txn && items_.front().number == 0; }
   bool is_stream() const { return is_stream_; }
   bool is_of_one_current_key() const { return is_of_range() && items_.front().listing->is_of_one_current_key(); }
 

@@ -54,6 +54,11 @@ bool do_tombstones_fit(const kv::Request& request, const ReplicaState& state) {
   return visit([&](const auto& body) { return room_after(body, state.store(), room / 2); }, request.body()) > 0;
 }
 
+/// After a failed txn, kube-apiserver waits for the progress of its watch before it retries.
+bool is_conflict(const kv::Applied& applied, const Config& config) {
+  return applied.answer.has_value() && applied.answer->is_of_failed_txn() && !config.is_before_0_6;
+}
+
 }  // namespace
 
 Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
@@ -369,6 +374,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   }
   if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
+  if (!key.has_value() && is_conflict(applied, config())) calls_.watches.on_conflict_elsewhere();
   parts_.space.on_alarms(applied, effects);
   if (!parts_.space.exceeds(applied, in_use_bytes, key, effects) && key.has_value()) {
     answer_proposal(*key, applied, effects);
@@ -385,7 +391,9 @@ void Replica::answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& e
   if (!applied.answer.has_value() || !calls_.waiting.contains(key)) {
     return calls_.answer(key, std::move(applied.reply).value(), effects);
   }
-  calls_.large_answers.begin(state_.store(), *calls_.waiting.take_asker(key), *std::move(applied.answer), effects);
+  const Asker asker = *calls_.waiting.take_asker(key);
+  if (is_conflict(applied, config())) calls_.watches.on_read(asker.connection);
+  calls_.large_answers.begin(state_.store(), asker, *std::move(applied.answer), effects);
 }
 
 void Replica::end_readers(Effects& effects) {

@@ -1,6 +1,7 @@
 // Decides when a watch stream gets a progress notification that etcd would not send (decisions: Eager progress):
 // - A request that cannot be answered yet is kept, and tried again.
 // - A stream that keeps asking follows the reads: it is notified when one may have shown its client a newer revision.
+//   A failed txn counts as a read.
 // It only names streams. The hub decides whether their watchers are up to date.
 #ifndef METASTORE_CORE_WATCH_EAGER_PROGRESS_H_
 #define METASTORE_CORE_WATCH_EAGER_PROGRESS_H_
@@ -20,7 +21,7 @@ namespace metastore::watch {
 class EagerProgress {
  public:
   void on_request(const Stream& stream, Instant now);
-  /// A read on this connection has shown the current revision.
+  /// A read or a failed txn on this connection has shown the current revision.
   void on_read(std::uint64_t connection) {
     if (!followers_.empty() && (readers_.empty() || readers_.back() != connection)) readers_.push_back(connection);
   }
@@ -28,6 +29,10 @@ class EagerProgress {
   void on_read_elsewhere(std::uint64_t round) {
     // That member may be an entry ahead, so a second broadcast follows.
     if (std::exchange(round_, round) != round && !followers_.empty()) broadcasts_ = 2;
+  }
+  /// A txn that another member has proposed has failed here.
+  void on_conflict_elsewhere() {
+    if (!followers_.empty() && broadcasts_ == 0) broadcasts_ = 1;
   }
   /// Adds to the streams that have asked in this turn those that are owed a notification. Each needs on_told() or
   /// keep().

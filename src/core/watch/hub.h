@@ -61,7 +61,8 @@ class Hub {
   /// Requires, for a cancellation: the watcher has no batch.
   void request(RequestId stream, const Request& request, const mvcc::Store& store, const kv::Header& header,
                Instant now, std::vector<Response>& out);
-  /// See EagerProgress, for both.
+  /// See EagerProgress, for all three.
+  void on_conflict_elsewhere() { eager_.on_conflict_elsewhere(); }
   void on_read(std::uint64_t connection) { eager_.on_read(connection); }
   void on_read_elsewhere(std::uint64_t round) { eager_.on_read_elsewhere(round); }
   /// Answers a request to create a watcher that its caller may not make. The stream stays open. Requires: it is open.
