@@ -49,6 +49,14 @@ std::string txn_if_exists(std::uint64_t key, const std::string& operation) {
          bytes_field(2, operation);
 }
 
+/// An update as Kubernetes sends it: a guard on the key's revision, a put, and a get for a conflict. This guard holds
+/// for every existing key, so the client need not track revisions.
+std::string guarded_update(std::uint64_t key, const std::string& value) {
+  return bytes_field(1, number_field(1, 1) + number_field(2, 2) + bytes_field(3, key_name(key)) + number_field(6, 0)) +
+         bytes_field(2, bytes_field(2, put_request(key, value))) +
+         bytes_field(3, bytes_field(1, bytes_field(1, key_name(key))));
+}
+
 struct Call {
   std::string_view path;
   std::string message;
@@ -78,6 +86,7 @@ class Workload {
     if (kind == "txn_write") {
       return {"/etcdserverpb.KV/Txn", txn_if_exists(key, bytes_field(2, put_request(key, value_)))};
     }
+    if (kind == "update") return {"/etcdserverpb.KV/Txn", guarded_update(key, value_)};
     if (kind == "login") return {"/etcdserverpb.Auth/Authenticate", bytes_field(1, "root") + bytes_field(2, "bench")};
     if (kind == "grant") return {"/etcdserverpb.Lease/LeaseGrant", number_field(1, 3'600)};
     if (kind == "fill") {
@@ -290,7 +299,8 @@ Report run_keep_alive(Links granting, LeanLinks links, const Options& options) {
 }
 
 /// One writer and many watchers of its key, with one watch stream per connection. Each watcher must get each event once
-/// and in order. Latency is measured from the sending of the put.
+/// and in order. Latency is measured from the sending of the put. In the workload "watched_update", the writer
+/// updates random keys, and the watchers get all of them with their previous values.
 class FanOut {
  public:
   FanOut(LeanLinks links, const Options& options) : links_(std::move(links)), options_(options) {}
@@ -303,9 +313,11 @@ class FanOut {
           links_[i]->client.open("/etcdserverpb.Watch/Watch", [this, i](BytesView response) { take(i, response); }));
       seen_.emplace_back();
     }
+    const std::string request = updates_ ? bytes_field(1, "/bench/") + bytes_field(2, "/bench0") + number_field(6, 1)
+                                         : bytes_field(1, "/watched");
     for (std::uint64_t i = 0; i < watchers; ++i) {
       const std::size_t link = i % streams_.size();
-      links_[link]->client.send(streams_[link], bytes_field(1, bytes_field(1, "/watched")));
+      links_[link]->client.send(streams_[link], bytes_field(1, request));
     }
     while (created_ < watchers) step();
 
@@ -324,7 +336,11 @@ class FanOut {
     const std::uint64_t number = sent_.size();
     std::memcpy(value.data(), &number, sizeof number);
     sent_.push_back(Clock::now());
-    writer_->client.call("/etcdserverpb.KV/Put", bytes_field(1, "/watched") + bytes_field(2, value));
+    if (updates_) {
+      writer_->client.call("/etcdserverpb.KV/Txn", guarded_update(prng_.below(options_["keys"]), value));
+    } else {
+      writer_->client.call("/etcdserverpb.KV/Put", bytes_field(1, "/watched") + bytes_field(2, value));
+    }
   }
 
   void step() {
@@ -373,6 +389,7 @@ class FanOut {
     events_.clear();
     each_field(bytes, [this](int, std::uint64_t, std::string_view event) {
       const std::string_view record = bytes_in(event, 2);
+      if (updates_ && bytes_in(event, 3).size() < options_["value"]) report_.error("an event lacks its previous value");
       std::uint64_t put = UINT64_MAX;
       bytes_in(record, 5).copy(reinterpret_cast<char*>(&put), sizeof put);
       const std::uint64_t revision = number_in(record, 3);
@@ -388,6 +405,8 @@ class FanOut {
 
   LeanLinks links_;
   const Options& options_;
+  const bool updates_ = options_.workload == "watched_update";
+  Prng prng_{options_["seed"], "bench"};
   LeanLink* writer_ = nullptr;
   std::vector<std::size_t> streams_;
   std::vector<std::map<std::uint64_t, std::uint64_t>> seen_;  ///< The last revision, by connection and watcher.
@@ -482,10 +501,11 @@ Report run(const Options& options) {
   const std::string& workload = options.workload;
   const std::uint64_t connections = options["connections"];
   if (workload == "pauses") return run_pauses(connect<Links>(options, connections), options);
-  auto links = connect<LeanLinks>(options, connections + (workload == "watch" ? 1 : 0));
+  const bool is_fan_out = workload == "watch" || workload == "watched_update";
+  auto links = connect<LeanLinks>(options, connections + (is_fan_out ? 1 : 0));
   // The time in the server's accept queue must not count toward a rate.
   while (!std::ranges::all_of(links, [](const auto& link) { return link->client.has_settings(); })) turn(links);
-  if (workload == "watch") return FanOut(std::move(links), options).run();
+  if (is_fan_out) return FanOut(std::move(links), options).run();
   if (workload == "leave") return run_leave(connect<Links>(options, 1), std::move(links), options);
   if (workload == "catch_up") return run_catch_up(connect<Links>(options, 1), std::move(links), options);
   if (workload == "keep_alive") return run_keep_alive(connect<Links>(options, 1), std::move(links), options);
