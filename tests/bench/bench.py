@@ -32,6 +32,7 @@ from tests.bench.apiserver_rows import ApiserverRows
 from tests.bench.archive_rows import ARCHIVE_SIDES, ArchiveRows
 from tests.bench.calibration import requests_for
 from tests.bench.cluster_rows import ClusterRows
+from tests.bench.core_rows import CoreRows
 from tests.bench.field_rows import FieldRows
 from tests.bench.floor import FLOOR, FloorServer
 from tests.bench.growth_rows import GrowthRows
@@ -139,6 +140,7 @@ class Bench:
         self.scratch = scratch
         self.rows = []
         self.encrypted = {}  # The endpoints of servers that are called with TLS.
+        self.certificates = {}  # The client's certificate and key, for servers that require them.
         self.rejected = []
         self.groups: set[str] = set()  # Those that --only can choose.
         self.sync_times = []
@@ -182,8 +184,11 @@ class Bench:
 
     def has_http_port(self, side: str) -> bool:
         """etcd serves gRPC faster on a port without HTTP. Release 3.4 lacks the flag for that."""
+        return self.has_flag(side, "--listen-client-http-urls")
+
+    def has_flag(self, side: str, flag: str) -> bool:
         usage = subprocess.run([self.binaries[side], "--help"], capture_output=True, text=True, check=False)
-        return "--listen-client-http-urls" in usage.stdout + usage.stderr
+        return flag in usage.stdout + usage.stderr
 
     def client(self, server, workload, **numbers):
         numbers = {"keys": self.keys_of.get(server, self.settings.keys), "value": VALUE_BYTES, **numbers}
@@ -192,8 +197,9 @@ class Bench:
 
     def load(self, server, workload, *words):
         endpoint = self.encrypted.get(server, server.endpoint)
+        own = {"CLIENT_CERTIFICATE": self.certificates[server]} if server in self.certificates else {}
         return subprocess.Popen([self.load_client, endpoint, workload, *words], stdout=subprocess.PIPE,
-                                stderr=subprocess.PIPE, text=True)
+                                stderr=subprocess.PIPE, text=True, env=os.environ | own)
 
     def seen_by(self, load):
         try:
@@ -257,9 +263,10 @@ class Bench:
 
     # --- rows --------------------------------------------------------------------------------------------------------
 
-    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None, error=None, note=""):
-        """`values` by server: a number, or why there is none. `target` is a ratio, `limit` is for ours alone. `error`
-        is two standard errors of the ratio."""
+    def add(self, metric, values, unit, target=None, smaller_is_better=False, limit=None, error=None, note="",
+            minimum=None):
+        """`values` by server: a number, or why there is none. `target` is a ratio, `limit` and `minimum` are for
+        ours alone. `error` is two standard errors of the ratio."""
         one, other = self.sides
         row = {"metric": metric, "unit": unit, **values, "note": note}
         good = are_numbers(values[one], values[other]) and values[other] > 0
@@ -275,6 +282,9 @@ class Bench:
         elif limit is not None:
             row["target"] = f"<= {limit:g} {unit}"
             row["met"] = isinstance(values[one], (int, float)) and values[one] <= limit
+        elif minimum is not None:
+            row["target"] = f">= {minimum:g}"
+            row["met"] = values[one] >= minimum
         self.rows.append(row)
         print_row(row, self.sides)
 
@@ -470,6 +480,8 @@ class Bench:
         self.slow_disk_rows()
         add_large_value_rows(self)
         add_tls_rows(self)
+        if self.wanted("cores"):
+            CoreRows(self).run()
         add_login_rows(self)
         self.memory_rows()
         ClusterRows(self).run()

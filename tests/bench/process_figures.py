@@ -1,5 +1,6 @@
 """What a server has used, from /proc and its directory."""
 
+import contextlib
 import ctypes
 import os
 import re
@@ -16,6 +17,16 @@ def cpu_seconds(pid: int) -> float:
     if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
         raise OSError(error, os.strerror(error))
     return time.clock_gettime(clock.value)
+
+
+def thread_cpu_seconds(pid: int) -> dict[tuple[int, str], float]:
+    """By the id and the name of each thread."""
+    found = {}
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            name = (task / "comm").read_text(errors="replace").strip()
+            found[int(task.name), name] = int((task / "schedstat").read_text().split()[0]) / 1e9
+    return found
 
 
 def children_cpu_seconds() -> float:

@@ -10,6 +10,7 @@ import tempfile
 
 from tests.bench.bench import OURS, Bench, Settings
 from tests.bench.cluster_rows import end
+from tests.bench.core_rows import LOADS, CoreRows
 from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import VALUE_BYTES
 from tests.integration.servers import Server
@@ -61,6 +62,18 @@ def train_cluster(bench: Bench, share: float) -> None:
         end(cluster)
 
 
+def train_io_threads(bench: Bench, share: float) -> None:
+    """A small machine has none by default."""
+    print("training: large values over TLS, with I/O threads", flush=True)
+    rows = CoreRows(bench)
+    for size, loads in LOADS.items():
+        with rows.cluster(OURS, size) as members:
+            for load in loads:
+                rows.cpu_of(load, members[0], int(load.requests_min * share))
+            for member in members:
+                stop(member)
+
+
 def main() -> None:
     build = os.path.abspath(sys.argv[1])
     settings = Settings(sys.argv[2:] or ["--quick"])
@@ -69,6 +82,7 @@ def main() -> None:
         bench = Bench({OURS: f"{build}/src/metastore"}, f"{build}/tests/bench/load_client", settings, scratch)
         train_alone(bench, share)
         train_cluster(bench, share)
+        train_io_threads(bench, share)
 
 
 if __name__ == "__main__":
