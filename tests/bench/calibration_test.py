@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.bench.calibration import requests_for
+from tests.bench.calibration import highest_rate, requests_for
 
 
 class Rounds(unittest.TestCase):
@@ -11,3 +11,8 @@ class Rounds(unittest.TestCase):
             def load(requests, rate=rate):
                 return {"seconds": 0.01 + requests / rate}
             self.assertAlmostEqual(1, load(requests_for(1, load))["seconds"], delta=0.05)
+
+    def test_one_slow_trial_does_not_end_the_search_for_the_highest_rate(self):
+        for slow in range(12):
+            trials = iter(range(100))
+            self.assertEqual(5_850, highest_rate(650, lambda rate, n=trials, s=slow: next(n) != s and rate < 6_000))

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from tests.bench.calibration import highest_rate
 from tests.bench.cluster_rows import end
 from tests.bench.process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk
 from tests.integration.authority import Authority
@@ -15,7 +16,6 @@ from tests.integration.servers import HOST, Cluster, free_ports
 
 FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
 P99_MAX_MS = 100
-HALVINGS = 3
 OnBegin = Callable[[], None] | None  # It is called when all apiservers are connected and watch.
 # The name, the unit, and the largest ratio to etcd that meets the target.
 ROWS = (
@@ -136,17 +136,10 @@ class KubernetesRows:
                 megabytes_on_disk(member.data_directory) - disk for member, disk in zip(members, disks, strict=True))}
 
     def highest_rate(self, side: str, endpoints: str) -> int:
-        """Doubles the rate until a trial fails, then halves the gap."""
         def holds(rate: int) -> bool:
             seen = self.load(endpoints, "run", rate=rate, milliseconds=self.trial_seconds * 1000)
             worst = 0 if seen["errors"] else max(seen[kind]["p99"] for kind in ("writes", "events"))
             self.say(f"{side}: {rate} writes a second: {seen['first_error'] or f'p99 {worst:.0f} ms'}")
             return not seen["errors"] and worst < P99_MAX_MS
 
-        good, bad = 0, FIXED_RATE
-        while holds(bad):
-            good, bad = bad, 2 * bad
-        for _ in range(HALVINGS):
-            middle = (good + bad) // 2
-            good, bad = (middle, bad) if holds(middle) else (good, middle)
-        return good
+        return highest_rate(FIXED_RATE, holds)
