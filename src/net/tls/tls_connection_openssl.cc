@@ -3,6 +3,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -18,6 +19,38 @@ constexpr std::size_t read_bytes_max = 96 * 1024;
 /// SSL_get_error() needs an empty queue. Clearing it costs more than looking at it.
 void forget_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
+/// Appends full records to the output of `ssl`. It may run on any thread, because it only reads the rope.
+bool encrypt(SSL* ssl, const Rope& rope) {
+  forget_errors();
+  // Each record of 16 KiB adds at most 85 bytes.
+  output_of(ssl).reserve(rope.size() + rope.size() / 128 + 128);
+  bool is_intact = true;
+  std::size_t left = rope.size();
+  const auto write = [&](BytesView bytes) {
+    std::size_t written = 0;
+    is_intact = is_intact && SSL_write_ex(ssl, bytes.data(), bytes.size(), &written) == 1;
+    left -= bytes.size();
+  };
+  // Parts are gathered, or each would begin a record of its own.
+  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> record;
+  std::size_t gathered = 0;
+  rope.each_part([&](BytesView part) {
+    while (!part.empty()) {
+      const std::size_t record_size = std::min(left, record.size());
+      const BytesView piece = part.substr(0, record_size - gathered);
+      part.remove_prefix(piece.size());
+      if (piece.size() == record_size) {
+        write(piece);
+        continue;
+      }
+      copy_bytes(record.data() + gathered, piece);
+      gathered += piece.size();
+      if (gathered == record_size) write({record.data(), std::exchange(gathered, 0)});
+    }
+  });
+  return is_intact;
 }
 
 }  // namespace
@@ -41,14 +74,8 @@ void TlsConnection::set_user(port::ConnectionUser& user) {
 
 void TlsConnection::write(Rope rope) {
   ASSERT(!is_writing_ && !is_shut_down_);
-  // The parts are joined, or each would begin a TLS record of its own.
-  const std::string bytes = std::move(rope).join();
   is_writing_ = true;
-  forget_errors();
-  // Each record of 16 KiB adds at most 85 bytes.
-  output_of(ssl_.get()).reserve(bytes.size() + bytes.size() / 128 + 128);
-  std::size_t written = 0;
-  if (SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) != 1) return cut_off();
+  if (!encrypt(ssl_.get(), rope)) return cut_off();
   send();
 }
 

@@ -36,9 +36,9 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   std::string_view common_name() const override { return common_name_; }
   bool has_old_certificates() const override { return has_old_certificates_; }
 
-  ssl_st* ssl() const { return ssl_.get(); }
+  const std::shared_ptr<const PresentedChain>& chain() const { return chain_; }
   /// Tells it the newest context.
-  void compare_with(const TlsContext& context) { has_old_certificates_ = generation_of(ssl()) < context.generation(); }
+  void compare_with(const TlsContext& context) { has_old_certificates_ = generation_ < context.generation(); }
   /// Its user gets on_closed soon.
   void cut_off();
   /// A client may send each record by itself. The requests of one write should still share one sync.
@@ -58,6 +58,8 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   const std::unique_ptr<port::Connection> raw_;
   const SslPointer ssl_;
   const std::string common_name_ = verified_common_name(ssl_.get());
+  const std::uint64_t generation_ = generation_of(ssl_.get());
+  const std::shared_ptr<const PresentedChain> chain_ = std::make_shared<PresentedChain>(presented_chain(ssl_.get()));
   const std::function<void(TlsConnection&)> on_end_;
   port::ConnectionUser* user_ = nullptr;
   bool is_paused_ = false;

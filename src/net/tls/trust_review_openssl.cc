@@ -37,7 +37,7 @@ void TrustReview::mark(TlsConnection& connection) {
 void TrustReview::run() {
   for (TlsConnection* connection : to_judge_) {
     if (loop_.now() < judges_at_ || step_.cases.size() == judged_at_once) break;
-    step_.cases.push_back({connection, presented_chain(connection->ssl())});
+    step_.cases.push_back({connection, connection->chain()});
   }
   worker_.submit(step_);
 }
@@ -47,7 +47,7 @@ void TrustReview::Step::run() {
   warnings = owner.contexts_.take_warnings();
   for (Case& one : cases) {
     // A mistake in the files may be corrected by now.
-    if (owner.judge_->judge_again(one.chain)) one.refusal = context->judge_again(one.chain);
+    if (owner.judge_->judge_again(*one.chain)) one.refusal = context->judge_again(*one.chain);
   }
 }
 

@@ -35,7 +35,7 @@ class TrustReview final : private port::Task {
  private:
   struct Case {
     TlsConnection* connection;  ///< It may be destroyed while the worker has the job.
-    PresentedChain chain;
+    std::shared_ptr<const PresentedChain> chain;
     std::optional<std::string> refusal = {};
   };
   struct Step final : port::Job {
