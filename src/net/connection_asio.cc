@@ -15,6 +15,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/urls.h"
+#include "net/io_threads_asio.h"
 #include "net/network_asio.h"
 
 namespace metastore::net {
@@ -100,7 +101,8 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
                                      private port::Task,
                                      private Poller::User {
  public:
-  Stream(LoopAsio& loop, AnyStream::socket socket) : loop_(loop), remote_address_(address_of(socket)) {
+  Stream(LoopAsio& loop, AnyStream::socket socket, bool is_dialed)
+      : loop_(loop), remote_address_(address_of(socket)), is_dialed_(is_dialed) {
     error_code ignored;  // A broken connection fails at its first read.
     socket.non_blocking(true, ignored);
     socket_ = socket.release(ignored);
@@ -121,21 +123,29 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     user_ = nullptr;
     loop_.cancel(*this);
     ASSERT(loop_.poller().await(socket_, *this, 0));
-    if (socket_ < 0) return;
-    ::close(std::exchange(socket_, -1));
-    loop_.sockets().on_closed();
+    const int socket = std::exchange(socket_, -1);
+    // During a job the descriptor stays open, or the job could write to the next connection with its number.
+    if (socket >= 0 && job_.stream == nullptr) close(socket);
   }
 
   void write(Rope bytes) {
-    ASSERT(!writing_ && !ending_);
+    if (lend(nullptr, bytes)) return;
     writing_ = true;
-    const std::size_t taken = write_at_once(socket_, bytes);
-    if (taken == bytes.size()) return loop_.run_soon(*this);
-    // A slow reader must not keep shared blocks in memory, so the unsent bytes are copied. A plain string is moved.
-    const std::size_t dropped = bytes.has_shared_parts() ? taken : 0;
-    outgoing_ = std::move(bytes).join(dropped);
-    unsent_ = BytesView(outgoing_).substr(taken - dropped);
-    await();
+    unsent_ = send_or_keep(socket_, bytes);
+    unsent_.empty() ? loop_.run_soon(*this) : await();
+  }
+
+  bool lend(port::Borrower* borrower, Rope& bytes) {
+    ASSERT(!writing_ && !ending_);
+    IoThreads* const threads = loop_.io_threads();
+    if (threads == nullptr || socket_ < 0 || !threads->wants(bytes.size(), is_dialed_)) return false;
+    writing_ = true;
+    job_.stream = shared_from_this();
+    job_.socket = socket_;
+    job_.borrower = borrower;
+    job_.bytes = std::move(bytes);
+    threads->submit(job_, job_.bytes.size(), is_dialed_);
+    return true;
   }
 
   void pause_reading(bool paused) {
@@ -149,7 +159,64 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   }
 
  private:
-  bool is_reading() const { return !paused_ && user_ != nullptr; }
+  /// What a socket has not taken yet: `bytes` from `at` on.
+  struct Unsent {
+    BytesView view() const { return BytesView(bytes).substr(at); }
+    bool empty() const { return at == bytes.size(); }
+    std::string bytes;
+    std::size_t at = 0;
+  };
+
+  /// It leaves the rope's shared parts in place, so any thread may call it.
+  static Unsent send_or_keep(int socket, Rope& bytes) {
+    const std::size_t taken = write_at_once(socket, bytes);
+    if (taken == bytes.size()) return {};
+    // A slow reader must not keep shared blocks in memory, so the unsent bytes are copied. A plain string is moved.
+    const std::size_t dropped = bytes.has_shared_parts() ? taken : 0;
+    return {std::move(bytes).join(dropped), taken - dropped};
+  }
+
+  /// All that an I/O thread touches. The loop changes none of it before `done`.
+  struct WriteJob final : port::Job {
+    void run() override {
+      Rope encoded = borrower != nullptr ? borrower->encode(bytes) : Rope();
+      unsent = send_or_keep(socket, borrower != nullptr ? encoded : bytes);
+    }
+    void done() override { std::exchange(stream, nullptr)->on_job_done(); }
+
+    std::shared_ptr<Stream> stream;  ///< Null between jobs.
+    int socket = -1;
+    port::Borrower* borrower = nullptr;
+    Rope bytes;
+    Unsent unsent;
+  };
+
+  void on_job_done() {
+    // An assignment would keep the string's buffer.
+    std::exchange(job_.bytes, {});
+    if (job_.borrower != nullptr) std::exchange(job_.borrower, nullptr)->on_returned();
+    if (socket_ < 0) return close(job_.socket);
+    unsent_ = std::exchange(job_.unsent, {});
+    const bool has_input = std::exchange(is_input_held_, false);
+    await();
+    // Reading comes before the next write, or a series of loans would starve it.
+    if (has_input && is_reading()) read();
+    if (unsent_.empty()) on_written();
+  }
+
+  /// Leaves the input in the socket until the borrower returns. Often the job has run already.
+  void hold_input() {
+    is_input_held_ = true;
+    loop_.io_threads()->collect();
+    if (socket_ >= 0) await();
+  }
+
+  void close(int socket) {
+    ::close(socket);
+    loop_.sockets().on_closed();
+  }
+
+  bool is_reading() const { return !paused_ && !is_input_held_ && user_ != nullptr; }
 
   void await() {
     const std::uint32_t events = (is_reading() ? EPOLLIN : 0U) | (unsent_.empty() ? 0U : EPOLLOUT);
@@ -162,6 +229,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
 
   void on_ready(std::uint32_t events) override {
     const auto alive = shared_from_this();
+    if (job_.borrower != nullptr) return hold_input();
     if ((events & EPOLLIN) != 0) read();
     if ((events & EPOLLOUT) != 0) write_rest();
   }
@@ -176,17 +244,17 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
       if (size <= 0) return on_ended();
       room -= static_cast<std::size_t>(size);
       user_->on_bytes(BytesView(buffer.data(), size));
-    } while (room > 0 && is_reading() && user_->expects_more());
+    } while (room > 0 && is_reading() && job_.borrower == nullptr && user_->expects_more());
   }
 
   void write_rest() {
-    const ssize_t taken = ::send(socket_, unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
+    const ssize_t taken = ::send(socket_, unsent_.view().data(), unsent_.view().size(), MSG_NOSIGNAL);
     if (taken < 0 && errno == EAGAIN) return;
     // What was written is lost if the connection broke. Reading would report that too, unless it is paused.
     if (taken < 0) return on_ended();
-    unsent_.remove_prefix(taken);
+    unsent_.at += static_cast<std::size_t>(taken);
     if (!unsent_.empty()) return;
-    std::string().swap(outgoing_);
+    std::exchange(unsent_, {});
     await();
     on_written();
   }
@@ -208,21 +276,24 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
 
   LoopAsio& loop_;
   std::string remote_address_;
+  const bool is_dialed_;
   int socket_;  ///< -1 once it is closed, so that all calls fail.
   port::ConnectionUser* user_ = nullptr;
-  std::string outgoing_;
-  BytesView unsent_;  ///< The end of `outgoing_`.
+  Unsent unsent_;
+  WriteJob job_;
+  bool is_input_held_ = false;
   bool writing_ = false;
   bool paused_ = false;
   bool ending_ = false;
   bool has_failed_ = false;
 };
 
-ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket)
-    : stream_(std::make_shared<Stream>(loop, std::move(socket))) {}
+ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket, bool is_dialed)
+    : stream_(std::make_shared<Stream>(loop, std::move(socket), is_dialed)) {}
 ConnectionAsio::~ConnectionAsio() { stream_->silence_and_close(); }
 void ConnectionAsio::set_user(port::ConnectionUser& user) { stream_->set_user(user); }
 void ConnectionAsio::write(Rope bytes) { stream_->write(std::move(bytes)); }
+bool ConnectionAsio::lend(port::Borrower& borrower, Rope& bytes) { return stream_->lend(&borrower, bytes); }
 void ConnectionAsio::pause_reading(bool paused) { stream_->pause_reading(paused); }
 void ConnectionAsio::shut_down() { stream_->shut_down(); }
 std::uint64_t ConnectionAsio::unsent_bytes() const { return queue_bytes(stream_->socket(), SIOCOUTQ); }

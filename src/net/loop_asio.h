@@ -2,7 +2,7 @@
 // run_soon() collects tasks into one batch, which runs after the handlers that are already ready. So everything that
 // arrived in this turn is in the host's inbox before the host steps. A task that another task schedules joins the
 // batch, but no task runs twice in it. All functions are called on the loop's thread; other threads only post handlers
-// to context() (worker_asio).
+// to context() (worker_asio, io_threads_asio).
 #ifndef METASTORE_NET_LOOP_ASIO_H_
 #define METASTORE_NET_LOOP_ASIO_H_
 
@@ -20,6 +20,8 @@
 #include "net/socket_budget.h"
 
 namespace metastore::net {
+
+class IoThreads;
 
 class LoopAsio final : public port::Loop {
  public:
@@ -40,6 +42,9 @@ class LoopAsio final : public port::Loop {
   boost::asio::io_context& context() { return context_; }
   Poller& poller() { return poller_; }
   SocketBudget& sockets() { return sockets_; }
+  /// Null if the loop sends everything itself.
+  IoThreads* io_threads() { return io_threads_; }
+  void set_io_threads(IoThreads* threads) { io_threads_ = threads; }
   /// All connections read into this buffer, one after the other. It is large enough for the requests that arrive in one
   /// turn, so that they share one sync, and no larger than what one turn should step.
   std::span<char> read_buffer() { return read_buffer_; }
@@ -51,6 +56,7 @@ class LoopAsio final : public port::Loop {
   void on_timer();
 
   SocketBudget sockets_;
+  IoThreads* io_threads_ = nullptr;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   Poller poller_{context_};

@@ -12,8 +12,8 @@ peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc
 if part != 'pure'
   cares_dep = dependency('libcares').as_system()
   net_lib = static_library('net',
-    'connection_asio.cc', 'descriptors_posix.cc', 'loop_asio.cc', 'names_asio.cc', 'network_asio.cc',
-    'poller_asio.cc', 'search_domains_posix.cc', 'signals_asio.cc', 'worker_asio.cc',
+    'connection_asio.cc', 'descriptors_posix.cc', 'io_threads_asio.cc', 'loop_asio.cc', 'names_asio.cc',
+    'network_asio.cc', 'poller_asio.cc', 'search_domains_posix.cc', 'signals_asio.cc', 'worker_asio.cc',
     include_directories: root_inc, dependencies: [asio_dep, cares_dep, threads_dep])
   net_dep = declare_dependency(link_with: net_lib, dependencies: [base_dep, asio_dep, cares_dep, threads_dep])
 

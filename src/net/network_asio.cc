@@ -157,7 +157,7 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
     if (!error) {
       port::Connector* connector = connector_;
       give_up();
-      return connector->on_connected(std::make_unique<ConnectionAsio>(loop_, std::move(*socket)));
+      return connector->on_connected(std::make_unique<ConnectionAsio>(loop_, std::move(*socket), true));
     }
     // One refusal is enough. The machine may have only one family, so the other one's errors do not count.
     if (error == boost::asio::error::connection_refused) was_refused_ = true;
@@ -200,7 +200,7 @@ class UnixAttempt final : public port::ConnectAttempt {
       : path_(std::move(path)), socket_(std::make_shared<AnyStream::socket>(loop.context())) {
     const auto answer = [this, &loop, &connector, alive = std::weak_ptr(socket_)](const error_code& error) {
       if (alive.expired()) return;
-      if (!error) return connector.on_connected(std::make_unique<ConnectionAsio>(loop, std::move(*socket_)));
+      if (!error) return connector.on_connected(std::make_unique<ConnectionAsio>(loop, std::move(*socket_), true));
       using Kind = port::ConnectError::Kind;
       const bool is_gone =
           error == boost::asio::error::connection_refused || error == boost::system::errc::no_such_file_or_directory;

@@ -65,10 +65,12 @@ class ListenerAsio final : public port::Listener {
 
 class ConnectionAsio final : public port::Connection {
  public:
-  ConnectionAsio(LoopAsio& loop, AnyStream::socket socket);
+  /// A member dials only its peers, so the I/O threads serve dialed connections first.
+  ConnectionAsio(LoopAsio& loop, AnyStream::socket socket, bool is_dialed = false);
   ~ConnectionAsio() override;
   void set_user(port::ConnectionUser& user) override;
   void write(Rope bytes) override;
+  bool lend(port::Borrower& borrower, Rope& bytes) override;
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::uint64_t unsent_bytes() const override;
@@ -78,7 +80,7 @@ class ConnectionAsio final : public port::Connection {
 
  private:
   class Stream;
-  std::shared_ptr<Stream> stream_;  ///< It outlives a callback in which the user destroys the connection.
+  std::shared_ptr<Stream> stream_;  ///< It outlives a callback or a job during which the user destroys the connection.
 };
 
 }  // namespace metastore::net

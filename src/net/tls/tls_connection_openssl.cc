@@ -55,9 +55,48 @@ bool encrypt(SSL* ssl, const Rope& rope) {
 
 }  // namespace
 
+/// The SSL object. During a loan it keeps itself alive, because the connection may be destroyed.
+class TlsConnection::Session final : public std::enable_shared_from_this<Session>, private port::Borrower {
+ public:
+  explicit Session(SslPointer ssl) : ssl_(std::move(ssl)) {}
+
+  bool is_lent() const { return lent_ != nullptr; }
+  /// Requires: !is_lent().
+  bool has_failed() const { return has_failed_; }
+  SSL* ssl() const {
+    ASSERT(!is_lent());
+    return ssl_.get();
+  }
+
+  bool lend(port::Connection& raw, Rope& rope) {
+    // Input that has left the socket is decrypted first. So nothing waits here for the end of a loan.
+    if (SSL_pending(ssl()) > 0 || BIO_ctrl_pending(SSL_get_rbio(ssl())) > 0 || !raw.lend(*this, rope)) return false;
+    lent_ = shared_from_this();
+    return true;
+  }
+
+ private:
+  std::string encode(const Rope& rope) override {
+    has_failed_ = !encrypt(ssl_.get(), rope);
+    return std::exchange(output_of(ssl_.get()), {});
+  }
+  void on_returned() override { lent_.reset(); }
+
+  const SslPointer ssl_;
+  std::shared_ptr<Session> lent_;
+  bool has_failed_ = false;
+};
+
 TlsConnection::TlsConnection(port::Loop& loop, std::unique_ptr<port::Connection> raw, SslPointer ssl, bool is_sending,
                              std::function<void(TlsConnection&)> on_end)
-    : loop_(loop), raw_(std::move(raw)), ssl_(std::move(ssl)), on_end_(std::move(on_end)), is_sending_(is_sending) {
+    : loop_(loop),
+      raw_(std::move(raw)),
+      common_name_(verified_common_name(ssl.get())),
+      generation_(generation_of(ssl.get())),
+      chain_(std::make_shared<PresentedChain>(presented_chain(ssl.get()))),
+      session_(std::make_shared<Session>(std::move(ssl))),
+      on_end_(std::move(on_end)),
+      is_sending_(is_sending) {
   raw_->set_user(*this);
 }
 
@@ -75,7 +114,11 @@ void TlsConnection::set_user(port::ConnectionUser& user) {
 void TlsConnection::write(Rope rope) {
   ASSERT(!is_writing_ && !is_shut_down_);
   is_writing_ = true;
-  if (!encrypt(ssl_.get(), rope)) return cut_off();
+  if (!is_sending_ && session_->lend(*raw_, rope)) {
+    is_sending_ = true;
+    return;
+  }
+  if (!encrypt(session_->ssl(), rope)) return cut_off();
   send();
 }
 
@@ -86,10 +129,7 @@ void TlsConnection::pause_reading(bool paused) {
 }
 
 void TlsConnection::shut_down() {
-  if (std::exchange(is_shut_down_, true)) return;
-  forget_errors();
-  SSL_shutdown(ssl_.get());
-  send();
+  if (!std::exchange(is_shut_down_, true)) send();
 }
 
 void TlsConnection::cut_off() {
@@ -99,12 +139,13 @@ void TlsConnection::cut_off() {
 
 void TlsConnection::on_bytes(BytesView bytes) {
   if (has_ended_ || user_ == nullptr) return;
-  BIO_write(SSL_get_rbio(ssl_.get()), bytes.data(), static_cast<int>(bytes.size()));
+  BIO_write(SSL_get_rbio(session_->ssl()), bytes.data(), static_cast<int>(bytes.size()));
   read();
 }
 
 void TlsConnection::on_drained() {
   is_sending_ = false;
+  if (session_->has_failed()) return cut_off();
   send();
 }
 
@@ -114,25 +155,26 @@ void TlsConnection::on_closed() {
 
 void TlsConnection::run() {
   if (has_ended_) return on_closed();
-  if (!is_paused_) read();
+  if (!is_paused_ && !session_->is_lent()) read();
 }
 
 void TlsConnection::read() {
   // One for all connections: its content is only used during the call of on_bytes.
   static thread_local std::array<char, read_bytes_max> buffer;
+  SSL* const ssl = session_->ssl();
   std::size_t size = 0;
   forget_errors();
   int status = 1;
-  const auto has_input = [ssl = ssl_.get()] { return SSL_has_pending(ssl) || BIO_ctrl_pending(SSL_get_rbio(ssl)) > 0; };
+  const auto has_input = [ssl] { return SSL_has_pending(ssl) || BIO_ctrl_pending(SSL_get_rbio(ssl)) > 0; };
   while (status == 1 && size < buffer.size() && has_input()) {
     std::size_t count = 0;
-    status = SSL_read_ex(ssl_.get(), buffer.data() + size, buffer.size() - size, &count);
+    status = SSL_read_ex(ssl, buffer.data() + size, buffer.size() - size, &count);
     size += count;
     was_record_full_ = count == SSL3_RT_MAX_PLAIN_LENGTH;
   }
   if (size == buffer.size()) {
     loop_.run_soon(*this);  // There may be more.
-  } else if (status != 1 && SSL_get_error(ssl_.get(), status) != SSL_ERROR_WANT_READ) {
+  } else if (status != 1 && SSL_get_error(ssl, status) != SSL_ERROR_WANT_READ) {
     cut_off();
   }
   // An answer to a change of keys, or an alert.
@@ -143,7 +185,12 @@ void TlsConnection::read() {
 
 void TlsConnection::send() {
   if (is_sending_) return;
-  std::string output = std::exchange(output_of(ssl_.get()), {});
+  SSL* const ssl = session_->ssl();
+  if (is_shut_down_ && (SSL_get_shutdown(ssl) & SSL_SENT_SHUTDOWN) == 0) {
+    forget_errors();
+    SSL_shutdown(ssl);
+  }
+  std::string output = std::exchange(output_of(ssl), {});
   if (!output.empty()) {
     is_sending_ = true;
     return raw_->write(std::move(output));

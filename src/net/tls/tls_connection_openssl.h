@@ -1,5 +1,6 @@
-// An encrypted connection, after its handshake. It encrypts on the loop's thread what its user writes, and decrypts
-// what arrives. OpenSSL touches no socket: the bytes come from and go to another Connection.
+// An encrypted connection, after its handshake. OpenSSL touches no socket: the bytes come from and go to another
+// Connection. The loop decrypts what arrives. A worker may encrypt a write, and the loop must not use the SSL object
+// during that loan.
 #ifndef METASTORE_NET_TLS_TLS_CONNECTION_OPENSSL_H_
 #define METASTORE_NET_TLS_TLS_CONNECTION_OPENSSL_H_
 
@@ -45,6 +46,8 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   bool expects_more() const override { return was_record_full_; }
 
  private:
+  class Session;
+
   void on_bytes(BytesView bytes) override;
   void on_drained() override;
   void on_closed() override;
@@ -56,10 +59,10 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
 
   port::Loop& loop_;
   const std::unique_ptr<port::Connection> raw_;
-  const SslPointer ssl_;
-  const std::string common_name_ = verified_common_name(ssl_.get());
-  const std::uint64_t generation_ = generation_of(ssl_.get());
-  const std::shared_ptr<const PresentedChain> chain_ = std::make_shared<PresentedChain>(presented_chain(ssl_.get()));
+  const std::string common_name_;
+  const std::uint64_t generation_;
+  const std::shared_ptr<const PresentedChain> chain_;
+  const std::shared_ptr<Session> session_;
   const std::function<void(TlsConnection&)> on_end_;
   port::ConnectionUser* user_ = nullptr;
   bool is_paused_ = false;

@@ -13,6 +13,9 @@ class NetworkSim::End {
  public:
   End(NetworkSim& network, Link& link, std::string remote_address)
       : network_(network), link_(link), remote_address_(std::move(remote_address)) {}
+  ~End() {
+    if (borrower_ != nullptr) borrower_->on_returned();
+  }
 
   void attach(ConnectionSim& connection) { connection_ = &connection; }
   void detach();
@@ -26,6 +29,7 @@ class NetworkSim::End {
     deliver_soon();
   }
   void write(std::string bytes);
+  bool lend(port::Borrower& borrower, Rope& bytes);
   void shut_down();
   std::string_view remote_address() const { return remote_address_; }
 
@@ -54,6 +58,7 @@ class NetworkSim::End {
   void deliver();
   void drain_soon();
   void drain();
+  void end_loan();
 
   NetworkSim& network_;
   Link& link_;
@@ -62,6 +67,10 @@ class NetworkSim::End {
   port::ConnectionUser* user_ = nullptr;
   Calling<&End::deliver> delivering_{*this};
   Calling<&End::drain> draining_{*this};
+  Calling<&End::end_loan> returning_{*this};
+  port::Borrower* borrower_ = nullptr;
+  Rope lent_bytes_;
+  Timer loan_;
   Timer delivery_;
   Timer drain_;
   std::deque<Piece> incoming_;
@@ -170,6 +179,7 @@ class NetworkSim::ConnectionSim final : public port::Connection {
   ~ConnectionSim() override { end_.detach(); }
   void set_user(port::ConnectionUser& user) override { end_.set_user(user); }
   void write(Rope bytes) override { end_.write(std::move(bytes).join()); }
+  bool lend(port::Borrower& borrower, Rope& bytes) override { return end_.lend(borrower, bytes); }
   void pause_reading(bool is_paused) override { end_.pause_reading(is_paused); }
   void shut_down() override { end_.shut_down(); }
   std::string_view remote_address() const override { return end_.remote_address(); }
@@ -259,7 +269,7 @@ void NetworkSim::End::detach() {
 }
 
 void NetworkSim::End::write(std::string bytes) {
-  ASSERT(!is_writing_ && !is_shut_down_);
+  ASSERT(!is_writing_ && !is_shut_down_ && borrower_ == nullptr);
   is_writing_ = true;
   const std::uint64_t piece_max = link_.faults.piece_bytes_max;
   for (BytesView rest = bytes; !rest.empty();) {
@@ -271,8 +281,26 @@ void NetworkSim::End::write(std::string bytes) {
   if (other().incoming_bytes_ <= link_.faults.window_bytes) drain_soon();
 }
 
+bool NetworkSim::End::lend(port::Borrower& borrower, Rope& bytes) {
+  ASSERT(!is_writing_ && !is_shut_down_ && borrower_ == nullptr);
+  if (network_.prng_.below(4) == 0) return false;
+  borrower_ = &borrower;
+  lent_bytes_ = std::move(bytes);
+  loan_ = network_.world_.after(link_.draw_delay(), returning_);
+  return true;
+}
+
+void NetworkSim::End::end_loan() {
+  std::string encoded = borrower_->encode(std::exchange(lent_bytes_, {}));
+  std::exchange(borrower_, nullptr)->on_returned();
+  deliver_soon();
+  const bool ends = std::exchange(is_shut_down_, false);
+  write(std::move(encoded));
+  if (ends) shut_down();
+}
+
 void NetworkSim::End::shut_down() {
-  if (!std::exchange(is_shut_down_, true)) other().arrive_end();
+  if (!std::exchange(is_shut_down_, true) && borrower_ == nullptr) other().arrive_end();
 }
 
 void NetworkSim::End::arrive(std::string bytes) {
@@ -329,7 +357,7 @@ void NetworkSim::End::deliver_soon() {
 }
 
 void NetworkSim::End::deliver() {
-  if (user_ == nullptr || is_paused_ || is_frozen()) return;
+  if (user_ == nullptr || is_paused_ || borrower_ != nullptr || is_frozen()) return;
   if (!is_way_open()) {
     ++link_.counts.held;
     return;

@@ -1,5 +1,6 @@
 // Byte streams: listen, connect, read and write. Two implementations: Asio (net/network_asio) and the simulated network
-// (sim/network_sim). All calls and callbacks happen on the loop thread. No callback runs within a call.
+// (sim/network_sim). All calls and callbacks happen on the loop thread, except Borrower::encode. No callback runs
+// within a call.
 #ifndef METASTORE_CORE_HOST_PORT_NETWORK_H_
 #define METASTORE_CORE_HOST_PORT_NETWORK_H_
 
@@ -33,7 +34,19 @@ class ConnectionUser {
   ~ConnectionUser() = default;
 };
 
-/// Destroying a Connection closes it at once and stops its callbacks.
+/// Transforms the bytes of one write away from the loop. See Connection::lend.
+class Borrower {
+ public:
+  /// Returns what to send. It may run on another thread, so it must not copy or drop a Bytes.
+  virtual std::string encode(const Rope& bytes) = 0;
+  /// Called exactly once for each loan, even if the connection was destroyed. It must not use the connection.
+  virtual void on_returned() = 0;
+
+ protected:
+  ~Borrower() = default;
+};
+
+/// Destroying a Connection closes it and stops its callbacks.
 class Connection {
  public:
   virtual ~Connection() = default;
@@ -41,6 +54,9 @@ class Connection {
   /// Takes the bytes over and sends them in order. Only one write may be under way; the next is allowed after
   /// on_drained.
   virtual void write(Rope bytes) = 0;
+  /// Like write(), but a worker encodes and sends the bytes. Until on_returned, the borrower must stay alive, and the
+  /// user gets neither on_bytes nor on_drained. Returns false, and leaves `bytes` alone, if no worker takes them.
+  virtual bool lend(Borrower& /*borrower*/, Rope& /*bytes*/) { return false; }
   /// Nothing is read while paused, so that the peer feels back-pressure.
   virtual void pause_reading(bool paused) = 0;
   /// Closes our side after all written bytes have left (TCP FIN). on_closed follows when the peer has closed its side
