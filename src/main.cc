@@ -19,6 +19,7 @@
 #include "login/hashes_openssl.h"
 #include "login/jwt_openssl.h"
 #include "net/descriptors_posix.h"
+#include "net/io_threads_asio.h"
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/signals_asio.h"
@@ -228,6 +229,8 @@ class Server {
 
   /// Each round opens the data directory anew, because a volume may have been mounted over it.
   Step start_member() {
+    if (const std::uint64_t count = io_threads_.count(); count > 0)
+      logger_.log({{LogLevel::info, "started I/O threads", {{"io-threads", count}}}});
     loop_.sockets().limit_to(net::sockets_max());
     while (member_ == nullptr) {
       if (Step done = open_directory(); !done) return done;
@@ -390,6 +393,8 @@ class Server {
   const Configuration& configuration_;
   net::LoopAsio loop_;
   LogPosix logger_{loop_, configuration_.log};
+  net::IoThreads io_threads_{loop_,
+                             configuration_.member.tuning.io_threads.value_or(net::io_threads_for(usable_cores()))};
   net::NetworkAsio network_{loop_, {}, {configuration_.reuses_port, configuration_.member.tuning.local_address}};
   ProcessPosix process_{logger_.dropped_lines()};
   InitSystem init_system_;

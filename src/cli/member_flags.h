@@ -208,6 +208,8 @@
     "Convert etcd's data directory even if it has keys of the v2 API, which are then lost.")                         \
   X(number, metrics_heaviest, "metrics-heaviest", "N", "0",                                                          \
     "Number of the heaviest prefixes and clients to name in /metrics, which needs no login; at most 100.")           \
+  X(text, io_threads, "io-threads", "N", "auto",                                                                     \
+    "Threads that encrypt and send large outputs. auto: half of the usable cores, at most 8; 0 below 3 cores.")      \
   X(text, limits, "limits", "LIST", "",                                                                              \
     "Limits of --help-limits to change, such as clients_bytes_max=256MiB,client_stall_ms=10s.")                      \
   X(text, engine, "engine", "lmdb|memory", "lmdb", "Storage engine: 'lmdb', or 'memory' to store nothing on disk.")  \

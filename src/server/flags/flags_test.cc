@@ -335,6 +335,8 @@ TEST_CASE("a bad configuration gives status 1 and a sentence that says what to c
        "--log-rotation-config-json: invalid log rotation config: maxsize must be a whole number from 0"},
       {{"--distributed-tracing-sampling-rate=1000001"}, "--distributed-tracing-sampling-rate must be at most 1000000"},
       {{"--discovery-dial-timeout=-1s"}, "--discovery-dial-timeout must not be negative"},
+      {{"--io-threads=65"}, "--io-threads must be auto, or a number from 0 to 64"},
+      {{"--io-threads=-1"}, "--io-threads must be auto, or a number from 0 to 64"},
       {{"--compact-hash-check-time=0"}, "--compact-hash-check-time must be >0"},
       {{"--cors=a.test"}, "--cors: 'a.test' is no origin; write https://HOST or https://HOST:PORT"},
       {{"--log-level=loud"}, "--log-level must be debug, info, warn or error (set to 'loud')"},

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct Tuning {
   std::string local_address;         ///< Where connections to peers start. Empty: the system chooses.
   std::string archive_dir = {};      ///< Empty: there is no archive.
   archive::Options archive = {};
+  std::optional<std::size_t> io_threads = {};  ///< Nothing: the number follows the usable cores.
 };
 
 /// Sets the replica's part in `config`, and adds to `warnings` what has no effect.

@@ -42,7 +42,7 @@ TEST_CASE("a small machine lowers defaults, --limits overrides them, and retired
   for (const std::string_view retired : retired_limits) CHECK(limit_named(retired) == nullptr);
 }
 
-TEST_CASE("the usable memory is the lowest limit of the control groups") {
+TEST_CASE("the usable memory and cores are the lowest limits of the control groups") {
   const storage::TempDirectory root;
   const auto put = [&](const std::string& path, std::string_view text) {
     std::filesystem::create_directories(std::filesystem::path(root.path() + path).parent_path());
@@ -56,6 +56,18 @@ TEST_CASE("the usable memory is the lowest limit of the control groups") {
   put("/proc/self/cgroup", "4:memory:/docker/hidden\n");
   put("/sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
   CHECK(usable_memory_bytes(root.path()) == 7'000);
+
+  const std::size_t cores = usable_cores(root.path());
+  put("/proc/self/cgroup", "3:cpu,cpuacct:/x\n0::/pods/one\n");
+  put("/sys/fs/cgroup/pods/one/cpu.max", "max 100000\n");
+  put("/sys/fs/cgroup/cpu/x/cpu.cfs_quota_us", "-1\n");
+  put("/sys/fs/cgroup/cpu/x/cpu.cfs_period_us", "100000\n");
+  CHECK(usable_cores(root.path()) == cores);
+  put("/sys/fs/cgroup/pods/cpu.max", "150000 100000\n");
+  CHECK(usable_cores(root.path()) == 1);
+  put("/sys/fs/cgroup/pods/cpu.max", "max 100000\n");
+  put("/sys/fs/cgroup/cpu/x/cpu.cfs_quota_us", "20000\n");
+  CHECK(usable_cores(root.path()) == 1);
 }
 
 TEST_CASE("--memory-limit takes the units of Kubernetes") {

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -17,8 +18,10 @@
 #include <filesystem>
 #include <fstream>
 #include <limits>
+#include <optional>
 #include <sstream>
 #include <string>
+#include <vector>
 
 /// jemalloc's. It is null in programs with another allocator.
 extern "C" [[gnu::weak]] int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
@@ -95,6 +98,27 @@ std::uint64_t open_descriptors() {
   return count - 1;
 }
 
+bool lacks_descriptor(const std::ifstream& file) { return !file && (errno == EMFILE || errno == ENFILE); }
+
+/// The directories of the control groups whose limits apply. Nothing if no file descriptor is free.
+std::optional<std::vector<std::string>> cgroup_directories(const std::string& root, const std::string& controller) {
+  std::ifstream groups(root + "/proc/self/cgroup");
+  if (lacks_descriptor(groups)) return std::nullopt;
+  std::vector<std::string> directories;
+  // Each line is "number:controllers:path". Version 2 names no controllers.
+  for (std::string number, controllers, path;
+       std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
+    if (!controllers.empty() && (',' + controllers + ',').find(',' + controller + ',') == std::string::npos) continue;
+    const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/" + controller);
+    // The limits of the groups above apply too. A container may see only the top one.
+    for (path += '/'; path.starts_with('/');) {
+      path.erase(path.rfind('/'));
+      directories.push_back(mount + path);
+    }
+  }
+  return directories;
+}
+
 }  // namespace
 
 ProcessPosix::ProcessPosix(const std::atomic<std::uint64_t>& dropped_log_lines)
@@ -156,25 +180,31 @@ void ProcessPosix::trim() const {
 
 std::uint64_t usable_memory_bytes(const std::string& root) {
   auto bytes = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  const auto lacks_descriptor = [](const std::ifstream& file) { return !file && (errno == EMFILE || errno == ENFILE); };
-  std::ifstream groups(root + "/proc/self/cgroup");
-  if (lacks_descriptor(groups)) return 0;
-  // Each line is "number:controllers:path". Version 2 names no controllers.
-  for (std::string number, controllers, path;
-       std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
-    if (!controllers.empty() && controllers != "memory") continue;
-    const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory");
-    // The limits of the groups above apply too. A container may see only the top one.
-    for (path += '/'; path.starts_with('/');) {
-      path.erase(path.rfind('/'));
-      for (const char* const name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
-        std::ifstream file(std::string(mount).append(path).append(name));
-        if (lacks_descriptor(file)) return 0;
-        if (std::uint64_t limit = 0; file >> limit) bytes = std::min(bytes, limit);
-      }
+  const auto directories = cgroup_directories(root, "memory");
+  if (!directories) return 0;
+  for (const std::string& directory : *directories) {
+    for (const char* const name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      std::ifstream file(directory + name);
+      if (lacks_descriptor(file)) return 0;
+      if (std::uint64_t limit = 0; file >> limit) bytes = std::min(bytes, limit);
     }
   }
   return bytes;
+}
+
+std::size_t usable_cores(const std::string& root) {
+  cpu_set_t set;
+  // The call fails on a machine with more than 1,024 cores.
+  std::int64_t cores = ::sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set) : sysconf(_SC_NPROCESSORS_ONLN);
+  for (const std::string& directory : cgroup_directories(root, "cpu").value_or(std::vector<std::string>())) {
+    // Version 2 has the quota and the period in one file, and version 1 in two. No limit is "max" or -1.
+    std::stringstream limit;
+    for (const char* const name : {"/cpu.max", "/cpu.cfs_quota_us", "/cpu.cfs_period_us"})
+      limit << content_of((directory + name).c_str()) << ' ';
+    if (std::int64_t quota = 0, period = 0; limit >> quota >> period && quota > 0 && period > 0)
+      cores = std::min(cores, quota / period);
+  }
+  return static_cast<std::size_t>(std::max<std::int64_t>(cores, 1));
 }
 
 void open_standard_descriptors() {

@@ -48,6 +48,9 @@ class ProcessPosix final : public port::Process {
 /// `root` stands before the paths in /proc and /sys. 0 if no file descriptor is free.
 std::uint64_t usable_memory_bytes(const std::string& root = "");
 
+/// The cores on which the process may run, or the lowest CPU limit of its control groups in whole cores. At least 1.
+std::size_t usable_cores(const std::string& root = "");
+
 /// Opens /dev/null in place of each standard descriptor that the parent has closed. Otherwise the next file would get
 /// that number, and log lines would be written into it. Call it before any file is opened.
 void open_standard_descriptors();
