@@ -26,7 +26,7 @@ if part != 'pure'
     include_directories: root_inc, dependencies: [base_dep, openssl_dep])
   tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep, threads_dep])
 endif
-worker_test_source = files('worker_test.cc')
+worker_test_source = files('io_threads_test.cc', 'worker_test.cc')
 if part == 'all' or part == 'checked'
   test('net', executable('net_test', worker_test_source,
     'loop_test.cc', 'names_test.cc', 'network_test.cc', 'peer/peer_acceptor_test.cc', 'peer/peer_frame_test.cc',

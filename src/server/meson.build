@@ -49,6 +49,6 @@ if part == 'all' or part == 'checked'
 elif part == 'threads'
   test('threads', executable('threads_test', worker_test_source, member_test_source, 'log_worker_test.cc',
     readers_test_source,
-    dependencies: [server_dep, net_dep, storage_lmdb_dep, storage_posix_dep, doctest_dep]), suite: 'threads',
+    dependencies: [server_dep, net_dep, tls_dep, storage_lmdb_dep, storage_posix_dep, doctest_dep]), suite: 'threads',
     timeout: 120)
 endif
