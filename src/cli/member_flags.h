@@ -200,6 +200,8 @@
   X(boolean, console, "console", "", "false", "Serve the console, a web page, at /console/ on the client port.")     \
   X(boolean, auto_disarm_nospace, "auto-disarm-nospace", "", "false",                                                \
     "Clear the alarm NOSPACE once less than 90% of the quota is in use, without a defragmentation.")                 \
+  X(text, prefix_quotas, "prefix-quotas", "LIST", "",                                                                \
+    "Quotas such as /registry/*/=25%,/jobs/=1GiB,/jobs/=100000keys. A full prefix refuses new keys.")                \
   X(boolean, auto_rejoin, "auto-rejoin", "", "false",                                                                \
     "If the data directory is empty, damaged or an older copy, ask the cluster to replace this member.")             \
   X(boolean, eager_watch_progress, "eager-watch-progress", "", "true",                                               \

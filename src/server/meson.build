@@ -23,7 +23,7 @@ if part != 'pure'
     'flags/feature_gates.cc', 'flags/flags.cc', 'flags/former_flags.cc', 'flags/initial_cluster.cc',
     'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc', 'process/init_system_posix.cc', 'process/process_posix.cc',
-    'flags/default_directory_posix.cc', 'logging/log_queue.cc', 'takeover/drift.cc',
+    'flags/default_directory_posix.cc', 'flags/quota_flags.cc', 'logging/log_queue.cc', 'takeover/drift.cc',
     link_with: [build_version_lib, exit_lib],
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: [cli_dep, member_dep, storage_posix_dep])

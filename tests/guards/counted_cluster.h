@@ -103,13 +103,14 @@ struct Client {
 
 class CountedCluster final : private port::PeerExecutor {
  public:
-  explicit CountedCluster(std::uint64_t size = 1, const Limits& limits = {}) {
+  explicit CountedCluster(std::uint64_t size = 1, const Limits& limits = {},
+                          const std::vector<mvcc::QuotaRule>& quotas = {}) {
     std::vector<Member> members;
     for (std::uint64_t id = 1; id <= size; ++id) {
       const std::string name = "m" + std::to_string(id);
       members.push_back({.id = MemberId(id), .name = name, .peer_urls = {"http://" + name + ":2380"}});
     }
-    for (const Member& member : members) boot(member, members, limits);
+    for (const Member& member : members) boot(member, members, limits, quotas);
     for (Node& node : nodes_) {
       while (!node.member->replica().status().is_published) wait(Duration::milliseconds(10));
       if (node.member->replica().status().is_leader) leader_ = &node;
@@ -181,9 +182,11 @@ class CountedCluster final : private port::PeerExecutor {
     std::unique_ptr<server::LocalMember> member;
   };
 
-  void boot(const Member& self, const std::vector<Member>& members, const Limits& limits) {
+  void boot(const Member& self, const std::vector<Member>& members, const Limits& limits,
+            const std::vector<mvcc::QuotaRule>& quotas) {
     server::MemberOptions options;
     options.config.name = self.name;
+    options.config.prefix_quotas = quotas;
     options.config.client_urls = {"http://" + self.name + ":2379"};
     options.config.limits = options.sessions.limits = limits;
     // Zeros ahead of the log would only make the test slower.

@@ -22,7 +22,10 @@ std::string lease_of(int number) { return number_field(1, 3'600) + number_field(
 
 /// A cluster with a client.
 struct Scene {
-  explicit Scene(std::uint64_t members = 1, const Limits& limits = {}) : cluster(members, limits) { cluster.settle(); }
+  explicit Scene(std::uint64_t members = 1, const Limits& limits = {}, const std::vector<mvcc::QuotaRule>& quotas = {})
+      : cluster(members, limits, quotas) {
+    cluster.settle();
+  }
 
   void in_bursts(int count, const std::function<void(int)>& act) {
     for (int number = 0; number < count; ++number) {
@@ -117,6 +120,36 @@ TEST_CASE("a lone transaction costs three members few instructions, messages and
   CHECK(scene.metrics().keys == count);
   CHECK(scene.cluster.peer_messages <= 6 * count);
   CHECK(scene.cluster.loop.turns - turns <= 6 * count);
+}
+
+TEST_CASE("prefix quotas add at most a tenth to a put, also with 10,000 nearly full children") {
+  constexpr int puts = 500;
+  const auto put_below = [](int child, const char* name, std::size_t bytes) {
+    return bytes_field(1, name_of(child) + name) + bytes_field(2, std::string(bytes, 'v'));
+  };
+  const auto costs_with = [&](const std::vector<mvcc::QuotaRule>& quotas) {
+    Scene scene(1, {}, quotas);
+    scene.call("KV/Txn", 100, [&](int number) {
+      std::string txn;
+      for (int i = 0; i < 100; ++i) txn += bytes_field(2, bytes_field(2, put_below(number * 100 + i, "/a", 1)));
+      return txn;
+    });
+    // The first round fills its children, and the second one updates their keys.
+    std::vector<double> costs;
+    for (const std::size_t bytes : {256, 257}) {
+      const Message put = [&](int number) { return put_below(number * 20, "/b", bytes); };
+      costs.push_back(instructions_of([&] { scene.call("KV/Put", puts, put); }) / puts);
+    }
+    REQUIRE(scene.metrics().keys == 10'000 + puts);
+    return costs;
+  };
+  const std::vector<double> without = costs_with({});
+  const std::vector<double> with =
+      costs_with({{"/k/", true, true, 2}, {"/k/", true, false, 1'000}, {"/jobs/", false, true, 9}});
+  for (std::size_t i = 0; i < with.size(); ++i) {
+    MESSAGE(with[i], " instructions for a put with quotas, ", without[i], " without");
+    CHECK(with[i] <= without[i] * 1.1);
+  }
 }
 
 using Phase = std::function<void(Scene&, int count)>;

@@ -325,13 +325,14 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
     if (found == streams_.end()) continue;
     const Call stream = std::move(streams_.extract(found).mapped());
     on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
-    finish(stream, end.error);
+    finish(stream, end.error, end.detail.view());
   }
 }
 
-GrpcStatus CallTable::status_for(ErrorCode error) const {
+GrpcStatus CallTable::status_for(ErrorCode error, BytesView detail) const {
   GrpcStatus status = status_of(error);
   if (error == ErrorCode::not_defragmented) status.message += ": " + facts_.defragment_failure();
+  if (!detail.empty()) status.message += ": " + std::string(detail);
   return status;
 }
 
@@ -341,7 +342,7 @@ void CallTable::reply(std::vector<Reply> replies) {
     if (call.sink == nullptr) continue;
     if (const auto* error = get_if<ErrorCode>(&reply.result)) {
       on_end(call, status_code(*error));
-      finish(call, *error);
+      finish(call, *error, reply.detail.view());
       continue;
     }
     Bytes& message = get_as<Bytes>(reply.result);

@@ -97,7 +97,7 @@ class CallTable final : private port::Task {
   /// Requires: each reply is the only one to a request that was submitted here.
   void reply(std::vector<Reply> replies);
   /// The status of a call that ends now with `error`.
-  GrpcStatus status_for(ErrorCode error) const;
+  GrpcStatus status_for(ErrorCode error, BytesView detail) const;
   void stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends);
 
  private:
@@ -143,7 +143,9 @@ class CallTable final : private port::Task {
   /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled.
   Call* find_stream(const Chunk& chunk);
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
-  static void finish(const Call& call, std::optional<ErrorCode> error) { call.sink->finish(call.tag, error); }
+  static void finish(const Call& call, std::optional<ErrorCode> error, BytesView detail = {}) {
+    call.sink->finish(call.tag, error, detail);
+  }
   void on_end(const Call& call, StatusCode status);
   void log_call(const Call& call, Instant now);
   void add_to_ledger(const Call& call, StatusCode status, Instant now);

@@ -125,11 +125,11 @@ void Http2Calls::send(port::CallTag call, std::optional<std::uint64_t> message_b
   context_.flush.run();
 }
 
-void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error) {
+void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error, BytesView detail) {
   if (error == ErrorCode::no_leader) {
-    http2_.finish_unprocessed(stream_of(call), calls_.status_for(*error));
+    http2_.finish_unprocessed(stream_of(call), calls_.status_for(*error, detail));
   } else {
-    http2_.finish(stream_of(call), error.has_value() ? calls_.status_for(*error) : GrpcStatus{});
+    http2_.finish(stream_of(call), error.has_value() ? calls_.status_for(*error, detail) : GrpcStatus{});
   }
   context_.flush.run();
 }

@@ -71,7 +71,7 @@ class Http2Calls final : public port::CallSink {
 
  private:
   void send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
-  void finish(port::CallTag call, std::optional<ErrorCode> error) override;
+  void finish(port::CallTag call, std::optional<ErrorCode> error, BytesView detail) override;
 
   void handle_events();
   /// Adds a new call to the table, or passes on an event that must not wait. Returns whether the event must be

@@ -85,7 +85,9 @@ LockService::Call* LockService::call_of_step(RequestId step) {
 void LockService::reply(std::vector<Reply> replies) {
   for (const Reply& reply : replies) {
     Call* const call = call_of_step(reply.id);
-    if (call != nullptr) visit([&](const auto& result) { on_step_end(*call, result); }, reply.result);
+    if (call == nullptr) continue;
+    call->detail = reply.detail;
+    visit([&](const auto& result) { on_step_end(*call, result); }, reply.result);
   }
   std::erase_if(replies, [](const Reply& reply) { return reply.id >= first_recipe_step; });
   clients_->reply(std::move(replies));
@@ -180,7 +182,7 @@ void LockService::end(Call& call, std::optional<ErrorCode> error) {
   call.has_ended = true;
   call.has_succeeded = !error.has_value();
   call.is_error_queued = error.has_value();
-  ends_.push_back({call.opened.id, error});
+  ends_.push_back({call.opened.id, error, call.detail});
   loop_.run_soon(*this);
 }
 

@@ -71,6 +71,7 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
     bool has_succeeded = false;
     bool is_error_queued = false;  ///< In `ends_`.
     int clean_ups = 0;
+    Bytes detail = {};  ///< Of the last step's error.
   };
 
   /// Ends overdue calls, and hands the responses to the clients.

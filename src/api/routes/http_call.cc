@@ -128,7 +128,7 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
   on_ready_.run();
 }
 
-void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error) {
+void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error, BytesView detail) {
   id_.reset();
   on_ready_.run();
   // A password does no harm while authentication is off, as with etcdctl.
@@ -136,7 +136,7 @@ void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error) {
     phase_ = Phase::asking;
     return;
   }
-  status_ = error ? calls_.status_for(*error) : GrpcStatus{};
+  status_ = error ? calls_.status_for(*error, detail) : GrpcStatus{};
   if (error && !rpc_.streams_responses) drop_parts();
 }
 

@@ -58,7 +58,7 @@ class HttpCall final : public port::CallSink {
   };
 
   void send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
-  void finish(port::CallTag, std::optional<ErrorCode> error) override;
+  void finish(port::CallTag, std::optional<ErrorCode> error, BytesView detail) override;
 
   void call_unary(StoreRequest request);
   /// None if it is not valid: then the call has failed.

@@ -102,7 +102,7 @@ void HttpExchange::continue_check() {
   respond(check_->response());
 }
 
-void HttpExchange::finish(port::CallTag, std::optional<ErrorCode> error) {
+void HttpExchange::finish(port::CallTag, std::optional<ErrorCode> error, BytesView) {
   check_->on_answer(error.has_value() ? std::optional(text(*error)) : std::nullopt);
   continue_check();
 }

@@ -63,7 +63,7 @@ class HttpExchange final : public port::CallSink {
  private:
   void send(port::CallTag, std::optional<std::uint64_t>, std::span<Bytes>) override {}
   /// A probe of the health check has ended.
-  void finish(port::CallTag call, std::optional<ErrorCode> error) override;
+  void finish(port::CallTag call, std::optional<ErrorCode> error, BytesView) override;
 
   void answer_page(const HttpRequest& request);
   void call_accounting(const HttpRequest& request);

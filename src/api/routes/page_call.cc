@@ -69,7 +69,7 @@ void PageCall::send(port::CallTag, std::optional<std::uint64_t>, std::span<Bytes
   credentials_.auth_revision = auth_revision_of(parts.front().view());
 }
 
-void PageCall::finish(port::CallTag, std::optional<ErrorCode> error) {
+void PageCall::finish(port::CallTag, std::optional<ErrorCode> error, BytesView) {
   login_.reset();
   if (error && error != ErrorCode::auth_not_enabled) return refuse(status_of(*error));
   is_due_ = true;

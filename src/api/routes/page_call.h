@@ -34,7 +34,7 @@ class PageCall final : public port::CallSink {
  private:
   void send(port::CallTag, std::optional<std::uint64_t>, std::span<Bytes> parts) override;
   /// The password is checked.
-  void finish(port::CallTag, std::optional<ErrorCode> error) override;
+  void finish(port::CallTag, std::optional<ErrorCode> error, BytesView) override;
   void refuse(const GrpcStatus& status);
 
   const port::MemberFacts& facts_;

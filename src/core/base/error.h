@@ -123,7 +123,8 @@ enum class Outcome : std::uint8_t {
   X(leader_key_missing, unknown, "\"leader\" field must be provided", refused)                                      \
   X(unknown_service, not_found, "unknown service", refused)                                                         \
   X(downgrade_needs_revert, invalid_argument,                                                                       \
-    "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)
+    "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)            \
+  X(prefix_full, resource_exhausted, "metastore: prefix quota exceeded", refused)
 
 enum class ErrorCode : std::uint8_t {
 #define METASTORE_ERROR_NAME(name, code, text, outcome) name,

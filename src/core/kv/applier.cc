@@ -90,6 +90,12 @@ Result<Answer> Applier::list(const Request& request, const Header& header) {
   return Answer(header, std::move(items), request.method() == Method::range_stream);
 }
 
+std::vector<PutRequest> Applier::puts_of(const Request& request) {
+  const auto* txn = get_if<TxnRequest>(&request.body());
+  Operation operation = txn != nullptr ? Operation{*txn} : Operation{get_as<PutRequest>(request.body())};
+  return Execution(state(), std::move(operation), TxnRule::unbounded).rehearse();
+}
+
 std::optional<ErrorCode> Applier::refusal_of(const Command& command, std::uint64_t cost) const {
   // A corrupt cluster refuses every change of keys or leases. A full one refuses only additions.
   if (alarms_.is_raised(AlarmType::corrupt)) {

@@ -69,8 +69,10 @@ class Applier {
   Result<Bytes> read(const Request& request, const Header& header, Instant now);
   /// The same for any range and for a read-only txn.   Errors: future_revision, compacted.
   Result<Answer> list(const Request& request, const Header& header);
+  /// The puts that a put or a txn would execute now. They view the request.
+  std::vector<PutRequest> puts_of(const Request& request);
 
-  /// The large records whose values read() or list() would look at. None of them may be missing then.
+  /// The large records whose values these three would look at. None of them may be missing then.
   std::vector<mvcc::Record> values_to_read(const Request& request) const;
 
   /// Executes the command of a committed entry, and refuses what a raised alarm or its caller's permissions forbid.

@@ -87,6 +87,13 @@ std::vector<Record> compared_values(const mvcc::Store& store, const TxnRequest& 
       return true;
     });
   }
+  for (const std::vector<Operation>* branch : {&request.success, &request.failure}) {
+    for (const Operation& operation : *branch) {
+      if (const auto* nested = get_if<TxnRequest>(&operation.request)) {
+        for (const Record record : compared_values(store, *nested)) records.push_back(record);
+      }
+    }
+  }
   return records;
 }
 
@@ -125,6 +132,17 @@ bool Execution::go_on(std::uint64_t bytes) {
 Result<Answer> Execution::take_answer(const Header& header) {
   if (refusal_) return *refusal_;
   return Answer(header, std::move(items_));
+}
+
+std::vector<PutRequest> Execution::rehearse() {
+  stops_at_ = UINT64_MAX;
+  ASSERT(decide());
+  std::vector<PutRequest> puts;
+  if (refusal()) return puts;
+  for (const Step& step : steps_) {
+    if (const auto* one = get_if<PutRequest>(&step.operation->request)) puts.push_back(*one);
+  }
+  return puts;
 }
 
 bool Execution::decide() {

@@ -36,7 +36,7 @@ struct State {
 /// ends once the number exceeds `enough`.
 std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request, std::uint64_t enough = UINT64_MAX);
 
-/// The large records whose values the comparisons of a txn that only reads would look at now.
+/// The large records whose values the comparisons of a txn, nested ones too, may look at now.
 std::vector<mvcc::Record> compared_values(const mvcc::Store& store, const TxnRequest& request);
 
 /// Requires: the key's value is not missing, if the request keeps or returns it.
@@ -56,6 +56,9 @@ class Execution {
   const std::vector<mvcc::Record>& needed() const { return needed_; }
   /// Errors: those of put(), future_revision, compacted, txn_too_large. After an error, nothing has changed.
   Result<Answer> take_answer(const Header& header);
+  /// In place of go_on(): the puts that it would execute, or none if it would fail. The store does not change.
+  /// Requires: no compared value is missing.
+  std::vector<PutRequest> rehearse();
 
  private:
   /// An operation of a branch that is taken.

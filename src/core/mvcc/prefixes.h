@@ -1,5 +1,5 @@
 // The keys as a tree of prefixes that end in a slash, with the sums of the key index: what fills the store. Each
-// function takes time by the size of its result, not by the number of keys. No decision may depend on a result.
+// function takes time by the size of its result, not by the number of keys. No decision may depend on history bytes.
 #ifndef METASTORE_CORE_MVCC_PREFIXES_H_
 #define METASTORE_CORE_MVCC_PREFIXES_H_
 

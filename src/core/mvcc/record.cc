@@ -155,6 +155,8 @@ Record::Far find_far(Record previous, Revision compacted) {
 
 }  // namespace
 
+std::uint64_t Record::counted_bytes(const RecordFields& fields) { return place_bytes + message_size(fields); }
+
 bool parse(BytesView message, RecordFields& out) {
   Decoder in(message);
   out = RecordFields();

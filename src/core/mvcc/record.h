@@ -85,6 +85,7 @@ class Record {
   std::size_t size() const;
   /// Its size for the quota: the message, and a fixed estimate of the rest, so that it is equal on all members.
   std::uint64_t counted_bytes() const { return place_bytes + size(); }
+  static std::uint64_t counted_bytes(const RecordFields& fields);
 
   /// Whether its value can leave memory.
   bool is_large() const;

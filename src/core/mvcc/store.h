@@ -160,6 +160,14 @@ class Store {
     }
   }
 
+  /// Calls `visit(Record)` for the changes of the current revision, without a search.
+  /// Requires: a transaction has just committed them.
+  template <typename Visit>
+  void visit_last_changes(Visit&& visit) const {
+    for (auto change = unsaved_.end() - 1 - unsaved_.back().record.sub(); change != unsaved_.end(); ++change)
+      visit(change->record);
+  }
+
   /// Makes `revision` the oldest readable revision at once. Returns compacted, future_revision or success.
   Status<> compact(Revision revision);
   /// Frees what compact() released and no read from `pinned` on needs. It looks at no more than `budget` records.
@@ -181,7 +189,7 @@ class Store {
   bool can_recount() const { return !is_counted() && !open_ && is_freed_to(freeing_); }
   /// Whether the sums are those of the records in memory.
   bool is_counted() const { return !has_freed_ && !recount_.has_value(); }
-  /// For its sums. No decision may depend on their bytes.
+  /// For its sums. No decision may depend on their history bytes.
   const KeyIndex& index() const { return index_; }
 
   /// Bytes that compact() has released and compact_some() has not freed yet.

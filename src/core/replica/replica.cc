@@ -83,7 +83,8 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       prefetcher(state, calls.watches),
       values(state, checkpoints),
       pace(state, changes),
-      replacements(state, changes, transfers) {}
+      replacements(state, changes, transfers),
+      quotas(state, calls) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now),
@@ -158,6 +159,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   for (const Waiting::Key key : std::exchange(admitted_, {})) {
     if (const auto id = calls_.waiting.take(key)) admit(now, *id, effects);
   }
+  for (PrefixQuotas::Write& write : parts_.quotas.take_admitted())
+    submit(now, std::move(write.proposal), write.is_large, effects);
 
   if (is_stopping_) parts_.transfers.resign(now);
   make_room_for_snapshot(effects);
@@ -254,7 +257,7 @@ void Replica::grant(Effects& effects) {
 void Replica::charge_memory() {
   Memory& memory = state_.memory;
   const bool has_engine = config().has_engine;
-  memory.charge(Use::store, kv::resident_bytes(applier(), has_engine));
+  memory.charge(Use::store, kv::resident_bytes(applier(), has_engine) + quota_usage().memory_bytes());
   memory.reserve_for_deletion(has_store_ ? store().deletion_bytes() : 0);
   memory.charge(Use::cache, has_engine ? store().values().cached_bytes() : 0);
   memory.charge(Use::log, state_.raft.applied_bytes() + state_.raft.unapplied_bytes() + store().unsaved_bytes() +
@@ -279,11 +282,11 @@ Instant Replica::wake_at(Instant now) const {
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-               prefetcher, values, pace, replacements] = parts_;
+               prefetcher, values, pace, replacements, quotas] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls,
                             logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-                            transfers, publication, peers, prefetcher, values, pace, replacements),
+                            transfers, publication, peers, prefetcher, values, pace, replacements, quotas),
                    state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
                    calls_.watches.wake_at(), calls_.large_answers.wake_at()});
 }
@@ -363,6 +366,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   state_.applied_index = entry.index;
   const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
   if (keeps_trail_) trail_.on_applied(entry, key, applied, state_.store(), revision);
+  if (parts_.quotas.is_on() && state_.store().current_revision() != revision) parts_.quotas.on_revision();
   parts_.space.on_size();
   calls_.watches.on_applied(state_.store());
   if (applied.member_attributes.has_value()) {
@@ -437,6 +441,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   state_.cluster_version = std::move(image.cluster_version);
   state_.applied_index = image.applied.index;
   if (keeps_applied_) note_applied(image.applied.term, nullptr);
+  parts_.quotas.on_replaced();
   parts_.peers.on_replaced();
   parts_.checkpoints.on_replaced();
   parts_.space.on_file(0);
@@ -468,6 +473,7 @@ void Replica::refuse_late(Instant now, Effects& effects) {
   parts_.proposals.forget_late();
   parts_.leader_calls.forget_late();
   parts_.logins.forget_late();
+  parts_.quotas.forget_late();
   parts_.large_transactions.forget_late();
   calls_.reads.forget_late(calls_.waiting);
 }
@@ -646,9 +652,9 @@ void Replica::dispatch(Instant now, const ClientRequest& client, Effects& effect
       if ((cost > 0 && state_.memory.is_crowded()) || !do_tombstones_fit(request, state_))
         return calls_.refuse_at(&Limits::memory_bytes_max, client.id, effects);
       if (const auto* grant = get_if<kv::LeaseGrantRequest>(&request.body())) {
-        return propose(now, parts_.leases.complete(client, *grant), nullptr, effects);
+        return propose(now, parts_.leases.complete(client, *grant), request, effects);
       }
-      return propose(now, client, txn, effects);
+      return propose(now, client, request, effects);
     }
     case kv::Consistency::configured:
       return change_members(now, client, request, effects);
@@ -661,7 +667,8 @@ bool Replica::is_large(const kv::TxnRequest* txn) const {
   return txn != nullptr && kv::keys_to_compare(state_.store(), *txn, at_once) > at_once;
 }
 
-void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnRequest* txn, Effects& effects) {
+void Replica::propose(Instant now, const ClientRequest& client, const kv::Request& request, Effects& effects) {
+  const auto* txn = get_if<kv::TxnRequest>(&request.body());
   const Limits& limits = state_.config.limits;
   const std::uint64_t allowance = parts_.proposals.allowance(client.method == kv::Method::lease_revoke);
   const std::uint64_t pending = calls_.waiting.size() + calls_.large_answers.of_proposals();
@@ -684,7 +691,13 @@ void Replica::propose(Instant now, const ClientRequest& client, const kv::TxnReq
       .key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline, client.caller.connection),
       .command = std::move(command)};
   if (keeps_trail_) trail_.proposed.emplace_back(proposal.key, client.id);
-  if (is_large(txn)) return parts_.large_transactions.add(std::move(proposal));
+  if (parts_.quotas.is_on() && parts_.quotas.may_exceed(request))
+    return parts_.quotas.hold({std::move(proposal), is_large(txn)}, request, caller);
+  submit(now, std::move(proposal), is_large(txn), effects);
+}
+
+void Replica::submit(Instant now, Proposal&& proposal, bool is_large_txn, Effects& effects) {
+  if (is_large_txn) return parts_.large_transactions.add(std::move(proposal));
   parts_.proposals.on_client_proposal(now);
   parts_.proposals.append(now, std::move(proposal), effects);
 }
@@ -867,6 +880,8 @@ void Replica::serve_reads(Instant now, Effects& effects) {
         (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
       // The keys of leases would show that entry. Another round waits for it.
       calls_.reads.gather(std::move(read));
+    } else if (parts_.quotas.holds(read.key)) {
+      decide_write(now, read, effects);
     } else if (!has_store_ && read.caller.kind != auth::Caller::Kind::member) {
       calls_.answer(read.key, ErrorCode::stopped, effects);
     } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
@@ -892,6 +907,16 @@ void Replica::serve_reads(Instant now, Effects& effects) {
     bytes_left -= std::min(bytes_left, cost.bytes());
   }
   reads_are_behind_ = calls_.reads.has_ready();
+}
+
+void Replica::decide_write(Instant now, Read& read, Effects& effects) {
+  const Waiting::Key key = read.key;
+  if (const auto error = has_store_ ? state_.denial(now, read.caller, read.request.body()) : ErrorCode::stopped) {
+    calls_.answer(key, *error, effects);
+  } else if (!parts_.quotas.can_compare(read.request) || !awaits_values(read, effects)) {
+    parts_.quotas.decide(read, effects);
+  }
+  if (!calls_.waiting.contains(key)) parts_.quotas.forget(key);
 }
 
 bool Replica::awaits_values(Read& read, Effects& effects) {

@@ -30,6 +30,7 @@
 #include "core/replica/requests/large_transactions.h"
 #include "core/replica/requests/leader_calls.h"
 #include "core/replica/requests/logins.h"
+#include "core/replica/requests/prefix_quotas.h"
 #include "core/replica/requests/proposal_router.h"
 #include "core/replica/requests/reconfiguration.h"
 #include "core/replica/shared/replica_state.h"
@@ -69,6 +70,7 @@ class Replica {
   const auth::Accounts& accounts() const { return state_.accounts(); }
   const mvcc::Holds& holds() const { return state_.holds; }
   const Memory& memory() const { return state_.memory; }
+  const mvcc::QuotaUsage& quota_usage() const { return parts_.quotas.usage(); }
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
   /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
   bool has_store() const { return has_store_; }
@@ -131,9 +133,10 @@ class Replica {
     ValueCache values;
     CatchUpPace pace;
     Replacements replacements;
+    PrefixQuotas quotas;
     METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
                      leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
-                     publication, peers, prefetcher, values, pace, replacements);
+                     publication, peers, prefetcher, values, pace, replacements, quotas);
   };
 
   // Requests of clients and peers, as they arrive.
@@ -144,8 +147,8 @@ class Replica {
   bool turns_away(RequestId id, Effects& effects);
   void admit(Instant now, RequestId id, Effects& effects);
   void dispatch(Instant now, const ClientRequest& client, Effects& effects);
-  /// `txn`: the request, if it is one.
-  void propose(Instant now, const ClientRequest& client, const kv::TxnRequest* txn, Effects& effects);
+  void propose(Instant now, const ClientRequest& client, const kv::Request& request, Effects& effects);
+  void submit(Instant now, Proposal&& proposal, bool is_large_txn, Effects& effects);
   /// Whether the txn compares so many keys that it must wait for its turn.
   bool is_large(const kv::TxnRequest* txn) const;
   void change_members(Instant now, const ClientRequest& client, const kv::Request& request, Effects& effects);
@@ -178,6 +181,8 @@ class Replica {
   void take_raft_output(Effects& effects);
   void take_confirmed_reads();
   void serve_reads(Instant now, Effects& effects);
+  /// For the read of a write that the prefix quotas hold.
+  void decide_write(Instant now, Read& read, Effects& effects);
   /// Returns true if the read needs a missing value. It then waits for that, or is refused.
   bool awaits_values(Read& read, Effects& effects);
   void serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects);

@@ -19,6 +19,8 @@ namespace {
 
 /// A page looks at so many streams of watchers, slow ones first. That keeps it near 1 ms.
 constexpr std::size_t watch_streams_looked_at = 5'000;
+/// A client chooses the name of a child, so a longer one is cut.
+constexpr std::size_t quota_prefix_bytes_max = 1'024;
 
 struct ClientWatchers {
   BytesView client;
@@ -231,6 +233,27 @@ class AccountingWriter {
     });
   }
 
+  void write_quotas() {
+    const std::vector<mvcc::QuotaRule>& rules = replica_.config().prefix_quotas;
+    std::vector<mvcc::QuotaUse> rows;
+    for (const mvcc::QuotaRule& rule : rules) {
+      for (const mvcc::QuotaUse& row : replica_.quota_usage().fullest(rule, query_.limit)) rows.push_back(row);
+    }
+    const auto number_of = [&](const mvcc::QuotaUse& row) { return row.rule - rules.data() + 1; };
+    // The rules and the prefixes make it a total order.
+    std::ranges::sort(rows, {}, [&](const mvcc::QuotaUse& row) {
+      return std::tuple(-row.used * 1'000'000 / row.rule->limit, number_of(row), row.prefix);
+    });
+    rows.resize(std::min<std::size_t>(rows.size(), query_.limit));
+    json_.table("quotas", rows, [&](const mvcc::QuotaUse& row) {
+      json_.string("prefix", url_encoded(row.prefix.substr(0, quota_prefix_bytes_max)));
+      json_.number("rule", number_of(row));
+      json_.string("unit", row.rule->counts_keys ? "keys" : "bytes");
+      json_.number("used", row.used);
+      json_.number("quota", row.rule->limit);
+    });
+  }
+
   void write_top() {
     const api::LoadReport report = sources_.calls.ledger().report(sources_.now, query_.window, query_.limit);
     json_.object("cluster", [this] { write_cluster(); });
@@ -240,6 +263,7 @@ class AccountingWriter {
       json_.string("prefix", url_encoded(row.name));
       write_sums(row.sums);
     });
+    write_quotas();
     json_.table("clients", report.clients, [&](const api::ClientLoad& client) {
       write_client(client.host.name);
       write_load(client.host.load);

@@ -6,6 +6,7 @@
 #include "cli/values.h"
 #include "core/base/urls.h"
 #include "server/flags/flags.h"
+#include "server/flags/quota_flags.h"
 
 namespace metastore::server {
 namespace {
@@ -50,6 +51,9 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
   if (flags.compaction_sleep_interval > Duration::seconds(3'600))
     return std::string("--compaction-sleep-interval must be at most 1h");
   if (flags.metrics_heaviest > 100) return std::string("--metrics-heaviest must be at most 100");
+  const auto quotas = parse_prefix_quotas(flags.prefix_quotas, config.quota_bytes);
+  if (!quotas) return "--prefix-quotas: " + quotas.error();
+  config.prefix_quotas = quotas.value();
   config.heals_quota = flags.auto_disarm_nospace;
   config.replaces_members = flags.auto_rejoin;
   config.has_eager_progress = flags.eager_watch_progress;

@@ -338,6 +338,17 @@ void write_archive(MetricsPage& page, const archive::Figures& figures) {
   page.counter("metastore_archive_bases_total", "Base backups that this process has written.").sample(figures.bases);
 }
 
+void write_prefix_quotas(MetricsPage& page, const Replica& replica) {
+  const std::vector<mvcc::QuotaRule>& rules = replica.config().prefix_quotas;
+  if (rules.empty()) return;
+  page.gauge("metastore_prefix_quota_used_ratio",
+             "Used share of the fullest prefix under each rule of --prefix-quotas, numbered from 1.");
+  for (std::size_t i = 0; i < rules.size(); ++i) {
+    const std::vector<mvcc::QuotaUse> fullest = replica.quota_usage().fullest(rules[i], 1);
+    page.ratio(fullest.empty() ? 0 : fullest.front().used, rules[i].limit, {{"rule", std::to_string(i + 1)}});
+  }
+}
+
 void write_memory(MetricsPage& page, const Replica& replica) {
   page.gauge("metastore_memory_limit_bytes", "The value of --memory-limit, or the current limit of the cgroup.")
       .sample(replica.memory().limit_bytes());
@@ -437,6 +448,7 @@ std::string metrics_text(const MetricsSources& sources) {
   write_durations(page, sources.calls);
   write_disk(page, sources);
   write_calls(page, sources.calls, sources.detail);
+  write_prefix_quotas(page, sources.replica);
   write_memory(page, sources.replica);
   write_values(page, metrics, sources.replica.config().limits);
   write_recorder(page, sources.recorded);

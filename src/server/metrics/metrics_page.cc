@@ -62,6 +62,11 @@ void MetricsPage::label(std::string_view name, std::string_view value, bool& is_
   text_ += '"';
 }
 
+MetricsPage& MetricsPage::ratio(std::int64_t part, std::int64_t whole, MetricLabels labels) {
+  return sample({}, labels, {},
+                fixed_point(static_cast<std::uint64_t>(part) * 1'000'000 / static_cast<std::uint64_t>(whole), 6));
+}
+
 std::string MetricsPage::seconds(Duration duration) {
   const __int128_t nanoseconds = duration.nanoseconds();
   return (nanoseconds < 0 ? "-" : "") +

@@ -44,6 +44,8 @@ class MetricsPage {
     return sample(Duration::nanoseconds(value.unix_nanoseconds), labels);
   }
   MetricsPage& sample(const HistogramView& value, MetricUnit unit, MetricLabels labels = {});
+  /// With six decimal places.   Requires: part >= 0 and whole > 0.
+  MetricsPage& ratio(std::int64_t part, std::int64_t whole, MetricLabels labels);
 
   std::string take() { return std::move(text_); }
 

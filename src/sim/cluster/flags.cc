@@ -8,6 +8,22 @@ namespace {
 
 std::string name_on(std::uint64_t machine) { return "m" + std::to_string(machine); }
 
+std::vector<mvcc::QuotaRule> quota_rules_of(const Tuning& tuning) {
+  std::vector<mvcc::QuotaRule> rules;
+  for (const bool counts_keys : {true, false}) {
+    const auto limit = static_cast<std::int64_t>(counts_keys ? tuning.prefix_keys : tuning.prefix_bytes);
+    if (limit == 0) continue;
+    rules.push_back({"", true, counts_keys, limit});
+    rules.push_back({"registry/", false, counts_keys, limit * 2});
+    rules.push_back({"lock/", true, counts_keys, limit / 2 + 1});
+    rules.push_back({"key/1", false, counts_keys, limit / 2 + 1});
+  }
+  if (rules.empty()) return rules;
+  // The checkup expects that its writes succeed.
+  for (const char* prefix : {"~e/", "~l/", "~m/", "~p/"}) rules.push_back({prefix, false, true, INT64_MAX});
+  return rules;
+}
+
 server::MemberOptions options_of(const Plan& plan, const MemberSettings& settings, const Start& start) {
   server::MemberOptions options;
   options.config.name = name_on(start.machine);
@@ -34,6 +50,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.logins = {.trusts_common_names = true, .signed_token_ttl = plan.token_ttl};
   options.config.has_eager_progress = tuning.has_eager_progress;
   options.config.heals_quota = tuning.heals_quota;
+  if (start.machine != tuning.without_quotas) options.config.prefix_quotas = quota_rules_of(tuning);
   options.config.pre_vote = !tuning.skips_pre_vote;
   options.config.strict_reconfig_check = !tuning.skips_reconfig_check;
   options.config.replaces_members = tuning.rejoins;

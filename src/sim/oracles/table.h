@@ -57,6 +57,9 @@ namespace metastore::sim {
     "pins too much.") \
   X(no_needless_refusal, "calls/no-needless-refusal", "refusals", \
     "Each refusal and each timeout has a cause, such as a limit that was really reached.") \
+  X(exact_quotas, "calls/exact-quotas", "quotas", \
+    "A write is refused only if it exceeds a prefix quota in a current state, and succeeds only if it has fitted " \
+    "its member's state.") \
   X(ends_without_leader, "calls/ends-without-leader", "leaderless", \
     "A stream that requires a leader ends after three election timeouts without one, and no other stream ends for " \
     "that reason.") \

@@ -382,6 +382,16 @@ void slow_down_disks(Plan& plan, Prng& prng, bool keeps_lease_checkpoints) {
   if (keeps_lease_checkpoints) plan.limits.lease_checkpoint_ms = lease_checkpoint_ms;
 }
 
+void draw_prefix_quotas(Plan& plan) {
+  Prng prng(plan.seed, "plan prefix quotas");
+  if (!prng.chance(1, 8)) return;
+  const std::uint64_t keys = draw_scaled(prng, 1, plan.keys);
+  const std::uint64_t units = prng.below(3);
+  if (units != 0) plan.tuning.prefix_keys = keys;
+  if (units != 1) plan.tuning.prefix_bytes = keys * (50 + plan.value_bytes_max / 2);
+  if (plan.members > 1 && prng.chance(1, 4)) plan.tuning.without_quotas = 1 + prng.below(plan.members);
+}
+
 /// Faults end with the requests. So they must come sooner if the clients are fast.
 void fit_faults(Plan& plan) {
   const auto rounds = static_cast<std::int64_t>(std::min<std::uint64_t>(plan.operations, 2'000) / plan.clients);
@@ -439,6 +449,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
     slow_down_disks(plan, prng, profile.slow_disks_percent < 100);
   fit_faults(plan);
+  draw_prefix_quotas(plan);
   return plan;
 }
 
@@ -468,6 +479,7 @@ Plan without_faults(Plan plan) {
   plan.limits = Limits();
   plan.quota_bytes = -1;
   plan.makes_room = false;
+  plan.tuning.prefix_keys = plan.tuning.prefix_bytes = 0;
   plan.limits.wal_segment_bytes = segment_bytes;
   return plan;
 }

@@ -39,6 +39,9 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("prefers_revocations", "revocations of leases have priority under load", tuning.prefers_revocations);
   field("has_fast_keep_alives", "the feature gate for fast keep-alives", tuning.has_fast_keep_alives);
   field("heals_quota", "`--auto-disarm-nospace`", tuning.heals_quota);
+  field("prefix_keys", "`--prefix-quotas`: keys in each prefix of the workload; 0: no quota", tuning.prefix_keys);
+  field("prefix_bytes", "`--prefix-quotas`: bytes in each prefix of the workload; 0: no quota", tuning.prefix_bytes);
+  field("without_quotas", "the machine that lacks `--prefix-quotas`; 0: none", tuning.without_quotas);
   field("has_eager_progress", "members send progress notifications eagerly", tuning.has_eager_progress);
   field("skips_pre_vote", "`--pre-vote=false`", tuning.skips_pre_vote);
   field("skips_reconfig_check", "`--strict-reconfig-check=false`", tuning.skips_reconfig_check);

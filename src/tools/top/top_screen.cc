@@ -215,6 +215,25 @@ TopTable largest_table(const Json& page) {
   return table;
 }
 
+/// Members may have different rules. Each quota is shown as the first member with it reports it.
+TopTable quotas_table(const std::vector<Json>& pages) {
+  TopTable table{{"PREFIX QUOTAS", " FULL", " USED", " QUOTA", " RULE"}};
+  std::set<Cells> shown;
+  for (const Json& page : pages) {
+    for (const Json& row : member_of(page, "quotas")) {
+      const auto amount = [&](std::uint64_t number) {
+        return text_of(row, "unit") == "keys" ? std::to_string(number) + " keys" : bytes_text(number);
+      };
+      const std::uint64_t used = number_of(row, "used");
+      const std::uint64_t quota = number_of(row, "quota");
+      if (quota == 0 || !shown.insert({prefix_text(row), amount(quota)}).second) continue;
+      table.rows.emplace(used * 1'000'000 / quota, Cells{prefix_text(row), percent_text(used, quota), amount(used),
+                                                         amount(quota), std::to_string(number_of(row, "rule"))});
+    }
+  }
+  return table;
+}
+
 /// `list`: "clients" or "prefixes".
 TopTable load_table(const std::vector<Json>& pages, const char* list, const std::string& heading) {
   const bool is_of_clients = std::string_view(list) == "clients";
@@ -337,6 +356,7 @@ std::vector<ScreenLine> top_screen(const std::vector<EndpointAnswer>& answers, s
     const std::string span = " (" + std::to_string(number_of(pages.front(), "window_us") / 1'000'000) + " s)";
     tables = {largest_table(pages.front()), load_table(pages, "clients", "BUSIEST CLIENTS" + span),
               load_table(pages, "prefixes", "BUSIEST PREFIXES" + span), watchers_table(pages), slowest_table(pages)};
+    if (TopTable quotas = quotas_table(pages); !quotas.rows.empty()) tables.insert(tables.begin(), std::move(quotas));
   }
   const auto height_with = [&](std::size_t each) {
     std::size_t sum = lines.size();

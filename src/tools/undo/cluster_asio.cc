@@ -291,6 +291,8 @@ Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes)
   etcdserverpb::TxnResponse response;
   const auto status = retry([&] { return call("KV/Txn", request, response); });
   if (status) return response.succeeded() ? Refusal() : Refusal("it has changed meanwhile");
+  if (status.error().text.starts_with(text(ErrorCode::prefix_full)))
+    return Refusal(to_notation(status.error().text) + "; delete keys there or raise --prefix-quotas, and run it again");
   if (is_too_large(status.error())) return Refusal("it is too large for the cluster's --max-request-bytes");
   if (is(status.error(), ErrorCode::too_many_ops)) return Refusal("the cluster's --max-txn-ops permits no write");
   if (is(status.error(), ErrorCode::lease_not_found)) return Refusal("its lease has ended meanwhile");

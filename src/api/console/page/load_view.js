@@ -3,7 +3,7 @@
 import {fromPercent} from './bytes.js';
 import {accounting} from './client.js';
 import {address, bar, h, name, panel, prefixLink, table} from './dom.js';
-import {clock, count, duration, rate, size} from './format.js';
+import {clock, count, duration, percent, plural, rate, size} from './format.js';
 import {live} from './refresh.js';
 
 const windows = {10: '10 s', 60: '1 min', 300: '5 min'};
@@ -49,6 +49,16 @@ function largest({largest: rows, cluster}) {
     ['History', row => size(row.history_bytes), 'number']], rows, 'The store is empty.'));
 }
 
+function quotas({quotas: rows}) {
+  const amount = (row, number) => row.unit === 'keys' ? plural(number, 'key') : size(number);
+  const share = row => row.used / row.quota;
+  return rows.length > 0 && panel('Prefix quotas', 'A full prefix refuses new keys', table([
+    ['Prefix', prefixName, 'wide'],
+    ['Share', row => bar(Math.min(share(row), 1), share(row) > 0.95 ? 'bad' : share(row) >= 0.8 ? 'warn' : '')],
+    ['Full', row => percent(share(row)), 'number'], ['Used', row => amount(row, row.used), 'number'],
+    ['Quota', row => amount(row, row.quota), 'number'], ['Rule', row => count(row.rule), 'number']], rows));
+}
+
 const watchers = top => panel('Watchers', 'The lag is in revisions', table([
   ['Client', clientName],
   ['Furthest behind', row => row.key && prefixLink(fromPercent(row.key)), 'wide'],
@@ -73,7 +83,8 @@ export function loadView({seconds}, signal) {
   if (!Object.hasOwn(windows, seconds)) seconds = '60';
   const tables = async () => {
     const top = await accounting('top', {seconds, limit: 10});
-    return [h('div.columns', clients(top), busiest(top)), slowest(top), h('div.columns', watchers(top), largest(top))];
+    return [quotas(top), h('div.columns', clients(top), busiest(top)), slowest(top),
+      h('div.columns', watchers(top), largest(top))];
   };
   const choice = Object.entries(windows).map(([length, label]) =>
     h('a.button', {href: address('load', {seconds: length}), 'aria-current': length === seconds && 'true'}, label));

@@ -67,7 +67,7 @@ async function create({key, value}) {
       success: [{request_put: {...oneKey(key), value: btoa(value)}}]});
     return succeeded ? undefined : 'it was created meanwhile';
   } catch (failure) {
-    if (!/too many operations|too large|larger than max/.test(failure.message)) throw failure;
+    if (!/too many operations|too large|larger than max|prefix quota/.test(failure.message)) throw failure;
     return failure.message;
   }
 }

@@ -24,8 +24,8 @@ class CallSink {
   /// `message_bytes` is the size of the message that begins with `parts`. Without it, the parts continue the last
   /// message. The sink may move the parts away.
   virtual void send(CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) = 0;
-  /// The answer is complete, or it ends with `error`.
-  virtual void finish(CallTag call, std::optional<ErrorCode> error) = 0;
+  /// The answer is complete, or it ends with `error`. A `detail` follows the error's text.
+  virtual void finish(CallTag call, std::optional<ErrorCode> error, BytesView detail) = 0;
 
  protected:
   ~CallSink() = default;

@@ -14,6 +14,7 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/base/version.h"
+#include "core/mvcc/quota_rule.h"
 #include "core/raft/raft.h"
 #include "core/replica/boundary/effects.h"
 #include "core/replica/stored/command_level.h"
@@ -88,6 +89,7 @@ struct Config {
   /// to date.
   std::vector<Peer> initial_peers;
   Limits limits;
+  std::vector<mvcc::QuotaRule> prefix_quotas = {};
 
   /// Where this run's counters begin. It differs between runs with one incarnation, so an answer to one of them fits no
   /// question of another (law 6).
@@ -113,7 +115,8 @@ struct Config {
                    advances_first_election, compaction_pause, checkpoint_records, corruption_checks,
                    is_unhealthy_in_defragment, prefers_revocations, has_fast_keep_alives, checkpoint_interval,
                    watch_progress_interval, token_ttl, quota_bytes, heals_quota, retention, strict_reconfig_check,
-                   max_learners, initial_peers, limits, unused_file_bytes, has_eager_progress, replaces_members);
+                   max_learners, initial_peers, limits, unused_file_bytes, has_eager_progress, replaces_members,
+                   prefix_quotas);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

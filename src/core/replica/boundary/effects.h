@@ -27,7 +27,9 @@ namespace metastore {
 struct Reply {
   RequestId id;
   Variant<Bytes, ErrorCode> result;  ///< The response's protobuf message, or the error.
+  Bytes detail = {};                 ///< Follows the text of the error.
   bool operator==(const Reply&) const = default;
+  // No decision depends on detail.
   METASTORE_FIELDS(id, result);
 };
 
@@ -52,7 +54,9 @@ struct Chunk {
 struct StreamEnd {
   RequestId id;
   std::optional<ErrorCode> error;  ///< None: the call succeeded.
+  Bytes detail = {};               ///< As in a Reply.
   bool operator==(const StreamEnd&) const = default;
+  // No decision depends on detail.
   METASTORE_FIELDS(id, error);
 };
 

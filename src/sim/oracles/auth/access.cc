@@ -165,6 +165,8 @@ void AccessOracle::end(View& view, RequestId id, Instant now, Ruling answer) {
   const auto use = view.tokens.find(call.caller.proven_at);
   if (call.caller.kind == CallerKind::token && !call.principals.empty() && use != view.tokens.end())
     use->second.latest = now;
+  // Only a caller with permission may learn of a quota.
+  if (answer == ErrorCode::prefix_full) answer.reset();
   if (answer && !denies(answer)) return;
   if (call.wish) ++answers_[answer];
   if (call.rulings.contains(answer)) return;

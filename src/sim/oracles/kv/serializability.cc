@@ -395,6 +395,9 @@ class SerializabilityCheck {
       return violation(operation, "it was answered by no learner, or as learners may answer");
     }
     const std::string_view form = form_error(operation.request, txn_operations_max_);
+    // The oracle calls/exact-quotas checks its cause.
+    if (form.empty() && is_write(operation.request) && error.starts_with("metastore: prefix quota exceeded"))
+      return std::nullopt;
     if (form.empty() && is_of_leases(operation)) return std::nullopt;
     if (!form.empty()) {
       if (error == form) return std::nullopt;

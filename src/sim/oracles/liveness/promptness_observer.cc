@@ -56,6 +56,9 @@ std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) co
     default:
       break;
   }
+  // A write to a full prefix waits for a read index first.
+  const bool may_create = request.method == kv::Method::put || request.method == kv::Method::txn;
+  if (may_create && !subject_.replica().config().prefix_quotas.empty()) return Need::entries;
   // A write beyond the quota waits for an alarm.
   return may_be_held || kv::is_auth(request.method) || subject_.plan.quota_bytes >= 0 ? Need::entries : Need::entry;
 }

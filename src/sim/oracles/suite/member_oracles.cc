@@ -57,6 +57,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   check_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
   answers_.on_booted();
   memory_.on_booted();
+  quotas_.on_booted();
   waiters_.on_booted();
   handover_.on_booted();
   if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
@@ -74,6 +75,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   service_.on_input(input);
   answers_.on_input(input);
   memory_.on_input(input);
+  quotas_.on_input(input, oracles_.raft().commits.committed());
   waiters_.on_input(input);
   handover_.on_input(input);
   promptness_.on_input(input);
@@ -130,6 +132,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
     oracles_.fail({Oracle::exact_permissions, now, oracles_.access().complaint()});
   answers_.on_turn(effects);
   memory_.on_turn(effects);
+  quotas_.on_turn(effects);
   waiters_.on_turn(effects);
   handover_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
@@ -367,6 +370,7 @@ void MemberOracles::count(Counts& counts) const {
   answers_.count(counts);
   promptness_.count(counts);
   memory_.count(counts);
+  quotas_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);

@@ -10,6 +10,7 @@
 
 #include "sim/oracles/calls/backlog.h"
 #include "sim/oracles/calls/leaderless.h"
+#include "sim/oracles/calls/quotas.h"
 #include "sim/oracles/calls/refusals.h"
 #include "sim/oracles/calls/streams.h"
 #include "sim/oracles/calls/whole_responses.h"
@@ -78,6 +79,7 @@ class MemberOracles {
   WholeResponseOracle answers_{subject_};
   PromptnessObserver promptness_{subject_, oracles_.promptness()};
   MemoryOracles memory_{subject_};
+  QuotaOracle quotas_{subject_};
   WaiterOracle waiters_{subject_};
   TransferOracle handover_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"),
