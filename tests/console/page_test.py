@@ -393,6 +393,13 @@ class Console(unittest.TestCase):
         self.assertAlmostEqual(self.page.evaluate("[...document.querySelector('.stages').children].reduce("
                                                   "(sum, stage) => sum + parseFloat(stage.style.width), 0)"), 100, 0)
 
+    def test_the_load_shows_use_beside_quota(self):
+        self.start("--prefix-quotas=*/=4keys")
+        self.http.put_all(["a/1", "b/1", "b/2", HOSTILE + b"/1"])
+        self.visit("load")
+        self.page.column("Prefix quotas", 1, ["b/", HOSTILE_SHOWN + "/", "a/"])
+        self.page.sees("50%2 keys4 keys", panel("Prefix quotas"))
+
     def test_leases_show_their_keys_and_locks_their_holder_and_waiters(self):
         self.start()
         # The ids do not fit into JavaScript's numbers, and the holder is not the first by key.

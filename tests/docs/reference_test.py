@@ -77,6 +77,7 @@ The metrics of the log, the checkpoints and the scrub are absent with `--engine=
 # The first pattern that matches a name counts.
 METRIC_SECTIONS = {
     "Memory": "metastore_(memory|value)", "Archive, with `--archive-dir`": "metastore_archive",
+    "Quotas, with `--prefix-quotas`": "metastore_prefix_quota",
     "Flight recorder": "metastore_trace", "Heaviest users, with `--metrics-heaviest`": "metastore_(prefix|client)",
     "Repairs, limits and load": "metastore_", "Server and Raft": "etcd_(server|cluster)",
     "Keys, watches, leases and users": "etcd_(mvcc|debugging)", "Disk": "etcd_disk", "Network": "etcd_network",
@@ -112,7 +113,8 @@ def amount(value, unit):
 
 def scrape():
     """With every option that adds metrics, and after the requests that give them labels."""
-    with Cluster(METASTORE, 2, ["--archive-dir=archive", "--metrics=extensive", "--metrics-heaviest=1"]) as cluster:
+    flags = ["--archive-dir=archive", "--metrics=extensive", "--metrics-heaviest=1", "--prefix-quotas=/=1%"]
+    with Cluster(METASTORE, 2, flags) as cluster:
         endpoint = cluster.members[0].endpoint
         assert etcdctl(endpoint, "put", "/a/b", "v")[0] == 0
         urllib.request.urlopen(f"http://{endpoint}/livez", timeout=30).close()

@@ -25,6 +25,7 @@ CASES = [
     ("MemoryNearlyFull", {"metastore_memory_store_bytes": "79x9 81x9 50",
                           "metastore_memory_store_limit_bytes": "100x20"}, [12], [9, 11, 20]),
     ("MemoryFull", {"metastore_memory_full": "0 1 0"}, [1], [0, 2]),
+    ("PrefixNearlyFull", {'metastore_prefix_quota_used_ratio,rule="1"': "0.79x9 0.8x9 0.5"}, [12], [9, 11, 20]),
     ("ArchiveLagging", {"metastore_archive_lag_seconds": "5x9 65+60x9 0"}, [15], [9, 14, 20]),
     ("ArchiveFailing", {"metastore_archive_failing": "0 1 0 1 1 0"}, [4], [1, 3, 5]),
     ("ArchiveFailing", {"metastore_archive_failing": "0x3", "metastore_archive_name_in_use": "0 1 1 0"}, [2], [1, 3]),
@@ -77,7 +78,7 @@ class Rules(unittest.TestCase):
     def test_a_member_has_every_metric_that_the_rules_read(self):
         authority = Authority(self.enterContext(tempfile.TemporaryDirectory()))
         authority.issue("peer")
-        flags = ["--archive-dir=archive", *authority.flags("peer", "--peer-")]
+        flags = ["--archive-dir=archive", "--prefix-quotas=/*/=25%", *authority.flags("peer", "--peer-")]
         with Cluster(METASTORE, 1, flags, peer_scheme="https") as cluster:
             page = HttpClient(self, cluster.members[0].endpoint).request("GET", "/metrics")[1].decode()
         read = set(re.findall(r"\b(?:metastore|process|etcd)_\w+", RULES.read_text()))

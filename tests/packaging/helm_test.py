@@ -758,12 +758,13 @@ class Chart(unittest.TestCase):
         self.install("nodeSelector.disk=fast", "tolerations[0].operator=Exists", "image.pullSecrets={login}",
                      "podAnnotations.team=blue", "storage.className=fast", "extraArgs={--console}",
                      "compaction.mode=revision", "compaction.retention=1000000", "tls.client.secretName=clients",
-                     "tls.client.requireCertificate=false")
+                     "tls.client.requireCertificate=false", r"prefixQuotas=/*/=25%\,/*/=9keys")
         self.wait(lambda: call("GET", f"{self.base}/pods/{RELEASE}-0")[0] == 200)
         spec = api("GET", f"{self.base}/pods/{RELEASE}-0")["spec"]
         self.assertEqual(({"disk": "fast"}, [{"name": "login"}]), (spec["nodeSelector"], spec["imagePullSecrets"]))
         arguments = set(spec["containers"][0]["args"])
         self.assertLess({"--console", "--auto-compaction-retention=1000000"}, arguments)
+        self.assertIn("--prefix-quotas=/*/=25%,/*/=9keys", arguments)
         self.assertNotIn("--client-cert-auth", arguments)
 
         api("PATCH", self.set_path, {"spec": {"replicas": 0}})

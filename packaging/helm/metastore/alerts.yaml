@@ -16,6 +16,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes for lack of memory."
           runbook_url: docs/operating/incidents.md#the-store-is-full
+      - alert: MetaStorePrefixNearlyFull
+        expr: metastore_prefix_quota_used_ratio{job!=""} >= 0.8
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A prefix on {{ $labels.instance }} has reached 80% of the quota in rule {{ $labels.rule }}."
+          runbook_url: docs/operating/incidents.md#a-prefix-is-nearly-full
       - alert: MetaStoreArchiveLagging
         expr: metastore_archive_lag_seconds{job!=""} > 60
         for: 5m

@@ -56,6 +56,9 @@ compaction:
   # The history to keep: a duration, or a number of revisions. 0 keeps all.
   retention: 1h
 
+# Rules such as "/registry/*/=25%,/registry/*/=100000keys". See docs/reference/quotas.md.
+prefixQuotas: ""
+
 # Each secret has tls.crt, tls.key and ca.crt. An empty name means no TLS.
 tls:
   client:

@@ -74,6 +74,9 @@ spec:
         - --peer-trusted-ca-file=/etc/metastore/peer/ca.crt
         - --peer-client-cert-auth
         {{- end }}
+        {{- with .Values.prefixQuotas }}
+        - {{ printf "--prefix-quotas=%s" . | quote }}
+        {{- end }}
         {{- range .Values.extraArgs }}
         - {{ quote . }}
         {{- end }}
