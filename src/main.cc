@@ -383,6 +383,10 @@ class Server {
                        .engine_worker = std::make_unique<net::WorkerAsio>(loop_, "engine", bulk),
                        .light_fetch_worker = std::make_unique<net::WorkerAsio>(loop_, "light-fetch"),
                        .bulk_fetch_worker = std::make_unique<net::WorkerAsio>(loop_, "bulk-fetch", bulk)});
+      // Fetching a value costs less than half as much as encrypting and sending it.
+      const std::size_t lanes = std::min((io_threads_.count() + 1) / 2, port::RecordSource::bulk_lanes_max);
+      for (std::size_t lane = 1; lane < lanes; ++lane)
+        ports.storage->more_bulk_fetch_workers.push_back(std::make_unique<net::WorkerAsio>(loop_, "bulk-fetch", bulk));
       if (configuration_.member.tuning.archive_dir.empty()) return ports;
       ports.storage->archive = &archive_;
       ports.storage->archive_worker = std::make_unique<net::WorkerAsio>(loop_, "archive", bulk);
