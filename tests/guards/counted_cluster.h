@@ -12,12 +12,14 @@
 #include <list>
 #include <set>
 
+#include "net/tls/tls_connection_openssl.h"
 #include "server/member.h"
 #include "sim/world/crypto_sim.h"
 #include "storage/engine_memory.h"
 #include "storage/files_memory.h"
 #include "tests/bench/lean_client.h"
 #include "tests/guards/hand_ports.h"
+#include "tests/guards/tls_client.h"
 
 namespace metastore::guards {
 
@@ -96,6 +98,8 @@ struct Client {
   bench::LeanClient http2;
   port::ConnectionUser* server = nullptr;  ///< Null once the connection is closed.
   std::optional<Rope> written;
+  std::optional<TlsClient> tls;
+  port::Borrower* borrower = nullptr;  ///< It has yet to encode `written`.
   bool is_paused = false;
   bool is_leaving = false;
   std::size_t answers = 0;
@@ -128,6 +132,14 @@ class CountedCluster final : private port::PeerExecutor {
     return client;
   }
 
+  /// The member's encryption is not counted if it lends the connection, as it would to an I/O thread.
+  Client& connect_with_tls() {
+    Client& client = clients_.emplace_back();
+    leader_->network.accept(std::make_unique<net::TlsConnection>(
+        loop, std::make_unique<Socket>(client), client.tls.emplace().shake_hands(), false, [](net::TlsConnection&) {}));
+    return client;
+  }
+
   /// Carries bytes, messages and jobs one way, and runs the loop once. Returns whether anything has happened.
   bool turn() {
     for (Client& client : clients_) exchange(client);
@@ -138,7 +150,7 @@ class CountedCluster final : private port::PeerExecutor {
     }
     for (const auto& [job, is_counted] : std::exchange(jobs_, {})) {
       std::optional<CountingSwitch> off;
-      if (!is_counted) off.emplace();
+      if (!is_counted || counts_only_loop) off.emplace();
       job->run();
       off.reset();
       job->done();
@@ -156,6 +168,7 @@ class CountedCluster final : private port::PeerExecutor {
 
   TurnLoop loop;
   std::uint64_t peer_messages = 0;
+  bool counts_only_loop = false;
 
  private:
   struct Socket final : port::Connection {
@@ -163,6 +176,11 @@ class CountedCluster final : private port::PeerExecutor {
     ~Socket() override { client.server = nullptr; }
     void set_user(port::ConnectionUser& user) override { client.server = &user; }
     void write(Rope bytes) override { client.written = std::move(bytes); }
+    bool lend(port::Borrower& borrower, Rope& bytes) override {
+      client.borrower = &borrower;
+      write(std::move(bytes));
+      return true;
+    }
     void pause_reading(bool is_paused) override { client.is_paused = is_paused; }
     void shut_down() override { FAIL("the member closes a connection"); }
     std::string_view remote_address() const override { return "127.0.0.1:1"; }
@@ -215,13 +233,22 @@ class CountedCluster final : private port::PeerExecutor {
     if (client.server == nullptr) return;
     std::vector<bench::LeanClient::Result> results;
     const std::optional<Rope> written = std::exchange(client.written, std::nullopt);
-    if (written) written->each_part([&](BytesView part) { client.http2.receive(part, results); });
+    const auto receive = [&](BytesView part) {
+      client.tls ? client.http2.receive(client.tls->decrypt(part), results) : client.http2.receive(part, results);
+    };
+    if (port::Borrower* const borrower = std::exchange(client.borrower, nullptr)) {
+      receive(borrower->encode(*written));
+      borrower->on_returned();
+    } else if (written) {
+      written->each_part(receive);
+    }
     for (const bench::LeanClient::Result& result : results) {
       if (!result.is_ok) FAIL(result.text);
     }
     client.answers += results.size();
     std::string requests;
     if (!client.is_paused) client.http2.write_to(requests, SIZE_MAX, results);
+    if (client.tls) requests = client.tls->encrypt(requests);
     if (!written && requests.empty() && !client.is_leaving) return;
     const CountingSwitch on;
     if (client.is_leaving) return std::exchange(client.server, nullptr)->on_closed();

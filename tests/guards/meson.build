@@ -8,10 +8,10 @@ test('loop calls', python_test, args: files('loop_calls_test.py'), depends: meta
 if find_program('valgrind', required: false).found() and not meson.is_cross_build()
   # The hot libraries come first, so that their optimised copies of inline functions are counted.
   work_lib = static_library('work', 'work_test.cc', include_directories: root_inc,
-    dependencies: [server_dep, api_dep, storage_dep, script_dep, doctest_dep])
+    dependencies: [server_dep, api_dep, storage_dep, script_dep, tls_dep, doctest_dep])
   test('work', find_program('count_instructions'), suite: 'integration', timeout: 300,
     args: executable('work_test', link_whole: [hot_libs, work_lib],
-      dependencies: [server_dep, api_dep, storage_dep, doctest_dep]))
+      dependencies: [server_dep, api_dep, storage_dep, tls_dep, doctest_dep]))
 else
   test('work', skip, args: 'it needs valgrind', suite: 'integration')
 endif

@@ -105,6 +105,33 @@ TEST_CASE("a list from disk fetches each value once, in few turns") {
   CHECK(scene.cluster.loop.turns - turns <= 18);
 }
 
+/// Reads three megabytes from disk, as a list and as past events. The bounds are for one megabyte.
+void check_loop_over_tls(int values, double list_max, double events_max) {
+  constexpr int megabytes = 3;
+  Scene scene(1, {.value_cache_bytes = 0});
+  scene.call("KV/Put", values, [&](int key) { return put_of(key, megabytes * 1'000'000 / values); });
+  Client& client = scene.cluster.connect_with_tls();
+  scene.cluster.wait(Duration::seconds(2));
+  scene.cluster.counts_only_loop = true;
+  const std::string range = named(0) + bytes_field(2, "/l");
+  check_cost("a megabyte of a list", megabytes, list_max, [&] {
+    client.http2.call("/etcdserverpb.KV/Range", range);
+    scene.cluster.settle();
+  });
+  CHECK(client.answers == 1);
+  CHECK(scene.metrics().fetched_bytes > megabytes * 1'000'000);
+  check_cost("a megabyte of events", megabytes, events_max, [&] {
+    Scene::watch(client, 1, range + number_field(3, 1));
+    scene.cluster.settle();
+  });
+  CHECK(scene.metrics().events_sent == values);
+}
+
+TEST_CASE("values of 12 KB over TLS cost the loop little") { check_loop_over_tls(250, 900'000, 1'200'000); }
+
+// With so few values, one copy of them exceeds the bounds.
+TEST_CASE("the loop neither copies nor encrypts large values over TLS") { check_loop_over_tls(6, 170'000, 190'000); }
+
 TEST_CASE("a lone transaction costs three members few instructions, messages and turns") {
   constexpr int count = 50;
   Scene scene(3);
