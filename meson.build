@@ -117,8 +117,16 @@ endif
 if part == 'checked'
   subdir('tests/fuzz')
 endif
+# A plain `meson test` checks the product in minutes. It installs and downloads nothing, and builds no second tree.
+left_out = ['tidy', 'docs', 'slow', 'deep', 'ecosystem', 'console']
 if part == 'all'
   subdir('tests')
 elif part == 'product'
   subdir('tests/bench')
 endif
+foreach name, suites : {'quick': left_out, 'all': []}
+  # The timeouts are for a test that hangs, not for a busy machine. Without MALLOC_PERTURB_=0, Meson makes glibc fill
+  # each allocation. That is slow, because each store allocates megabytes.
+  add_test_setup(name, exclude_suites: suites, is_default: name == 'quick', timeout_multiplier: 10,
+    env: {'MALLOC_PERTURB_': '0'})
+endforeach

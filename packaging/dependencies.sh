@@ -75,7 +75,7 @@ unpack() (  # PACKAGE DIRECTORY
 # Debian's etcd, for comparison.
 need_etcd() {
   [[ -x build/etcd/usr/bin/etcd ]] && return
-  has_apt || { say "dev: the tests that compare with etcd need it as build/etcd/usr/bin/etcd"; return; }
+  has_apt || { has etcd || say "dev: the tests that compare with etcd need it on the path"; return; }
   unpack etcd-server build/etcd
 }
 

@@ -17,3 +17,10 @@ subdir('certificates')
 subdir('clients')
 subdir('packaging')
 subdir('console')
+
+foreach tool : ['etcdctl', 'curl', 'openssl', 'strace']
+  if not find_program(tool, required: false).found()
+    left_out += 'integration'
+    test('integration tests with ' + tool, skip, args: 'it is not on the path', suite: 'unit')
+  endif
+endforeach

@@ -13,6 +13,7 @@ allowed_skips=(
   'this etcdctl cannot bump'                 # The run with the current etcd has that test.
   'a known failure.*'                        # See tests/sim/known.
   '.* no transparent huge pages'             # A setting of the host's kernel.
+  ${METASTORE_ALLOWED_SKIP:+"$METASTORE_ALLOWED_SKIP"}
 )
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
@@ -89,12 +90,10 @@ tests_in() {  # BUILD SUITE...
     echo "no tests in $*"
     return 1
   fi
-  # The limits on time are there for what hangs, not for a machine that is busy. Without MALLOC_PERTURB_=0, Meson
-  # makes glibc fill each allocation. That is slow, because each store allocates megabytes.
-  MALLOC_PERTURB_=0 TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
-    --timeout-multiplier 10 --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
+  TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
+    --setup all --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
     sed -u 's/^/  /' || status=$?
-  python3 tests/meson_results.py "build/$build/meson-logs/$1.json"
+  python3 tests/meson_results.py "build/$build/meson-logs/$1-all.json"
   return $status
 }
 

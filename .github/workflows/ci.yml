@@ -16,8 +16,8 @@ jobs:
     container:
       # Debian 12, with git and a current Rust for the test of etcd's Rust client.
       image: rust:1-bookworm
-      # Tests mount file systems, create namespaces and cgroups, and keep their data in /dev/shm.
-      options: --privileged --init --cgroupns=host --shm-size=8g
+      # Tests mount file systems, create namespaces, and keep their data in /dev/shm.
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -42,6 +42,8 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends default-jdk-headless maven npm postgresql tzdata
       - run: .ci/run
+        env:
+          METASTORE_ALLOWED_SKIP: no cgroup can be made.*  # Those tests need cgroup v1.
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -5,7 +5,7 @@ test('system calls', python_test, args: files('system_calls_test.py'), depends: 
   suite: 'integration')
 test('loop calls', python_test, args: files('loop_calls_test.py'), depends: metastore,
   suite: 'integration', timeout: 120)
-if find_program('valgrind', required: false).found() and not meson.is_cross_build()
+if find_program('valgrind', required: false).found() and is_quick and not meson.is_cross_build()
   # The hot libraries come first, so that their optimised copies of inline functions are counted.
   work_lib = static_library('work', 'work_test.cc', include_directories: root_inc,
     dependencies: [server_dep, api_dep, storage_dep, script_dep, tls_dep, doctest_dep])
@@ -13,5 +13,5 @@ if find_program('valgrind', required: false).found() and not meson.is_cross_buil
     args: executable('work_test', link_whole: [hot_libs, work_lib],
       dependencies: [server_dep, api_dep, storage_dep, tls_dep, doctest_dep]))
 else
-  test('work', skip, args: 'it needs valgrind', suite: 'integration')
+  test('work', skip, args: 'it needs valgrind, and a native build of the default type', suite: 'integration')
 endif

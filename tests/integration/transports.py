@@ -4,9 +4,13 @@ spelling. An error is a dict with `code` and `message`."""
 import http.client
 import json
 import queue
+import unittest
 
-import grpc
-from google.protobuf import descriptor_pb2, json_format, message_factory
+try:
+    import grpc
+    from google.protobuf import descriptor_pb2, json_format, message_factory
+except ModuleNotFoundError as missing:
+    raise unittest.SkipTest(f"it needs the Python module {missing.name}") from missing
 
 SECONDS = 120
 PATHS = {"Range": "kv/range", "Put": "kv/put", "DeleteRange": "kv/deleterange", "Txn": "kv/txn",

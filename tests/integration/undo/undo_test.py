@@ -276,8 +276,8 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), before | {b"other": b"v"})
 
     def test_an_etcd_that_reports_the_progress_of_a_watch_too_early_is_refused(self):
-        if not ETCD:
-            self.skipTest("there is no etcd 3.4")
+        if not ETCD or "Version: 3.4.2" not in subprocess.check_output([ETCD, "--version"], text=True):
+            self.skipTest("it needs the etcd of Debian 12")
         self.server = self.enterContext(Server(ETCD))
         self.assertIn("cannot tell when a watch has all events", self.undo("--prefix=app/", status=1))
 
