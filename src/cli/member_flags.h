@@ -95,7 +95,7 @@
     "With the feature gate CompactHashCheck: minimum time between hash checks after compactions.")                     \
   X(text, cert_file, "cert-file", "FILE", "", "Server certificate for client connections, in PEM format.")             \
   X(text, key_file, "key-file", "FILE", "", "Key of --cert-file.")                                                     \
-  X(text, client_cert_file, "client-cert-file", "FILE", "", "Not needed: no connection to a client URL is opened.")    \
+  X(text, client_cert_file, "client-cert-file", "FILE", "", "Client certificate for comparing members of etcd.")       \
   X(text, client_key_file, "client-key-file", "FILE", "", "Key of --client-cert-file.")                                \
   X(boolean, client_cert_auth, "client-cert-auth", "", "false", "Serve only clients with a certificate.")              \
   X(text, trusted_ca_file, "trusted-ca-file", "FILE", "",                                                              \
