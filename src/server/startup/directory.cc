@@ -137,7 +137,7 @@ StorageStatus check_room(port::Files& files, DirectoryState::Kind kind) {
   if (kind == DirectoryState::Kind::damaged && suffixes.size() >= damaged_directories_max) {
     return StorageError{"--auto-rejoin has put damaged files aside " + std::to_string(suffixes.size()) +
                             " times before, so this disk keeps failing",
-                        "Replace it, or remove member/*.damaged-*", StorageError::Kind::other, '.'};
+                        "Replace it, or remove member/*.damaged-*", StorageError::Kind::damage, '.'};
   }
   const std::uint64_t needed = first_files_bytes + size_of(files, storage::engine_file);
   const StorageResult<std::uint64_t> free = files.free_bytes("");

@@ -44,7 +44,7 @@ port::StorageResult<DirectoryState> read_directory(port::Files& files, bool rejo
 /// A text that changes when files of a member appear, vanish or change their size. It is cheap.
 std::string outline_of(port::Files& files);
 
-/// Errors: the disk keeps failing, or has no room for the store of a replacement member. It writes nothing.
+/// Errors: the disk keeps failing (kind `damage`), or has no room for a replacement member. It writes nothing.
 port::StorageStatus check_room(port::Files& files, DirectoryState::Kind kind);
 /// Errors: put_member_aside() would lack a permission.
 port::StorageStatus check_permissions(port::Files& files);

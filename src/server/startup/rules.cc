@@ -20,7 +20,6 @@ constexpr Duration listening_time = Duration::milliseconds(1'500);
 /// A process with unusable data exits if the other initial members are silent for this time.
 constexpr Duration silence_time = Duration::seconds(15);
 
-Decision refusal(std::string why) { return {StartOutcome::refuse, std::move(why)}; }
 Decision wait_for(std::string why) { return {StartOutcome::wait, std::move(why)}; }
 
 std::vector<std::string> urls_of_others(const Configuration& flags) {
@@ -84,7 +83,7 @@ int support_of(const Situation& situation) {
 Decision run_on_data(const Situation& situation, const std::optional<net::Roster>& roster) {
   const auto& [flags, directory, answers] = situation;
   if (!flags.member.forces_new_cluster) {
-    if (directory.kind == DirectoryKind::outdated) return refusal(directory.fault.message());
+    if (directory.kind == DirectoryKind::outdated) return refusal(directory.fault.message(), RefusalCause::directory);
     return {.outcome = StartOutcome::run, .roster = roster};
   }
   // A restored directory may take the place of the real members on purpose.
@@ -146,7 +145,7 @@ Decision bootstrap_at_once(const Configuration& flags, const std::optional<net::
 Decision decide_at_once(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
   const auto roster = answers.rosters.empty() ? std::nullopt : std::optional(answers.rosters.front());
-  if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message());
+  if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message(), RefusalCause::directory);
   if (directory.kind != DirectoryKind::empty) return run_on_data(situation, roster);
   if (!flags.bootstrap_mistake.empty()) return refusal(flags.bootstrap_mistake);
   if (flags.member.forces_new_cluster && !bootstraps_alone(flags)) return forced_without_data();
@@ -307,7 +306,8 @@ Decision decide_alone(const Situation& situation) {
       answers.listened >= (urls_of_others(flags).empty()
                                ? listening_time
                                : std::max(silence_time, net::call_patience(flags.member.config.limits))))
-    return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message());
+    return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message(),
+                   RefusalCause::no_answer);
   if (answers_as_empty(situation)) return bootstrap_if_all_are_empty(situation);
   if (has_files || !flags.starts_new_cluster) return wait_for("an answer or a call of a member with data");
   return wait_for(
@@ -335,6 +335,10 @@ Decision decide_by_listening(const Situation& situation) {
 }
 
 }  // namespace
+
+Decision refusal(std::string why, RefusalCause cause) {
+  return {.outcome = StartOutcome::refuse, .why = std::move(why), .cause = cause};
+}
 
 bool rejoins(const Configuration& flags) {
   return flags.member.config.replaces_members && !flags.member.forces_new_cluster;

@@ -47,6 +47,13 @@ enum class StartOutcome : std::uint8_t {
   refuse,
 };
 
+enum class RefusalCause : std::uint8_t {
+  other,
+  directory,     ///< Its fault is the whole error.
+  no_answer,     ///< The member needs a replacement, and no other member answers.
+  failing_disk,  ///< The member was replaced too often on this disk.
+};
+
 struct Decision {
   StartOutcome outcome = StartOutcome::wait;
   std::string why = {};  ///< The error, or what the process waits for.
@@ -57,7 +64,10 @@ struct Decision {
   bool is_contradicted = false;
   std::map<net::WaitingPort::Place, DataId> places = {};  ///< To ask: with the data ids that they have now.
   bool offers_data_id = false;  ///< To wait: all initial members are empty, so the bootstrap needs their data ids.
+  RefusalCause cause = RefusalCause::other;
 };
+
+Decision refusal(std::string why, RefusalCause cause = RefusalCause::other);
 
 /// Whether --auto-rejoin applies to a directory with files.
 bool rejoins(const Configuration& flags);

@@ -42,19 +42,19 @@ void Startup::begin() {
   looks_at_ = began_ = ports_.loop.now();
   logs_at_ = began_ + before_first_line;
   last_outline_ = outline_ = outline_of(ports_.files);
-  if (const Status<std::string> status = listen(); !status) return end(Decision{StartOutcome::refuse, status.error()});
+  if (const Status<Decision> status = listen(); !status) return end(status.error());
   if (directory_.kind == DirectoryState::Kind::sound) return;
   ports_.logger.log({{directory_.kind == DirectoryState::Kind::empty ? LogLevel::info : LogLevel::warn,
                       "looking for a place in the cluster",
                       {{"reason", directory_.reason()}}}});
 }
 
-Status<std::string> Startup::listen() {
+Status<Decision> Startup::listen() {
   port::Task& called = *this;
   port_.emplace(ports_.loop, flags_.member.config.limits, called);
   for (const ListenAddress& address : flags_.member.peer_addresses) {
     auto listener = listen_at(address, ports_.networks.plain, *port_, "--listen-peer-urls");
-    if (!listener) return listener.error();
+    if (!listener) return refusal(listener.error());
     listeners_.emplace_back(std::move(listener).value())->accept();
   }
   for (const InitialMember& member : flags_.initial_cluster) {
@@ -75,8 +75,7 @@ void Startup::run() {
   if (last_outline_ != outline_) return port_->ask_for({});
   Decision decision = decide({flags_, directory_, answers_});
   if (decision.outcome != StartOutcome::wait && decision.outcome != StartOutcome::ask) return end(std::move(decision));
-  if (const Status<std::string> status = prepare(decision); !status)
-    return end(Decision{StartOutcome::refuse, status.error()});
+  if (const Status<Decision> status = prepare(decision); !status) return end(status.error());
   report(decision);
 }
 
@@ -157,9 +156,9 @@ void Startup::expire_answers() {
   answers_.listened = now - began_ - delay;
 }
 
-Status<std::string> Startup::prepare(const Decision& decision) {
+Status<Decision> Startup::prepare(const Decision& decision) {
   const Promise& promise = directory_.promise;
-  Status<std::string> status = Done{};
+  Status<Decision> status = Done{};
   std::set<net::WaitingPort::Place> places;
   bool is_noted = false;
   bool has_run = false;
@@ -187,24 +186,27 @@ Status<std::string> Startup::prepare(const Decision& decision) {
   return Done{};
 }
 
-Status<std::string> Startup::check_boot() {
+Status<Decision> Startup::check_boot() {
   port::StorageStatus status = check_room(ports_.files, directory_.kind);
+  const bool keeps_failing = !status && status.error().kind == port::StorageError::Kind::damage;
   if (status) status = check_permissions(ports_.files);
-  if (!status) return directory_.reason() + "; " + status.error().message();
+  if (!status)
+    return refusal(directory_.reason() + "; " + status.error().message(),
+                   keeps_failing ? RefusalCause::failing_disk : RefusalCause::other);
   for (const auto& [addresses, flag] : {std::pair(&flags_.member.client_addresses, "--listen-client-urls"),
                                         std::pair(&flags_.member.http_addresses, "--listen-client-http-urls")}) {
     for (const ListenAddress& address : *addresses) {
       if (const auto listener = listen_at(address, ports_.networks.plain, *port_, flag); !listener)
-        return listener.error();
+        return refusal(listener.error());
     }
   }
   return Done{};
 }
 
-Status<std::string> Startup::draw_data_id(bool has_asked, bool is_kept) {
+Status<Decision> Startup::draw_data_id(bool has_asked, bool is_kept) {
   const DataId drawn = DataId::with_token(ports_.loop.entropy()[0], token_of(flags_));
   const port::StorageStatus status = write_promise(ports_.files, {is_kept ? drawn : DataId(), has_asked});
-  if (!status) return status.error().message();
+  if (!status) return refusal(status.error().message());
   directory_.promise = {drawn, has_asked};
   answers_.verdict.reset();
   return Done{};

@@ -39,6 +39,8 @@ class Startup final : private port::Task {
   bool on_boot_failed(const port::StorageError& error);
 
   const DirectoryState& directory() const { return directory_; }
+  /// Requires: finish() has returned options or an error.
+  RefusalCause refusal_cause() const { return decision_->cause; }
 
  private:
   /// Asks one initial member, again and again.
@@ -58,17 +60,17 @@ class Startup final : private port::Task {
   /// Takes the new answers, and acts on the decision.
   void run() override;
   void ask_once();
-  Status<std::string> listen();
+  Status<Decision> listen();
   bool has_directory_changed();
   void ask(Asker& asker);
   void on_call(const net::WaitingPort::Call& call);
   void on_roster(const net::Roster& roster, TokenHash token);
   void expire_answers();
   /// Does what a decision to wait or to ask needs.
-  Status<std::string> prepare(const Decision& decision);
+  Status<Decision> prepare(const Decision& decision);
   /// Errors: a member could not boot here, so the cluster must not remove the former one.
-  Status<std::string> check_boot();
-  Status<std::string> draw_data_id(bool has_asked, bool is_kept);
+  Status<Decision> check_boot();
+  Status<Decision> draw_data_id(bool has_asked, bool is_kept);
   void report(const Decision& decision);
   /// None: the directory has changed.
   void end(std::optional<Decision> decision);

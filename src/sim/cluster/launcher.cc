@@ -126,14 +126,15 @@ Launcher::Booted Launcher::boot_stray(const server::MemberOptions& options) {
 
 void Launcher::on_start_refused(const std::string& why, std::string_view damaged_path) {
   const server::DirectoryState& directory = process_->startup().directory();
-  if (why == directory.fault.message()) return machine_.on_boot_refused(directory.fault, damaged_path);
+  const server::RefusalCause cause = process_->startup().refusal_cause();
+  if (cause == server::RefusalCause::directory) return machine_.on_boot_refused(directory.fault, damaged_path);
   ++refused_bootstraps_;
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "does not start: " + why);
   if (process_->has_disk_failed() || disks_.is_forced()) return;
   if (!process_->startup().listens()) {
     if (disks_.is_on_own_disk() && around_.plan.newcomers == 0)
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), "a start was refused: " + why});
-  } else if (!why.starts_with("no other member answers") && why.find("this disk keeps failing") == std::string::npos) {
+  } else if (cause != server::RefusalCause::no_answer && cause != server::RefusalCause::failing_disk) {
     around_.oracles.fail({Oracle::safe_replacement, around_.world.now(), "a start was refused: " + why});
   }
 }

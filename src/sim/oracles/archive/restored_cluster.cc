@@ -78,7 +78,7 @@ struct RestoredMachine final : port::Supervisor, port::Logger {
 bool is_empty_refused_or_complete(RestoredMachine& machine, const Fingerprint& expected) {
   if (!machine.files.exists("member/db")) return true;
   const auto recovery = storage::recover(machine.files, machine.engines, {}, {});
-  if (!recovery) return recovery.error().message().find("was interrupted") != std::string::npos;
+  if (!recovery) return recovery.error() == storage::lost_log_error();
   const std::optional<Image>& image = recovery.value().recovered.image;
   return image.has_value() && Fingerprint(image->applier->store(), image->applier->hash()) == expected;
 }
