@@ -303,7 +303,7 @@ class OneMember(Case):
                                  (["--elections", "--from", "2026-02-30T00:00:00Z"], "not a time"),
                                  (["--elections", "--from", "2026-01-01T01:00:00Z",
                                    "--to", "2026-01-01T01:30:00+01:00"], "later than")):
-            self.assertIn(complaint, run(SIMULATOR, "explain", self.trace, *words, status=2))
+            self.assertRegex(run(SIMULATOR, "explain", self.trace, *words, status=2), f"^metastore-sim: .*{complaint}")
         path, = Path(self.trace, "member/trace").glob("*.trace")
         path.write_bytes(path.read_bytes()[:-1])
         self.assertIn("DAMAGED", run(SIMULATOR, "explain", self.trace, "--elections", status=1))

@@ -152,10 +152,8 @@ void print_json(const SideBySide& traces, const Hearing& hearing, const std::vec
 
 int explain_traces(const Options& options) {
   const Asked asked(options);
-  if (const std::string mistake = asked.mistake(); !mistake.empty()) {
-    std::fprintf(stderr, "%s\n", mistake.c_str());
-    return 2;
-  }
+  if (const std::string mistake = asked.mistake(); !mistake.empty())
+    return print_error(mistake + "; see 'metastore-sim explain --help'");
   Options observing = options;
   observing.observes = true;
   std::optional<SideBySide> traces = SideBySide::open(observing, nullptr);
@@ -169,8 +167,8 @@ int explain_traces(const Options& options) {
   int status = 0;
   for (const SideBySide::Track& track : traces->tracks()) {
     if (track.replayer->is_exact()) continue;
-    std::fprintf(stderr, "%s: %s, so the answer may lack something\n", options.traces[track.number - 1].c_str(),
-                 track.replayer->verdict().text.c_str());
+    print_error(options.traces[track.number - 1] + ": " + track.replayer->verdict().text +
+                ", so the answer may lack something");
     for (const std::string& omission : track.replayer->omissions())
       std::fprintf(stderr, "  left out: %s\n", explain::visible(omission).c_str());
     status = 1;

@@ -12,11 +12,6 @@
 namespace metastore::sim {
 namespace {
 
-int refuse_fork(const std::string& why) {
-  std::fprintf(stderr, "%s\n", why.c_str());
-  return 2;
-}
-
 std::optional<ForkOrigin> replay_to_origin(Replayer& replayer, const StopAt& stop) {
   recorder::Playback& playback = replayer.playback();
   for (Replayer::Found found = replayer.next(); found != Replayer::Found::end; found = replayer.next()) {
@@ -44,7 +39,7 @@ std::optional<std::vector<Action>> read_faults(const std::string& path) {
   if (!text) return std::nullopt;
   std::string wrong;
   auto actions = read_actions(*text, wrong);
-  if (!actions) refuse_fork(path + ": " + wrong);
+  if (!actions) print_error(path + ": " + wrong);
   return actions;
 }
 
@@ -62,8 +57,8 @@ int run_fork(const Options& options) {
     return 1;
   }
   if (!origin && replayer->differs())
-    return refuse_fork("this build leaves the trace before --at; fork at event " + std::to_string(replayer->event()));
-  if (!origin) return refuse_fork("the trace has no complete turn at or after --at " + options.stop_at);
+    return print_error("this build leaves the trace before --at; fork at event " + std::to_string(replayer->event()));
+  if (!origin) return print_error("the trace has no complete turn at or after --at " + options.stop_at);
   replayer->say_checked();
   replayer->say("forked at " + replayer->place() +
                 " revision=" + std::to_string(origin->replica->status().revision.value()));
@@ -75,7 +70,7 @@ int run_fork(const Options& options) {
     if ((is_repair || is_fault(action)) && !holds_alternative<SwapDisk>(action.kind) &&
         simulation.can_perform(action.kind))
       continue;
-    return refuse_fork(options.faults_path + ": '" + action_text(action.kind) +
+    return print_error(options.faults_path + ": '" + action_text(action.kind) +
                        "' is no fault that these members can have");
   }
   if (!options.output_path.empty()) return write_report(options, run);

@@ -36,9 +36,8 @@ int merge_traces(const Options& options) {
   }
   painter.finish();
   if (diagram.moments().empty()) {
-    std::fprintf(stderr, "nothing is recorded between --from and --to; the traces begin at %s\n",
-                 explain::wall_text(*began).c_str());
-    return 2;
+    return print_error("nothing is recorded between --from and --to; the traces begin at " +
+                       explain::wall_text(*began));
   }
   std::string verdicts;
   std::string results;

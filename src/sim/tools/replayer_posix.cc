@@ -22,14 +22,14 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (const auto event = parse_count(text)) return StopAt{.event = *event};
   if (const auto elapsed = cli::parse_period(text)) return StopAt{.elapsed = *elapsed};
   if (const auto time = tools::parse_time(text)) return StopAt{.wall_time = *time};
-  std::fprintf(stderr, "%s is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'\n", text.c_str());
+  print_error(explain::shown(text) + " is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'");
   return std::nullopt;
 }
 
 std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out) {
   auto playback = options.observes ? recorder::Playback::observe(path) : recorder::Playback::open(path);
   if (!playback) {
-    std::fprintf(stderr, "%s\n", playback.error().message().c_str());
+    print_error(playback.error().message());
     return nullptr;
   }
   auto replayer = std::make_unique<Replayer>();

@@ -23,12 +23,17 @@ inline void print_result(const std::string& lines) {
   std::fflush(result_stream);
 }
 
+/// Prints an error in the form of the command line's errors. Returns the exit status of a command that cannot go on.
+inline int print_error(const std::string& sentence) {
+  std::fprintf(stderr, "metastore-sim: %s\n", sentence.c_str());
+  return 2;
+}
+
 /// Flushes all output, and returns the exit status. A command whose output is lost has not succeeded.
 inline int finish_output(int status) {
   std::fflush(nullptr);
   if (status != 0 || std::ferror(result_stream) == 0) return status;
-  std::fputs("metastore-sim: the command has finished, but cannot write to standard output\n", stderr);
-  return 2;
+  return print_error("the command has finished, but cannot write to standard output");
 }
 
 }  // namespace metastore::sim

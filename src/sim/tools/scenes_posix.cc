@@ -1,6 +1,7 @@
 #include "sim/tools/scenes_posix.h"
 
 #include "explain/texts.h"
+#include "sim/tools/results_posix.h"
 #include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
@@ -31,15 +32,14 @@ std::optional<explain::Window> Scenes::window(const Options& options) const {
     if (given == options.asked.end()) continue;
     const auto time = parse_time_near(given->second, traces_.tracks().front().replayer->wall_now());
     if (!time) {
-      std::fprintf(stderr,
-                   "%s %s is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00, 10:00 (UTC) or 10m\n",
-                   name, explain::shown(given->second).c_str());
+      print_error(std::string(name) + " " + explain::shown(given->second) +
+                  " is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00, 10:00 (UTC) or 10m");
       return std::nullopt;
     }
     *end = *time;
   }
   if (window.from <= window.to) return window;
-  std::fputs("--from is later than --to\n", stderr);
+  print_error("--from is later than --to");
   return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "explain/texts.h"
+#include "sim/tools/results_posix.h"
 
 namespace metastore::sim {
 namespace {
@@ -96,7 +97,7 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
       if (!track.replayer->playback().text().empty()) why = ": " + explain::visible(track.replayer->playback().text());
     }
     if (!track.replayer->has_begun()) {
-      std::fprintf(stderr, "%s has no usable anchor%s\n", path.c_str(), why.c_str());
+      print_error(path + " has no usable anchor" + why);
       return std::nullopt;
     }
     all.tracks_.push_back(std::move(track));
