@@ -11,6 +11,38 @@
 #include "core/base/assert.h"
 
 namespace metastore::api {
+namespace {
+
+/// They point into the arguments. The benchmark's client uses this, so it copies nothing.
+std::vector<nghttp2_nv> call_fields(std::string_view path, std::string_view authority, std::string_view timeout,
+                                    const Metadata& metadata) {
+  std::vector<nghttp2_nv> headers = {
+      header(":method", "POST", uncopied),
+      header(":scheme", "http", uncopied),
+      header(":path", path, NGHTTP2_NV_FLAG_NONE),
+      header(":authority", authority, NGHTTP2_NV_FLAG_NONE),
+      header("content-type", "application/grpc", uncopied),
+      header("te", "trailers", uncopied),
+  };
+  if (!timeout.empty()) headers.push_back(header("grpc-timeout", timeout, NGHTTP2_NV_FLAG_NONE));
+  for (const auto& [name, value] : metadata) headers.push_back(header(name, value, NGHTTP2_NV_FLAG_NONE));
+  return headers;
+}
+
+}  // namespace
+
+Metadata call_headers(std::string_view path, std::string_view authority, std::optional<Duration> timeout,
+                      const Metadata& metadata) {
+  const std::string timeout_text = timeout ? format_timeout(*timeout) : "";
+  Metadata headers;
+  for (const nghttp2_nv& field : call_fields(path, authority, timeout_text, metadata))
+    headers.emplace_back(text_of(field.name, field.namelen), text_of(field.value, field.valuelen));
+  return headers;
+}
+
+struct Http2Client::Head {
+  std::vector<nghttp2_nv> fields;
+};
 
 struct Http2Client::Call {
   explicit Call(std::uint64_t message_bytes_max) : reader(message_bytes_max) {}
@@ -81,7 +113,10 @@ struct Http2Client::Callbacks {
     if (frame->hd.type == NGHTTP2_GOAWAY) {
       client.usable_ = false;
       client.goaway_reason_ = text_of(frame->goaway.opaque_data, frame->goaway.opaque_data_len);
+    } else if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
+      client.is_pinging_ = false;
     } else if (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) {
+      client.may_ping_ = !client.is_pinging_;
       Call* call = client.find_call(frame->hd.stream_id);
       if (call != nullptr && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) call->ended = true;
     }
@@ -105,14 +140,23 @@ struct Http2Client::Callbacks {
     return static_cast<ssize_t>(unsent);
   }
 
-  static int send_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* frame_head, std::size_t size,
+  static ssize_t select_padding(nghttp2_session*, const nghttp2_frame* frame, std::size_t size_max, void* user) {
+    const std::size_t padding = frame->hd.type == NGHTTP2_DATA ? self(user).options_.padding_bytes : 0;
+    return static_cast<ssize_t>(std::min(frame->hd.length + padding, size_max));
+  }
+
+  static int send_data(nghttp2_session*, nghttp2_frame* frame, const std::uint8_t* frame_head, std::size_t size,
                        nghttp2_data_source* source, void* user) {
     Http2Client& client = self(user);
     if (client.out_->size() >= client.out_bytes_max_) return NGHTTP2_ERR_WOULDBLOCK;
     client.out_->append(text_of(frame_head, http2_frame_head_bytes));
+    // The byte with the length counts as padding.
+    const std::size_t padding = frame->data.padlen;
+    if (padding > 0) client.out_->push_back(static_cast<char>(padding - 1));
     Rope data;
     static_cast<Call*>(source->ptr)->request.send(size, data);
     data.each_part([&](BytesView part) { client.out_->append(part); });
+    if (padding > 0) client.out_->append(padding - 1, '\0');
     return 0;
   }
 };
@@ -125,8 +169,10 @@ Http2Client::Http2Client(Http2ClientOptions options) : options_(std::move(option
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::on_frame_received);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_stream_closed);
   nghttp2_session_callbacks_set_send_data_callback(callbacks, Callbacks::send_data);
+  nghttp2_session_callbacks_set_select_padding_callback(callbacks, Callbacks::select_padding);
   nghttp2_option* option = nullptr;
   nghttp2_must(nghttp2_option_new(&option));
+  nghttp2_option_set_max_deflate_dynamic_table_size(option, options_.header_table_bytes);
   // As in the server's session: nghttp2 must not use its own clock.
   nghttp2_option_set_stream_reset_rate_limit(option, std::numeric_limits<std::uint64_t>::max(),
                                              std::numeric_limits<std::uint64_t>::max());
@@ -156,13 +202,20 @@ StreamId Http2Client::call(std::string_view path, Bytes message, std::optional<D
   auto call = std::make_unique<Call>(options_.message_bytes_max);
   call->send(std::move(message));
   call->request_ended = true;
-  return submit(std::move(call), path, timeout, metadata);
+  return submit(std::move(call),
+                {call_fields(path, options_.authority, timeout ? format_timeout(*timeout) : "", metadata)});
 }
 
 StreamId Http2Client::open(std::string_view path, std::optional<Duration> timeout, const Metadata& metadata) {
+  return open(call_headers(path, options_.authority, timeout, metadata));
+}
+
+StreamId Http2Client::open(const Metadata& headers) {
   auto call = std::make_unique<Call>(options_.message_bytes_max);
   call->is_stream = true;
-  return submit(std::move(call), path, timeout, metadata);
+  Head head;
+  for (const auto& [name, value] : headers) head.fields.push_back(header(name, value, NGHTTP2_NV_FLAG_NONE));
+  return submit(std::move(call), head);
 }
 
 void Http2Client::send(StreamId stream, Bytes message) {
@@ -181,25 +234,24 @@ void Http2Client::resume(StreamId stream) {
   ASSERT(result == 0 || result == NGHTTP2_ERR_INVALID_ARGUMENT);
 }
 
-StreamId Http2Client::submit(std::unique_ptr<Call> call, std::string_view path, std::optional<Duration> timeout,
-                             const Metadata& metadata) {
+void Http2Client::change_setting(http2::Setting setting, std::uint32_t value) {
+  const nghttp2_settings_entry entry = {static_cast<std::int32_t>(setting), value};
+  nghttp2_must(nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, &entry, 1));
+}
+
+void Http2Client::ping_after_data() {
+  if (!std::exchange(may_ping_, false)) return;
+  is_pinging_ = true;
+  nghttp2_must(nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr));
+}
+
+StreamId Http2Client::submit(std::unique_ptr<Call> call, const Head& head) {
   ASSERT(usable_);
-  const std::string timeout_text = timeout ? format_timeout(*timeout) : std::string();
-  std::vector<nghttp2_nv> headers = {
-      header(":method", "POST", uncopied),
-      header(":scheme", "http", uncopied),
-      header(":path", path, NGHTTP2_NV_FLAG_NONE),
-      header(":authority", options_.authority, NGHTTP2_NV_FLAG_NONE),
-      header("content-type", "application/grpc", uncopied),
-      header("te", "trailers", uncopied),
-  };
-  if (timeout) headers.push_back(header("grpc-timeout", timeout_text, NGHTTP2_NV_FLAG_NONE));
-  for (const auto& [name, value] : metadata) headers.push_back(header(name, value, NGHTTP2_NV_FLAG_NONE));
   nghttp2_data_provider provider{};
   provider.source.ptr = call.get();
   provider.read_callback = Callbacks::read_request;
   const std::int32_t id =
-      nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(), &provider, call.get());
+      nghttp2_submit_request(session_.get(), nullptr, head.fields.data(), head.fields.size(), &provider, call.get());
   ASSERT(id > 0);
   call->id = id;
   calls_.emplace(id, std::move(call));

@@ -15,6 +15,7 @@
 
 #include "api/calls/session_options.h"
 #include "api/grpc/grpc.h"
+#include "api/http2/frame.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -47,9 +48,15 @@ struct Http2ClientOptions {
   std::uint64_t message_bytes_max = 2'147'483'647;
   std::uint32_t stream_window_bytes = 1'048'576;
   std::uint32_t connection_window_bytes = 4'194'304;
+  std::size_t header_table_bytes = http2::header_table_bytes;  ///< For its requests.
+  std::size_t padding_bytes = 0;                               ///< Of each DATA frame that has room for them.
 };
 
 using Metadata = std::vector<std::pair<std::string, std::string>>;
+
+/// The headers that gRPC requires, followed by `metadata`.
+Metadata call_headers(std::string_view path, std::string_view authority, std::optional<Duration> timeout,
+                      const Metadata& metadata = {});
 
 class Http2Client {
  public:
@@ -62,6 +69,8 @@ class Http2Client {
   StreamId call(std::string_view path, Bytes message, std::optional<Duration> timeout, const Metadata& metadata = {});
   /// Starts a streaming call. Requires: usable().
   StreamId open(std::string_view path, std::optional<Duration> timeout, const Metadata& metadata = {});
+  /// The same with exactly these headers.
+  StreamId open(const Metadata& headers);
   /// Sends one more message on a stream. Requires: it is open, and end() was not called.
   void send(StreamId stream, Bytes message);
   /// Sends no more on a stream, and still receives.
@@ -72,6 +81,11 @@ class Http2Client {
 
   /// The call's result is code canceled. Requires: it is open.
   void cancel(StreamId stream, std::vector<CallResult>& results);
+
+  /// Requires, for both: close() was not called.
+  void change_setting(http2::Setting setting, std::uint32_t value);
+  /// Pings only if data has followed the answer to its last ping. Servers allow that at any rate.
+  void ping_after_data();
 
   void receive(BytesView bytes, std::vector<CallResult>& results);
   /// Appends what may be sent now, until `bytes` are reached (the last frame may exceed them).
@@ -88,13 +102,13 @@ class Http2Client {
  private:
   struct Call;
   struct Callbacks;
+  struct Head;
   struct Deleter {
     void operator()(nghttp2_session* session) const;
   };
 
   Call* find_call(std::int32_t id) const;
-  StreamId submit(std::unique_ptr<Call> call, std::string_view path, std::optional<Duration> timeout,
-                  const Metadata& metadata);
+  StreamId submit(std::unique_ptr<Call> call, const Head& head);
   /// Lets nghttp2 read the request's body again.
   void resume(StreamId stream);
   void on_stream_close(Call& call, std::uint32_t http2_error);
@@ -106,6 +120,8 @@ class Http2Client {
   std::vector<StreamMessage> received_;
   std::vector<Bytes> messages_;  ///< Scratch.
   bool usable_ = true;
+  bool is_pinging_ = false;
+  bool may_ping_ = false;
   std::string goaway_reason_;
 
   // Valid during receive and write_to.
