@@ -71,6 +71,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   /// Whether a unary call, a backup or a request of HTTP is under way. A stop waits for these.
   bool has_finite_calls() const;
   std::size_t connections() const { return connections_.size(); }
+  const ClientConnections& clients() const { return connections_; }
 
   const port::MemberFacts& facts() const { return facts_; }
   MemoryBudget& budget() { return budget_; }

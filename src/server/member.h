@@ -94,6 +94,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   void record_with(port::Recorder& recorder) { host_.record_with(recorder); }
   port::Worker& engine_worker() { return *ports_.storage->engine_worker; }
   const api::Gateway& gateway() const { return gateway_; }
+  const LimitLog& limit_log() const { return limit_log_; }
   /// Null if there is no archive.
   const archive::Archiver* archiver() const { return archiver_.get(); }
   /// For requests that do not come through the gateway.

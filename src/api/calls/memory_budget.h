@@ -121,6 +121,7 @@ class Account {
 
   const MemoryBudget& budget() const { return budget_; }
   std::uint64_t connection() const { return connection_; }
+  std::string_view client() const { return client_; }
   void report(Limit limit, std::string_view cause) { budget_.report(limit, client_, cause); }
 
   std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }

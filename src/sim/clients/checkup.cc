@@ -87,6 +87,7 @@ bool Checkup::applies(std::string_view section) {
            std::ranges::none_of(machines_, awaits_operator);
   }
   if (section == "[window]") return plan.uses_sockets && plan.limits.connection_window_bytes < 100'000;
+  if (section == "[and no users]") return !is_skipping_ && !plan.has_users();
   if (section == "[idle]") return plan.uses_sockets;
   const bool is_roomy = plan.quota_bytes < 0 && plan.limits.request_bytes_max > 50'000;
   // The large writes take about 100 KB together. A smaller peer queue drops some of them, like a faulty network.
@@ -112,8 +113,10 @@ bool Checkup::applies(std::string_view section) {
   // A drawn limit on the log can make a healthy member need a snapshot. The bound of a handover has no time for that.
   if (std::ranges::any_of(machines_[leader_ - 1]->replica().raft().peers(), [this](const raft::PeerStatus& peer) {
         return peer.is_snapshotted && (peer.id == member().id() || peer.id == machines_[successor_ - 1]->id());
-      }))
+      })) {
+    stage_.trace.add(stage_.world.now(), "checkup", "skips a handover, because a member awaits a snapshot");
     return false;
+  }
   if (section == "[move]") return successor_ != leader_;
   ASSERT(section == "[stop]");
   const auto is_voter = [](const auto& machine) { return !machine->is_down() && !machine->status().is_learner; };
@@ -185,6 +188,7 @@ void Checkup::check_probes() {
            spans_snapshot(probe);
   };
   if (std::ranges::any_of(probes_, is_in_doubt)) {
+    stage_.trace.add(now, "checkup", "ends, because a snapshot hides the outcome of a call");
     awaited_ = nullptr;
     probes_.clear();
     lines_.clear();

@@ -70,7 +70,7 @@ void Client::pause() {
   const bool hurries = stage_.is_final && !has_concluded_ && final_errors_ < surveyor_errors_max;
   if (role_ == Role::surveyor) longest = Duration::milliseconds(hurries ? 1 : 500);
   if (role_ == Role::auditor) longest = Duration::milliseconds(500);
-  if (role_ == Role::writer) longest = stage_.writes_on ? Duration::milliseconds(1) : writer_pause;
+  if (role_ == Role::writer) longest = stage_.writes_on ? stage_.write_pause_max : writer_pause;
   pause_for(longest);
 }
 
@@ -176,7 +176,8 @@ void Client::finish() {
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client " + std::to_string(id_), describe(operation));
   stage_.workload.learn(operation);
   stage_.oracles.on_returned(operation);
-  stage_.oracles.take(check_refusal(stage_.history, operation, gateway_terms(stage_.plan)));
+  stage_.oracles.take(
+      check_refusal(stage_.history, operation, gateway_terms(stage_.plan, transport_->unlisted_bytes_max())));
   if (lock_client_ != nullptr) lock_client_->on_answer(operation);
   if (is_told()) return ask_as_told();
   if (role_ != Role::writer || operation.ending != Ending::unknown) return pause();

@@ -48,7 +48,8 @@ struct Stage {
   /// How long all leases that may end must be left alone until they have ended. Later requests may renew them, but do
   /// not extend this time, because liveness/quorum-serves sets its bound when the faults end.
   Duration silence = {};
-  bool writes_on = false;  ///< The writer goes on writing after its first success.
+  bool writes_on = false;                                ///< The writer goes on writing after its first success.
+  Duration write_pause_max = Duration::milliseconds(1);  ///< Between those writes.
   /// When the first write or linearizable read that was sent since then was answered.
   std::optional<Instant> answered_at = {};
 };

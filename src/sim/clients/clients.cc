@@ -7,6 +7,7 @@ namespace metastore::sim {
 Clients::Clients(Stage& stage, ClientTransports& transports, const std::vector<std::unique_ptr<Machine>>& machines)
     : backup_client(stage, transports, machines),
       users(stage, transports),
+      stalling(stage, transports, machines),
       auditor(stage, transports, Client::Role::auditor, stage.plan.all_clients() + 1),
       writer(stage, transports, Client::Role::writer, stage.plan.all_clients() + 2) {}
 

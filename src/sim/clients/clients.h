@@ -10,6 +10,7 @@
 #include "sim/clients/client.h"
 #include "sim/clients/lease_client.h"
 #include "sim/clients/lock_client.h"
+#include "sim/clients/stalling_clients.h"
 #include "sim/clients/users.h"
 #include "sim/clients/watcher.h"
 
@@ -30,6 +31,7 @@ struct Clients {
 
   BackupClient backup_client;
   Users users;
+  StallingClients stalling;
   std::vector<std::unique_ptr<Client>> plain;  ///< The surveyor is the first. The clients of lock clients come last.
   Client auditor;
   Client writer;

@@ -228,11 +228,13 @@ void Machine::resume() {
 
 void Machine::jump(Duration by) {
   jumped_ = jumped_ + by;
-  archive_.on_clock_step(by);
+  archive_.on_clock_step(by, is_down() ? nullptr : member_->archiver());
   if (loop_ != nullptr) loop_->jump(by);
 }
 
 bool Machine::settle() {
+  if (!transport_.fault().empty())
+    around_.oracles.fail({Oracle::valid_protocol, around_.world.now(), transport_.fault()});
   if (launcher_.has_stray_stopped()) {
     launcher_.end_start();
     return true;
@@ -337,7 +339,12 @@ void Machine::on_effects(const Effects& effects) {
 
 void Machine::log(const std::vector<LogLine>& lines) {
   for (const LogLine& line : lines) {
-    const bool may_evict = limit_of(line) == &Limits::clients_bytes_max || limit_of(line) == &Limits::memory_bytes_max;
+    // A slow network makes a healthy client look stalled. After a pause, the member waits only 100 ms for progress.
+    const bool may_seem_stalled =
+        std::cmp_greater_equal((around_.plan.network.delay_max * 8).milliseconds() + 5,
+                               std::min<std::uint64_t>(around_.plan.limits.client_stall_ms, 100));
+    const bool may_evict = (limit_of(line) == &Limits::clients_bytes_max && may_seem_stalled) ||
+                           limit_of(line) == &Limits::memory_bytes_max;
     if (may_evict && !is_down() && subject_.has_small_budget()) transport_.expect_breaks();
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});

@@ -168,6 +168,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool was_memory_full() const {
     return facts_.contains("memory is full; compact, delete keys, or raise --memory-limit");
   }
+  const Subject& subject() const { return subject_; }
   const net::PeerLink& peer_link() const { return member_->peer_link(); }
   /// Adds its rows.
   void count(Counts& counts) const;

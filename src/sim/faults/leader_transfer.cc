@@ -148,7 +148,7 @@ void LeaderTransfer::go_on(Contest& contest) {
 
 void LeaderTransfer::perform(const MoveLeader& move) {
   ClientTransport& transport = transports_.of(move.member);
-  if (!transport.is_open() || transport.network() != nullptr) return;
+  if (!transport.is_open()) return;
   if (trace_.is_wanted()) trace_.add(world_.now(), "operator", action_text(move));
   ++counts_.moves;
   transport.submit(kv::Method::move_leader, Bytes::copy_of(encode_move_leader(machine_at(move.target).id())),

@@ -49,6 +49,7 @@ void Operator::hurry() {
 void Operator::run() {
   for (std::uint64_t number = 1; number <= plan_.machines(); ++number) {
     const Machine& machine = machine_at(number);
+    if (plan_.adds_only_learners && number == plan_.machines() && !is_retired_) continue;
     if (can_never_start(machine) || (!machine.is_admitted() && added_as(machine))) decide(Admit{number});
   }
   if (is_retired_) {
@@ -70,6 +71,11 @@ void Operator::run() {
 }
 
 std::optional<ChangeMembers> Operator::draw_change() {
+  if (plan_.adds_only_learners) {
+    const std::uint64_t learner = plan_.members + 1 + prng_.below(plan_.newcomers);
+    if (machine_at(1).serving() == nullptr || added_as(machine_at(learner))) return std::nullopt;
+    return ChangeMembers{1, ChangeMembers::Kind::add_learner, learner};
+  }
   const std::uint64_t asked = 1 + prng_.below(machines_.size());
   // Only a few machines can still join.
   const bool is_newcomer = prng_.chance(1, 2);
@@ -101,7 +107,9 @@ void Operator::perform(const ChangeMembers& change) {
   ClientTransport& transport = transports_.of(change.member);
   const Machine& machine = machine_at(change.target);
   const bool is_addition = change.kind == ChangeMembers::Kind::add || change.kind == ChangeMembers::Kind::add_learner;
-  if (!transport.is_open() || is_addition == machine.is_admitted() || transport.network() != nullptr) return;
+  if (!transport.is_open() || is_addition == machine.is_admitted()) return;
+  // A connection can wait for any time until it is accepted, and may_change() needs a bound.
+  if (plan_.uses_sockets && machine_at(change.member).serving() == nullptr) return;
   // A change could take the majority that a replacement needs to begin.
   const auto awaits_removal = [&](const auto& one) {
     return one->disks().is_in_doubt() && !one->is_known_as_replaced_by(machine_at(change.member));
@@ -110,6 +118,8 @@ void Operator::perform(const ChangeMembers& change) {
   during_replacement_ += machine_at(change.member).members().replacement().has_value();
   if (trace_.is_wanted()) trace_.add(world_.now(), "operator", action_text(change));
   asked_until_ = world_.now() + change_patience;
+  // The member may pause while the request is on its way.
+  if (plan_.uses_sockets) asked_until_ = asked_until_ + plan_.network.delay_max * 4 + plan_.election_timeout * 6;
   switch (change.kind) {
     case ChangeMembers::Kind::add:
     case ChangeMembers::Kind::add_learner:
@@ -141,7 +151,7 @@ void Operator::perform(const ChangeMembers& change) {
 
 void Operator::perform(const Flood& flood) {
   ClientTransport& transport = transports_.of(flood.member);
-  if (!transport.is_open() || transport.network() != nullptr) return;
+  if (!transport.is_open()) return;
   stage_.history.asked_in_vain(flood.requests);
   const Bytes message = Bytes::copy_of(encode_request(Revoke{unknown_lease}));
   for (std::uint64_t i = 0; i < flood.requests; ++i)

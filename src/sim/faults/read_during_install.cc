@@ -7,7 +7,7 @@
 namespace metastore::sim {
 
 void ReadDuringInstall::on_installing(Machine& machine, std::uint64_t number) {
-  if (!plan_.reads_during_install || plan_.uses_sockets || machine.serving() == nullptr) return;
+  if (!plan_.reads_during_install || machine.serving() == nullptr) return;
   const mvcc::Store& store = machine.replica().store();
   std::string key;
   store.range(mvcc::KeyRange::all(), store.current_revision(), [&key](mvcc::Record record) {

@@ -50,8 +50,8 @@ namespace metastore::sim {
   X(one_reply, "calls/one-reply", "law 5", \
     "Each request gets exactly one reply, in time.") \
   X(within_limits, "calls/within-limits", "O10", \
-    "Waiting requests, queues and the log stay within their limits, and a stream keeps to its credit and its " \
-    "deadline.") \
+    "A limit that is reached acts. Waiting requests, queues, the log, the cache and pinned history stay within their " \
+    "limits, and a stream keeps to its credit and its deadline.") \
   X(whole_responses, "calls/whole-responses", "whole answers", \
     "A client that keeps reading gets its whole response, unless a snapshot replaces the store or the response " \
     "pins too much.") \
@@ -64,7 +64,8 @@ namespace metastore::sim {
     "A stream that requires a leader ends after three election timeouts without one, and no other stream ends for " \
     "that reason.") \
   X(valid_protocol, "calls/valid-protocol", "protocol", \
-    "Each response can be decoded, and a member breaks a connection only when it stops or evicts the client.") \
+    "A member accepts valid HTTP/2 and keeps to the client's settings. Each response can be decoded, and a member " \
+    "breaks a connection only when it stops or the client has stalled.") \
   X(exact_permissions, "auth/exact-permissions", "O7", \
     "Each entry and each call is permitted or denied as a model of users, roles and tokens says.") \
   X(members_agree, "kv/members-agree", "O2", \
@@ -75,7 +76,7 @@ namespace metastore::sim {
     "All responses are those of one store that executes one request at a time, in an order that agrees with real " \
     "time.") \
   X(keeps_retention, "kv/keeps-retention", "retention", \
-    "Automatic compaction keeps the configured period, or number of revisions.") \
+    "Automatic compaction keeps the configured period, or number of revisions, and removes older history in time.") \
   X(no_missed_event, "watch/no-missed-event", "O5", \
     "A watcher gets each change of its keys once, in order and in whole revisions, and progress never overtakes an" \
     " event.") \
@@ -91,6 +92,9 @@ namespace metastore::sim {
     "No part of a list or a backup is produced while there is no room for it.") \
   X(fair_share, "memory/fair-share", "fairness", \
     "While a connection waits for a grant, no other connection gets more than 20.") \
+  X(evicts_stalled_clients, "memory/evicts-stalled-clients", "evictions", \
+    "When others need their memory, stalled clients are evicted in time, the largest first, until they hold a " \
+    "quarter of it.") \
   X(backup_restores, "archive/backup-restores", "backup", \
     "A complete backup has all that its member had applied, and a cluster restored from it has exactly that state.") \
   X(exact_export, "archive/exact-export", "archive", \

@@ -97,6 +97,7 @@ void draw_pauses(Plan& plan) {
   if (prng.chance(1, 2)) plan.fault_weights[static_cast<std::size_t>(Fault::pause)] = 1;
   if (prng.chance(2, 3)) plan.disaster_weights[static_cast<std::size_t>(Disaster::leader_pauses)] = 2;
   if (prng.chance(1, 3)) plan.fault_weights[static_cast<std::size_t>(Fault::clock_jump)] = 1;
+  if (plan.tuning.archives && prng.chance(1, 2)) plan.fault_weights[static_cast<std::size_t>(Fault::clock_jump)] = 3;
 }
 
 /// Draws members that start with different settings, and misdirected writes.
@@ -211,7 +212,7 @@ PeerFaults draw_peers(std::uint64_t seed) {
 /// Some clusters add and remove members.
 void draw_member_changes(Plan& plan) {
   Prng prng(plan.seed, "plan member changes");
-  if (plan.members == 1 || plan.uses_sockets) return;
+  if (plan.members == 1) return;
   plan.newcomers = 1 + prng.below(2);
   plan.member_changes = draw_scaled(prng, 2, 32);
   plan.member_change_interval_max = draw_scaled(prng, Duration::milliseconds(200), Duration::seconds(3));
@@ -221,11 +222,10 @@ void draw_member_changes(Plan& plan) {
   plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
 }
 
-/// Some clusters have leader transfers without a failure. They need requests whose replies are ignored, which HTTP/2
-/// clients cannot send.
+/// Some clusters have leader transfers without a failure.
 void draw_leader_transfers(Plan& plan) {
   Prng prng(plan.seed, "plan successions");
-  if (plan.members == 1 || plan.uses_sockets || prng.chance(1, 2)) return;
+  if (plan.members == 1 || prng.chance(1, 2)) return;
   plan.leader_transfers = draw_scaled(prng, 1, 16);
   plan.leader_transfer_interval_max = draw_scaled(prng, Duration::milliseconds(50), Duration::seconds(4));
 }
@@ -237,7 +237,7 @@ void draw_split_brains(Plan& plan, bool may_grow) {
   const bool is_any = prng.chance(plan.newcomers > 0 ? 3 : 1, 4);
   const bool is_alone = prng.chance(1, 4);
   const bool is_even = prng.chance(1, 2);
-  if (plan.members == 1 || plan.uses_sockets || !is_any) return;
+  if (plan.members == 1 || !is_any) return;
   plan.split_brains = draw_scaled(prng, 2, 16);
   plan.split_brain_interval_max = draw_scaled(prng, Duration::milliseconds(50), Duration::seconds(2));
   // Mending one cut mends all, so there is mostly only one source of cuts.
@@ -281,7 +281,7 @@ void draw_moves(Plan& plan) {
   Prng prng(plan.seed, "plan moves");
   const bool has_all_voters =
       plan.newcomers + plan.undialable + plan.rollbacks + plan.disk_losses + plan.conversions == 0;
-  if (plan.members < 3 || !has_all_voters || plan.uses_sockets || plan.is_in_memory || prng.chance(1, 2)) return;
+  if (plan.members < 3 || !has_all_voters || plan.is_in_memory || prng.chance(1, 2)) return;
   plan.moves = draw_scaled(prng, 2, 12);
   plan.rest_weights = {};
   // On an empty disk, the new flags would make another member.
@@ -325,7 +325,6 @@ void draw_short_log(Plan& plan) {
 
 void draw_users(Plan& plan) {
   Prng prng(plan.seed, "plan users");
-  if (plan.uses_sockets) return;
   plan.users = 1 + prng.below(4);
   plan.user_think_max = std::max(plan.think_max, Duration::milliseconds(5)) * prng.between(1, 8);
   plan.token_ttl = draw_scaled(prng, Duration::milliseconds(500), Duration::seconds(300));
@@ -342,6 +341,34 @@ void draw_sockets(Plan& plan) {
   plan.calls_a_connection = draw_scaled(prng, 1, 16);
   if (prng.chance(1, 2)) plan.client_window_bytes = static_cast<std::uint32_t>(draw_scaled(prng, 4'096, 65'535));
   if (prng.chance(1, 4)) plan.http1_percent = static_cast<std::uint32_t>(prng.between(10, 50));
+  if (prng.chance(3, 4)) plan.http2_variety_percent = static_cast<std::uint32_t>(prng.between(5, 50));
+}
+
+/// A few clients must be able to fill the budget, and to stall within the time of the workload.
+void draw_stalling_clients(Plan& plan) {
+  Prng prng(plan.seed, "plan stalling clients");
+  if (!plan.uses_sockets || plan.limits.clients_bytes_max == no_bound || prng.chance(1, 3)) return;
+  plan.stalling_groups = draw_scaled(prng, 2, 8);
+  plan.limits.clients_bytes_max = std::min(plan.limits.clients_bytes_max, draw_scaled(prng, 100'000, 400'000));
+  plan.limits.client_stall_ms =
+      draw_scaled(prng, 50, 500) + static_cast<std::uint64_t>((plan.network.delay_max * 8).milliseconds());
+  plan.think_max = std::max(plan.think_max, Duration::milliseconds(100));
+}
+
+/// An only voter waits for no peer, so nothing but its care for the learners lets them catch up.
+void draw_only_learners(Plan& plan) {
+  if (plan.newcomers == 0 || !Prng(plan.seed, "plan only learners").chance(1, 8)) return;
+  plan.adds_only_learners = plan.writes_on = true;
+  plan.members = 1;
+  plan.tuning.max_learners = plan.newcomers;
+  plan.leader_transfers = plan.split_brains = plan.elections_during_install = plan.reconfigure_percent = 0;
+  plan.rest_weights = {};
+  // The last learner must get the whole state within the bound of the final phase.
+  Limits& limits = plan.limits;
+  limits.pinned_bytes_max = Limits().pinned_bytes_max;
+  for (const Limit size :
+       {&Limits::snapshot_part_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max})
+    limits.*size = std::max<std::uint64_t>(limits.*size, 8'192);
 }
 
 /// The size of the largest request also limits the fragments of watch responses.
@@ -441,6 +468,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_copies(plan);
   draw_undialable(plan);
   if (prng.chance(profile.short_log_percent, 100)) draw_short_log(plan);
+  if (members == 0) draw_only_learners(plan);
   profile.shape(plan, prng);
   draw_moves(plan);
   draw_slow_connects(plan);
@@ -448,6 +476,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   if (plan.machines() > 1) fit_timeouts(plan);
   if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
     slow_down_disks(plan, prng, profile.slow_disks_percent < 100);
+  draw_stalling_clients(plan);
   fit_faults(plan);
   draw_prefix_quotas(plan);
   return plan;
@@ -474,7 +503,8 @@ Plan without_faults(Plan plan) {
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
   plan.forced_clusters = plan.conversions = plan.undialable = plan.moves = plan.disk_losses = 0;
-  plan.writes_on = plan.reads_during_install = false;
+  plan.writes_on = plan.reads_during_install = plan.adds_only_learners = false;
+  plan.stalling_groups = 0;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
   plan.quota_bytes = -1;

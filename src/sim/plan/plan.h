@@ -112,6 +112,7 @@ struct Plan {
   std::uint64_t moves = 0;           ///< How often a member gets a new peer URL.
   std::uint64_t member_changes = 0;  ///< Additions, promotions and removals that the operator requests.
   Duration member_change_interval_max;
+  bool adds_only_learners = false;  ///< The operator promotes none, and starts the last one when the faults have ended.
   /// Until the final phase, only the actions of a scenario happen. Disks and networks still behave randomly. Not drawn.
   bool is_scripted = false;
 
@@ -146,12 +147,14 @@ struct Plan {
   std::uint32_t http1_percent = 0;                ///< Those of them that use HTTP/1.1 in place of gRPC.
   std::uint64_t calls_a_connection = 1;           ///< Unary calls at once, with HTTP/2.
   std::uint32_t client_window_bytes = 1'048'576;  ///< Of each stream.
+  std::uint32_t http2_variety_percent = 0;        ///< See transport/http2_variety.h.
+  std::uint64_t stalling_groups = 0;              ///< See clients/stalling_clients.h.
   Duration think_max;                             ///< A client pauses for up to this time between two requests.
   Duration reading_pause_max;                     ///< Half of the long replies are read with pauses of up to this time.
   Duration patience_min;                          ///< The time until a request's deadline.
   Duration patience_max;
 
-  std::uint64_t users = 0;  ///< Besides root. The first clients act as these users, unless requests use sockets.
+  std::uint64_t users = 0;                                ///< Besides root. The first clients act as these users.
   Duration user_think_max = Duration::milliseconds(100);  ///< Between two logins, or changes of users and roles.
   bool signs_tokens = false;                              ///< Tokens are JWTs.
   Duration token_ttl = Duration::seconds(300);
@@ -220,7 +223,7 @@ struct Plan {
   }
   /// Whether a vote can take longer than an election timeout, although no disk stalls.
   bool has_slow_disks() const { return disk.work_max * 2 > election_timeout; }
-  bool has_users() const { return users > 0 && keys > 0 && !uses_sockets; }
+  bool has_users() const { return users > 0 && keys > 0; }
   std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }
 };

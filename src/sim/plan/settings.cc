@@ -64,6 +64,8 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("moves", "how often a member gets a new peer URL", plan.moves);
   field("member_changes", "membership changes that the operator requests", plan.member_changes);
   field("member_change_interval_max", "between two membership changes", plan.member_change_interval_max);
+  field("only_learners", "the operator adds only learners, and starts the last one after the faults",
+        plan.adds_only_learners);
   field("sequential", "each action waits for the one before, and only the oracles of a replay check the run",
         plan.is_sequential);
   field("operations", "requests of all clients together", plan.operations);
@@ -91,6 +93,9 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("http1_percent", "calls over sockets that use HTTP/1.1 in place of gRPC", plan.http1_percent);
   field("calls_a_connection", "concurrent unary calls on one HTTP/2 connection", plan.calls_a_connection);
   field("client_window_bytes", "a client's HTTP/2 window for each stream", plan.client_window_bytes);
+  field("http2_variety_percent", "calls with unusual headers and frames; clients also change their settings",
+        plan.http2_variety_percent);
+  field("stalling_groups", "groups of clients that take memory over sockets and then stall", plan.stalling_groups);
   field("forced_clusters", "recoveries with `--force-new-cluster`", plan.forced_clusters);
   field("conversions", "migrations of all members to etcd's format and back", plan.conversions);
   field("work_max", "clients stop early after about this many events; 0: no bound", plan.work_max);

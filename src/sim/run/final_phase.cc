@@ -154,7 +154,7 @@ void FinalPhase::heal_rest() {
 void FinalPhase::write_on() {
   if (!stage_.plan.writes_on) return;
   for (std::size_t i = 0; i < machines_.size(); ++i) {
-    if (!machines_[i]->is_admitted()) continue;
+    if (!machines_[i]->is_admitted() && !stage_.plan.adds_only_learners) continue;
     lags_.insert(i);
     if (!machines_[i]->is_down()) behind_ = std::max(behind_, machines_[i]->status().commit_index);
   }
@@ -166,25 +166,32 @@ void FinalPhase::see_who_lags() {
   const std::size_t before = lags_.size();
   std::erase_if(lags_, [this](std::size_t i) {
     const Machine& machine = *machines_[i];
-    if (!machine.is_admitted()) return true;
+    if (!machine.is_admitted()) return !stage_.plan.adds_only_learners || faults_.cluster_operator.has_admitted_all();
     if (machine.is_down()) return false;
     const LogIndex applied = machine.status().applied_index;
-    return applied > behind_ && applied > machine.compacted_index();
+    if (applied <= behind_ || applied <= machine.compacted_index()) return false;
+    if (!stage_.plan.adds_only_learners || !machine.status().is_learner) return true;
+    // These writes are slower than its link, so it must also reach the newest of them.
+    const bool is_level = applied.plus(2 * requests_beside_a_write) >= stage_.oracles.raft().commits.committed();
+    level_learners_ += is_level;
+    return is_level;
   });
   caught_up_ += before - lags_.size();
-  // An only voter waits for no network, so it can write faster than the drawn limits let any learner follow.
-  const auto is_unpaced = [](const auto& machine) {
-    return !machine->is_down() && machine->replica().progress().is_leader &&
-           machine->replica().raft().conf_state().voters.size() == 1;
-  };
-  stage_.writes_on = !lags_.empty() && std::ranges::none_of(machines_, is_unpaced);
+  stage_.writes_on = !lags_.empty();
 }
 
 void FinalPhase::flood_beside_writer() {
+  if (std::exchange(written_, clients_.writer.written()) == clients_.writer.written()) return;
   const std::optional<std::uint64_t> leading = leading_machine(machines_);
-  if (std::exchange(written_, clients_.writer.written()) != clients_.writer.written() && leading.has_value()) {
-    faults_.cluster_operator.perform(Flood{*leading, requests_beside_a_write});
+  if (!leading.has_value()) return;
+  const Plan& plan = stage_.plan;
+  if (machines_[*leading - 1]->replica().raft().conf_state().voters.size() == 1) {
+    // An only voter waits for no network, and no learner can follow writes that are faster than its link. So the writer
+    // leaves a learner three round trips on average. Under drawn limits, each may carry only one entry.
+    stage_.write_pause_max = (plan.entry_time() + plan.disk.report_max + plan.tuning.task_lag * 4) * 6;
+    if (!plan.adds_only_learners) return;
   }
+  faults_.cluster_operator.perform(Flood{*leading, requests_beside_a_write});
 }
 
 std::uint64_t FinalPhase::count_progress() {
@@ -242,6 +249,8 @@ void FinalPhase::count(Counts& counts) const {
     counts.add("fault: stays broken while a quorum serves, " + std::string(rests[kind]), rest_counts_[kind]);
   }
   if (stage_.plan.writes_on) counts.add("mark: members that caught up while more was written", caught_up_);
+  if (stage_.plan.adds_only_learners)
+    counts.add("mark: learners that caught up with an only voter under writes", level_learners_);
 }
 
 }  // namespace metastore::sim

@@ -86,6 +86,7 @@ class FinalPhase {
   std::set<std::size_t> lags_;    ///< Machines that have not applied log entries beyond it. Snapshots do not count.
   std::optional<LogIndex> owed_;  ///< What all members must apply, once everything else has been served.
   std::uint64_t caught_up_ = 0;
+  std::uint64_t level_learners_ = 0;
   std::uint64_t written_ = 0;   ///< By the writer, at the last check.
   std::uint64_t answers_ = 0;   ///< To the surveyor, the auditor and the watchers, at the last check.
   std::uint64_t progress_ = 0;  ///< Those of them that were not caused by new writes.

@@ -66,6 +66,7 @@ bool Simulation::step() {
   stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
   for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
   clients_.backup_client.on_event();
+  clients_.stalling.on_event();
   if (plan_.is_sequential) {
     is_over_ = (is_end_wanted_ && has_played()) || oracles_.violation().has_value();
     return !is_over_;
@@ -214,6 +215,7 @@ Counts Simulation::count() const {
   faults_.interventions.count(counts);
   final_phase_.checkup().count(counts);
   clients_.backup_client.count(counts);
+  clients_.stalling.count(counts);
   workload_.traffic().count(counts);
   history_.count(counts);
   oracles_.count(counts);

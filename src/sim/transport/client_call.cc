@@ -10,15 +10,18 @@
 namespace metastore::sim {
 
 ClientCall::ClientCall(ClientTransport& transport, kv::Method method, const CallTerms& terms, port::Task& news)
-    : transport_(transport), news_(news), exchange_{method, terms, arrival_}, began_(transport.world().now()) {
+    : transport_(transport),
+      news_(news),
+      exchange_{method, transport.with_token(terms), arrival_},
+      began_(transport.world().now()) {
   if (transport.network() == nullptr) {
     if (!is_unary()) id_ = transport.post_call(method, {}, terms, this);
   } else if (transport.draws_http1(exchange_)) {
-    http1_ = is_unary() ? &transport.http1_line() : &own_http1_.emplace(transport.connect());
+    http1_ = is_unary() ? &transport.http1_line(terms.user) : &own_http1_.emplace(transport.connect(terms.user));
     http1_->begin(exchange_);
   } else {
-    http2_ = is_unary() ? &transport.http2_line()
-                        : &own_http2_.emplace(transport.connect(), transport.plan().client_window_bytes);
+    http2_ = is_unary() ? &transport.http2_line(terms.user)
+                        : &own_http2_.emplace(transport.connect(terms.user), transport.variety());
     http2_->begin(exchange_);
   }
 }
@@ -64,7 +67,7 @@ void ClientCall::read_on(bool wants_more) {
 }
 
 void ClientCall::on_news() {
-  if (error() == "" && !exchange_.may_break && !transport_.may_have_broken(began_))
+  if (error() == "" && fault().empty() && !exchange_.may_break && !transport_.may_have_broken(began_))
     exchange_.fault = "the member closed the connection without a cause";
   if (!is_unary()) return news_.run();
   World& world = transport_.world();

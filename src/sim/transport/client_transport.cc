@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/calls/memory_budget.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "core/base/memory.h"
@@ -43,6 +44,31 @@ class ClientTransport::Backlog final : private port::Task {
 
   ClientTransport& transport_;
   Timer timer_;
+  bool is_over_ = false;
+};
+
+/// A call of submit() over sockets.
+class ClientTransport::Submitted final : private port::Task {
+ public:
+  Submitted(ClientTransport& transport, kv::Method method, BytesView message, const CallTerms& terms)
+      : transport_(transport), method_(method), call_(transport, method, terms, *this) {
+    call_.send(std::string(message));
+  }
+  bool is_over() const { return is_over_; }
+
+ private:
+  void run() override {
+    for (const std::string& message : call_.take_messages()) {
+      if (method_ == kv::Method::authenticate)
+        transport_.credentials_[call_.terms().user].token = decode_token(message);
+    }
+    if (!call_.fault().empty()) transport_.fault_ = call_.fault() + ": " + std::string(kv::name(method_));
+    is_over_ = call_.is_over();
+  }
+
+  ClientTransport& transport_;
+  const kv::Method method_;
+  ClientCall call_;
   bool is_over_ = false;
 };
 
@@ -149,7 +175,13 @@ RequestId ClientTransport::post_call(kv::Method method, Bytes message, const Cal
 }
 
 void ClientTransport::submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user) {
-  const RequestId id = post_call(method, message, {.patience = patience, .user = user}, nullptr);
+  const CallTerms terms{.patience = patience, .user = user};
+  if (network_ != nullptr) {
+    std::erase_if(submitted_, [](const auto& call) { return call->is_over(); });
+    submitted_.push_back(std::make_unique<Submitted>(*this, method, message.view(), terms));
+    return on_unlisted(submitted_.size() * api::open_call_bytes);
+  }
+  const RequestId id = post_call(method, message, terms, nullptr);
   if (kv::kind(method) == kv::Kind::stream) post(StreamRequest{id, std::move(message)});
 }
 
@@ -181,14 +213,26 @@ bool ClientTransport::draws_http1(const Exchange& exchange) {
   return is_http1;
 }
 
-Http1Line& ClientTransport::http1_line() {
-  Http1Line* const line = find_room(http1_lines_, 1);
-  return line != nullptr ? *line : http1_lines_.emplace_back(connect());
+CallTerms ClientTransport::with_token(CallTerms terms) const {
+  if (network_ != nullptr && terms.token.empty()) terms.token = credentials_[terms.user].token;
+  return terms;
 }
 
-Http2Line& ClientTransport::http2_line() {
-  Http2Line* const line = find_room(http2_lines_, plan_.calls_a_connection);
-  return line != nullptr ? *line : http2_lines_.emplace_back(connect(), plan_.client_window_bytes);
+const std::string& ClientTransport::certificate_of(std::uint64_t user) const {
+  // A token overrides the certificate. So calls of different users share a connection, as they do behind a proxy.
+  return credentials_[credentials_[user].token.empty() ? user : 0].common_name;
+}
+
+Http1Line& ClientTransport::http1_line(std::uint64_t user) {
+  std::list<Http1Line>& lines = http1_lines_[certificate_of(user)];
+  Http1Line* const line = find_room(lines, 1);
+  return line != nullptr ? *line : lines.emplace_back(connect(user));
+}
+
+Http2Line& ClientTransport::http2_line(std::uint64_t user) {
+  std::list<Http2Line>& lines = http2_lines_[certificate_of(user)];
+  Http2Line* const line = find_room(lines, plan_.calls_a_connection);
+  return line != nullptr ? *line : lines.emplace_back(connect(user), variety_);
 }
 
 ClientTransports::ClientTransports(World& world, const Plan& plan, NetworkSim* network) : credentials_(plan.users + 1) {
@@ -205,6 +249,7 @@ void ClientTransports::heal() {
 void ClientTransport::count(Counts& counts) const {
   counts.add("transport: calls over HTTP/1.1", http1_calls_);
   counts.add("transport: calls over HTTP/2", http2_calls_);
+  variety_.count(counts);
   if (plan_.reading_pause_max == Duration()) return;
   counts.add("done: parts of long answers that were left lying", parts_left_lying_);
   counts.add("done: times that answers backed up", backlogs_);

@@ -4,6 +4,7 @@
 #ifndef METASTORE_SIM_TRANSPORT_CLIENT_TRANSPORT_H_
 #define METASTORE_SIM_TRANSPORT_CLIENT_TRANSPORT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -49,7 +50,7 @@ class ClientTransport final : public port::ClientExecutor {
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override;
 
   /// Sends a request as `user`, on a stream of its own if the method has streams. The reply is ignored, except for the
-  /// token of a login. Requires: is_open(), and requests are posted.
+  /// token of a login. Requires: is_open().
   void submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user = 0);
   /// The number of the member's machine.
   std::uint64_t number() const { return number_; }
@@ -71,24 +72,40 @@ class ClientTransport final : public port::ClientExecutor {
   Duration draw_reading_pause_max();
   Duration draw_reading_pause(Duration longest);
 
-  /// The member stops, or evicts clients for their memory. This holds until its next start.
+  /// The member stops, or may evict any client for its memory. This holds until its next start.
   void expect_breaks() { steady_since_ = Instant::never(); }
   /// Whether a call that began then has a cause to lose its connection.
   bool may_have_broken(Instant began) const;
   bool draws_http1(const Exchange& exchange);
-  std::unique_ptr<port::Connection> connect() { return network_->connect(port_); }
+  /// Over sockets, a call carries its user's token, and a connection has its user's certificate.
+  CallTerms with_token(CallTerms terms) const;
+  std::unique_ptr<port::Connection> connect(std::uint64_t user) {
+    return network_->connect(port_, {certificate_of(user)});
+  }
   /// Unary calls use the oldest connection that has room for them.
-  Http1Line& http1_line();
-  Http2Line& http2_line();
+  Http1Line& http1_line(std::uint64_t user);
+  Http2Line& http2_line(std::uint64_t user);
+  Http2Variety& variety() { return variety_; }
+
+  /// Calls that are not in the history take so many bytes of the gateway's budget now.
+  void on_unlisted(std::uint64_t bytes) { unlisted_bytes_max_ = std::max(unlisted_bytes_max_, bytes); }
+  std::uint64_t unlisted_bytes_max() const { return unlisted_bytes_max_; }
+  /// What the member did wrong on a call of submit(), or "".
+  const std::string& fault() const { return fault_; }
 
   /// From now on, all clients read their replies at once.
-  void heal() { reading_pause_max_ = Duration(); }
+  void heal() {
+    reading_pause_max_ = Duration();
+    variety_.heal();
+  }
   /// Adds this transport's rows.
   void count(Counts& counts) const;
 
  private:
   class Backlog;
+  class Submitted;
 
+  const std::string& certificate_of(std::uint64_t user) const;
   /// Under a small memory limit, posts what a real host measures.
   void draw_measurements();
 
@@ -114,8 +131,13 @@ class ClientTransport final : public port::ClientExecutor {
   std::uint64_t backlogs_ = 0;
   std::unique_ptr<Backlog> backlog_;
   std::map<RequestId, ClientCall*> posted_;
-  std::list<Http1Line> http1_lines_;
-  std::list<Http2Line> http2_lines_;
+  Http2Variety variety_{plan_, Prng(plan_.seed, numbered("http2 variety", number_))};
+  // By certificate.
+  std::map<std::string, std::list<Http1Line>> http1_lines_;
+  std::map<std::string, std::list<Http2Line>> http2_lines_;
+  std::vector<std::unique_ptr<Submitted>> submitted_;
+  std::uint64_t unlisted_bytes_max_ = 0;
+  std::string fault_;
   std::uint64_t http1_calls_ = 0;
   std::uint64_t http2_calls_ = 0;
 };

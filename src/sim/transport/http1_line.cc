@@ -59,7 +59,8 @@ void Http1Line::send(Exchange& exchange, BytesView message) {
 
 void Http1Line::ask(const HttpForm& form, std::string headers) {
   const CallTerms& terms = exchange_->terms;
-  if (!terms.token.empty()) headers += "Authorization: " + terms.token + "\r\n";
+  constexpr const char* names[] = {"authorization:Bearer ", "Authorization: ", "GRPC-METADATA-TOKEN: \t"};
+  if (!terms.token.empty()) headers += names[requests_ % (terms.page ? 2 : 3)] + terms.token + "\r\n";
   if (terms.requires_leader) headers += "Grpc-Metadata-Hasleader: true\r\n";
   if (terms.patience > Duration())
     headers += "Grpc-Timeout: " + std::to_string(terms.patience.milliseconds()) + "m\r\n";

@@ -21,9 +21,8 @@ std::optional<std::string> error_of(const api::CallResult& result) {
 
 }  // namespace
 
-Http2Line::Http2Line(std::unique_ptr<port::Connection> connection, std::uint32_t window_bytes)
-    : http2_({.stream_window_bytes = window_bytes, .connection_window_bytes = std::max(4 * window_bytes, 65'535U)}),
-      connection_(std::move(connection)) {
+Http2Line::Http2Line(std::unique_ptr<port::Connection> connection, Http2Variety& variety)
+    : variety_(variety), http2_(variety.draw_options()), connection_(std::move(connection)) {
   connection_->set_user(*this);
 }
 
@@ -33,7 +32,9 @@ void Http2Line::begin(Exchange& exchange) {
   api::Metadata metadata = {{"client-api-version", "3.6"}};
   if (terms.requires_leader) metadata.emplace_back("hasleader", "true");
   if (!terms.token.empty()) metadata.emplace_back("token", terms.token);
-  exchanges_[http2_.open(kv::path(exchange.method), timeout, metadata)] = &exchange;
+  api::Metadata headers = api::call_headers(kv::path(exchange.method), "localhost", timeout, metadata);
+  variety_.vary(headers);
+  exchanges_[http2_.open(headers)] = &exchange;
 }
 
 api::StreamId Http2Line::stream_of(const Exchange& exchange) const {
@@ -61,17 +62,38 @@ void Http2Line::cancel(Exchange& exchange) {
 }
 
 void Http2Line::flush() {
-  if (!can_write_) return;
-  constexpr std::size_t write_bytes_max = 65'536;
-  std::string out;
-  http2_.write_to(out, write_bytes_max, results_);
-  if (out.empty()) return;
-  moves_ += out.size() >= write_bytes_max / 2;
+  http2_.write_to(out_, INT32_MAX, results_);
+  if (!can_write_ || out_.empty()) return;
+  constexpr std::size_t long_write_bytes = 32'768;
+  moves_ += out_.size() >= long_write_bytes;
   can_write_ = false;
-  connection_->write(std::move(out));
+  connection_->write(reframe(std::exchange(out_, {})));
+}
+
+std::string Http2Line::reframe(BytesView frames) {
+  using api::http2::Code, api::http2::FrameType, api::http2::frame_head_bytes, api::http2::read_number;
+  constexpr std::size_t greeting_bytes = 24;
+  std::string out(frames.substr(0, frames.starts_with("PRI") ? greeting_bytes : 0));
+  for (frames.remove_prefix(out.size()); !frames.empty();) {
+    const api::http2::Frame frame{static_cast<FrameType>(frames[3]), static_cast<std::uint8_t>(frames[4]),
+                                  api::http2::read_31_bits(frames.substr(5)), read_number(frames.substr(0, 3))};
+    const BytesView payload = frames.substr(frame_head_bytes, frame.size);
+    frames.remove_prefix(frame_head_bytes + frame.size);
+    variety_.write(frame, payload, out);
+    if (frame.type != FrameType::goaway && frame.type != FrameType::reset) continue;
+    const std::uint32_t code = read_number(payload.substr(frame.type == FrameType::goaway ? 4 : 0, 4));
+    if (static_cast<Code>(code) != Code::cancel)
+      fault_ = "the member broke a rule of HTTP/2, with the error code " + std::to_string(code);
+  }
+  return out;
 }
 
 void Http2Line::report() {
+  if (!http2_.goaway_reason().empty())
+    fault_ = "the member rejected valid HTTP/2: " + std::string(http2_.goaway_reason());
+  for (const auto& [stream, exchange] : exchanges_) {
+    if (!fault_.empty()) exchange->fault = fault_;
+  }
   for (const api::StreamMessage& received : http2_.take_received()) {
     const auto found = exchanges_.find(received.stream);
     if (found == exchanges_.end()) continue;
@@ -85,7 +107,16 @@ void Http2Line::report() {
 
 void Http2Line::on_bytes(BytesView bytes) {
   ++moves_;
-  http2_.receive(bytes, results_);
+  // nghttp2 1.52 reports a false error of flow control if a smaller window takes effect while its own WINDOW_UPDATE is
+  // queued. So its queue is emptied before each acknowledgement of settings.
+  constexpr BytesView acknowledgement{"\0\0\0\4\1\0\0\0\0", api::http2::frame_head_bytes};
+  while (!bytes.empty()) {
+    const BytesView part = bytes.substr(0, bytes.find(acknowledgement, 1));
+    bytes.remove_prefix(part.size());
+    http2_.receive(part, results_);
+    http2_.write_to(out_, INT32_MAX, results_);
+  }
+  if (is_usable() || are_windows_shut_) are_windows_shut_ = variety_.change_settings(http2_, are_windows_shut_);
   flush();
   report();
 }

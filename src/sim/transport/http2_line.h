@@ -10,12 +10,13 @@
 #include "api/http2/http2_client.h"
 #include "core/host/port/network.h"
 #include "sim/transport/exchange.h"
+#include "sim/transport/http2_variety.h"
 
 namespace metastore::sim {
 
 class Http2Line final : private port::ConnectionUser {
  public:
-  Http2Line(std::unique_ptr<port::Connection> connection, std::uint32_t window_bytes);
+  Http2Line(std::unique_ptr<port::Connection> connection, Http2Variety& variety);
 
   bool is_usable() const { return http2_.usable(); }
   std::size_t calls() const { return exchanges_.size(); }
@@ -36,14 +37,20 @@ class Http2Line final : private port::ConnectionUser {
 
   api::StreamId stream_of(const Exchange& exchange) const;
   void flush();
+  /// Returns the library's frames as they are to be sent, and notes the errors that they report.
+  std::string reframe(BytesView frames);
   void report();
 
+  Http2Variety& variety_;
   api::Http2Client http2_;
   const std::unique_ptr<port::Connection> connection_;
   std::map<api::StreamId, Exchange*> exchanges_;
   std::vector<api::CallResult> results_;
   std::uint64_t moves_ = 0;
+  std::string out_;
+  std::string fault_;
   bool can_write_ = true;
+  bool are_windows_shut_ = false;
 };
 
 }  // namespace metastore::sim

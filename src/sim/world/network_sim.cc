@@ -32,6 +32,11 @@ class NetworkSim::End {
   bool lend(port::Borrower& borrower, Rope& bytes);
   void shut_down();
   std::string_view remote_address() const { return remote_address_; }
+  std::string_view common_name() const { return common_name_; }
+  void set_remote(const ClientIdentity& client) {
+    remote_address_.replace(0, remote_address_.find(':'), client.host);
+    common_name_ = client.common_name;
+  }
 
   void arrive(std::string bytes);
   void arrive_end();
@@ -63,6 +68,7 @@ class NetworkSim::End {
   NetworkSim& network_;
   Link& link_;
   std::string remote_address_;
+  std::string common_name_;
   ConnectionSim* connection_ = nullptr;
   port::ConnectionUser* user_ = nullptr;
   Calling<&End::deliver> delivering_{*this};
@@ -183,6 +189,7 @@ class NetworkSim::ConnectionSim final : public port::Connection {
   void pause_reading(bool is_paused) override { end_.pause_reading(is_paused); }
   void shut_down() override { end_.shut_down(); }
   std::string_view remote_address() const override { return end_.remote_address(); }
+  std::string_view common_name() const override { return end_.common_name(); }
 
  private:
   End& end_;
@@ -490,8 +497,10 @@ std::unique_ptr<port::ConnectAttempt> NetworkSim::connect_now(Site site, int por
   return std::make_unique<AttemptSim>(*this, link.id);
 }
 
-std::unique_ptr<port::Connection> NetworkSim::connect(int port) {
-  return std::make_unique<ConnectionSim>(begin_link(0, port).near);
+std::unique_ptr<port::Connection> NetworkSim::connect(int port, const ClientIdentity& client) {
+  Link& link = begin_link(0, port);
+  link.far.set_remote(client);
+  return std::make_unique<ConnectionSim>(link.near);
 }
 
 NetworkSim::Link& NetworkSim::begin_link(Site site, int port) {

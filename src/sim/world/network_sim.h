@@ -49,6 +49,12 @@ struct NetworkCounts {
 /// A place in the network. 0 is the place of the clients, the others are machines.
 using Site = std::uint64_t;
 
+/// What a member learns of a client from its connection.
+struct ClientIdentity {
+  std::string common_name = {};  ///< Of its certificate.
+  std::string host = "127.0.0.1";
+};
+
 class NetworkSim final : public port::Network {
  public:
   /// `between_machines` applies to connections that a machine opens.
@@ -62,7 +68,7 @@ class NetworkSim final : public port::Network {
   /// The host is ignored. The connector learns the result after a round trip; the connection may be reset before that.
   std::unique_ptr<port::ConnectAttempt> connect(std::string_view host, int port, port::Connector& connector) override;
   /// The client's side of a new connection to `port`. If no listener is there when it arrives, the user gets on_closed.
-  std::unique_ptr<port::Connection> connect(int port);
+  std::unique_ptr<port::Connection> connect(int port, const ClientIdentity& client = {});
 
   /// The network as seen from `site`. Clients use this object itself.
   std::unique_ptr<port::Network> at(Site site);

@@ -1,10 +1,20 @@
 #include "sim/oracles/archive/archive_disk.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <tuple>
+#include <utility>
+
+#include "core/base/stable_sort.h"
 
 namespace metastore::sim {
+namespace {
+
+/// No run lasts as long, so the time of a file shows whether it was written before or after such a step.
+constexpr Duration large_step = Duration::seconds(86'400);
+
+}  // namespace
 
 archive::Options draw_archive_options(const Plan& plan) {
   Prng prng(plan.seed, "archive options");
@@ -26,6 +36,8 @@ ArchiveDisk::ArchiveDisk(const Plan& plan, World& world, std::uint64_t machine)
 port::StorageResult<port::Files*> ArchiveDisk::open() {
   files_.repair();
   check_retention();
+  check_pruning();
+  check_step();
   comparisons_owed_ = std::max(comparisons_owed_ - 1, 0);
   if (is_healed_) return &files_;
   const auto draw_length = [this] { return prng_.between(Duration(), plan_.election_timeout * 8); };
@@ -48,6 +60,7 @@ std::unique_ptr<port::Worker> ArchiveDisk::new_worker() {
 void ArchiveDisk::on_down(bool has_lost_power) {
   worker_ = nullptr;
   stop_.reset();
+  step_.reset();
   if (!has_lost_power) return;
   files_.power_off();
   files_.power_on();
@@ -80,11 +93,71 @@ void ArchiveDisk::lose_files() {
   comparisons_owed_ = 2;
 }
 
-void ArchiveDisk::on_clock_step(Duration by) {
-  has_clock_stepped_ = true;
+void ArchiveDisk::on_clock_step(Duration by, const archive::Archiver* archiver) {
+  offsets_.insert_or_assign(world_.now(), offsets_.rbegin()->second + by);
   const Duration size = std::max(by, Duration() - by);
+  if (archiver != nullptr && size > large_step)
+    step_ =
+        Step{archiver, archiver->figures().gaps, world_.now(), !step_ && archiver->figures().restorable != LogIndex()};
   if (size < options_.mark_interval() * 4 + options_.interval * 2 + Duration::seconds(4))
     small_steps_ = small_steps_ + size;
+}
+
+std::vector<Instant> ArchiveDisk::moments_of(WallTime time) const {
+  std::vector<Instant> moments;
+  for (auto next = offsets_.begin(); next != offsets_.end();) {
+    const auto [from, offset] = *next++;
+    const Instant moment =
+        from + Duration::nanoseconds(time.unix_nanoseconds - LoopSim::wall_time_at(from + offset).unix_nanoseconds);
+    // The archive has whole microseconds.
+    if (moment + Duration::microseconds(1) > from && moment <= (next == offsets_.end() ? world_.now() : next->first))
+      moments.push_back(moment);
+  }
+  return moments;
+}
+
+void ArchiveDisk::check_step() {
+  if (!step_) return;
+  const std::vector<archive::FileName> all = names();
+  const auto follows = [&](const archive::FileName& name) {
+    const Duration since_1970 =
+        Duration::nanoseconds(LoopSim::wall_time_at(step_->at + offsets_.at(step_->at)).unix_nanoseconds);
+    const Duration after = Duration::seconds(static_cast<std::int64_t>(name.unix_seconds)) - since_1970;
+    return std::max(after, Duration() - after) < world_.now() - step_->at + Duration::seconds(30);
+  };
+  const auto has_new = [&](archive::FileKind kind) {
+    return std::ranges::any_of(all, [&](const auto& name) { return name.kind == kind && follows(name); });
+  };
+  // Notes are written in order. Each is pruned with the base before it.
+  if (!has_new(archive::FileKind::mark) && !has_new(archive::FileKind::late)) return;
+  const bool is_kept = options_.bytes_max == UINT64_MAX && vanished_files_ == 0 && is_trusted && oldest_base_ &&
+                       !follows(*oldest_base_) && step_->archiver->figures().gaps == step_->gaps;
+  if (step_->is_alone && is_kept && !has_new(archive::FileKind::step)) fault_ = "a step of the clock has no note";
+  step_.reset();
+}
+
+void ArchiveDisk::check_pruning() {
+  if (!is_healed_) return;
+  std::vector<archive::FileName> all = names();
+  sort_stably(all, [](const auto& name) { return std::tuple(name.series, name.last, name.kind); });
+  int bases = 0;
+  std::uint64_t bytes = 0;
+  std::set<std::uint64_t> seconds;  // From the second base on.
+  for (const archive::FileName& name : all) {
+    bytes += name.bytes;
+    bases += name.kind == archive::FileKind::base;
+    if (bases > 1) seconds.insert(name.unix_seconds);
+  }
+  if (bases < 2) return;
+  // A longer distance between two files may be a stop, or a step of the clock.
+  Duration age;
+  for (std::uint64_t former = 0; const std::uint64_t second : seconds) {
+    const Duration distance = Duration::seconds(static_cast<std::int64_t>(second - std::exchange(former, second)));
+    if (distance <= options_.mark_interval() * 2 + Duration::seconds(1)) age = age + distance;
+  }
+  const bool is_due = bytes > options_.bytes_max || age > options_.retention + Duration::seconds(2);
+  if (is_due && ++overdue_[all.front().text()] > 2)
+    fault_ = all.front().text() + " is kept beyond the retention or the size of the archive";
 }
 
 std::optional<Instant> ArchiveDisk::applied_at(LogIndex index) const {
@@ -101,7 +174,7 @@ void ArchiveDisk::check_retention() {
   if (oldest && oldest_base_ && oldest->last > oldest_base_->last) {
     const Duration age = world_.now() - *applied_at(oldest->last);
     if (age + small_steps_ < options_.retention)
-      pruned_early_ = oldest_base_->text() + " was pruned, though the next base is younger than the retention";
+      fault_ = oldest_base_->text() + " was pruned, though the next base is younger than the retention";
   }
   oldest_base_ = oldest;
 }

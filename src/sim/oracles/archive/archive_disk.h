@@ -34,7 +34,8 @@ class ArchiveDisk final : public port::Directory {
 
   /// Call it after each turn of the member. A file may vanish then.
   void on_turn(LogIndex applied);
-  void on_clock_step(Duration by);
+  /// `archiver` is null unless it runs.
+  void on_clock_step(Duration by, const archive::Archiver* archiver);
   void on_stop_begun(const archive::Archiver* archiver, LogIndex applied);
   /// Returns what the archive lacks after a clean stop, or "".
   std::string on_stopped(const archive::Archiver* archiver) const;
@@ -42,10 +43,11 @@ class ArchiveDisk final : public port::Directory {
   bool is_compared() const { return comparisons_owed_ == 0; }
   /// When the member first had this entry.
   std::optional<Instant> applied_at(LogIndex index) const;
-  /// What the member has pruned within the retention, or "".
-  const std::string& pruned_early() const { return pruned_early_; }
+  /// What the member has pruned too early, has kept too long, or has not noted; or "".
+  const std::string& fault() const { return fault_; }
   std::uint64_t vanished_files() const { return vanished_files_; }
-  bool has_clock_stepped() const { return has_clock_stepped_; }
+  /// When the machine's wall clock has shown this time, the earliest first.
+  std::vector<Instant> moments_of(WallTime time) const;
 
   FilesSim& files() { return files_; }
   /// A disk that was ever corrupt leaves an archive that is not checked.
@@ -57,9 +59,19 @@ class ArchiveDisk final : public port::Directory {
     LogIndex applied;
   };
 
+  /// A large step of the clock, under a member that still runs.
+  struct Step {
+    const archive::Archiver* archiver = nullptr;
+    std::uint64_t gaps = 0;  ///< A later gap may drop its note.
+    Instant at;
+    bool is_alone = true;  ///< Two steps in a row may get one note.
+  };
+
   std::vector<archive::FileName> names() const;
   void lose_files();
   void check_retention();
+  void check_pruning();
+  void check_step();
 
   const Plan& plan_;
   World& world_;
@@ -73,10 +85,12 @@ class ArchiveDisk final : public port::Directory {
   std::uint64_t vanished_files_ = 0;
   int comparisons_owed_ = 0;
   std::map<LogIndex, Instant> applied_at_;
-  bool has_clock_stepped_ = false;
+  std::map<Instant, Duration> offsets_ = {{Instant(), Duration()}};  ///< Of the wall clock, from each step on.
+  std::optional<Step> step_;
   Duration small_steps_;  ///< Their sum. No member can tell them from time that has passed.
   std::optional<archive::FileName> oldest_base_;
-  std::string pruned_early_;
+  std::map<std::string, int> overdue_;  ///< How often each base was found although it should have been pruned.
+  std::string fault_;
   std::optional<Stop> stop_;
 };
 

@@ -50,7 +50,7 @@ std::string ArchiveOracle::check(std::span<ArchiveDisk* const> disks, const Mode
   std::vector<archive::Source> sources;
   bool has_lost_files = false;
   for (ArchiveDisk* disk : disks) {
-    if (!disk->pruned_early().empty()) return disk->pruned_early();
+    if (!disk->fault().empty()) return disk->fault();
     sources.push_back({&disk->files(), "."});
     has_lost_files = has_lost_files || disk->vanished_files() > 0;
   }
@@ -61,7 +61,7 @@ std::string ArchiveOracle::check(std::span<ArchiveDisk* const> disks, const Mode
     const auto is_of_other = [&](const auto& file) { return file.source != history.files().front().source; };
     joined_ += std::ranges::any_of(history.files(), is_of_other);
     if (std::string fault = check_history(history, has_lost_files, model); !fault.empty()) return fault;
-    if (std::string fault = disks.size() == 1 ? check_time(history) : ""; !fault.empty()) return fault;
+    if (std::string fault = disks.size() == 1 ? check_time(history, *disks.front()) : ""; !fault.empty()) return fault;
     if (!history.damages().empty()) return history.damages().front();
   }
   const std::string fault = check_marks(catalog.value(), sources, disks);
@@ -73,11 +73,13 @@ std::string ArchiveOracle::check_marks(const archive::Catalog& catalog, std::spa
   for (const archive::History& history : catalog.histories) {
     for (const archive::Filed& file : history.files()) {
       const ArchiveDisk& own = *disks[static_cast<std::size_t>(file.source - sources.data())];
-      if (file.head.kind != archive::FileKind::mark || own.has_clock_stepped()) continue;
+      if (file.head.kind != archive::FileKind::mark) continue;
       ++marks_;
+      const std::vector<Instant> moments = own.moments_of(file.head.last.time);
+      if (moments.empty()) return file.path() + " vouches for a time that its clock has never shown";
       for (const ArchiveDisk* disk : disks) {
         const std::optional<Instant> next = disk->applied_at(last_index(file).next());
-        if (next && LoopSim::wall_time_at(*next) < file.head.last.time)
+        if (next && *next < moments.front())
           return file.path() + " vouches for a time at which a later entry was applied";
       }
     }
@@ -85,7 +87,14 @@ std::string ArchiveOracle::check_marks(const archive::Catalog& catalog, std::spa
   return "";
 }
 
-std::string ArchiveOracle::check_time(archive::History& history) {
+std::string ArchiveOracle::check_time(const archive::History& history, const ArchiveDisk& disk) {
+  for (const archive::Filed& file : history.files()) {
+    if (file.head.kind != archive::FileKind::step) continue;
+    ++steps_;
+    const auto [low, high] = std::minmax(file.head.first.time.unix_nanoseconds, file.head.last.time.unix_nanoseconds);
+    if (low == high || archive::find_moment(history, {prng_.between(low + 1, high - 1)}).is_certain())
+      return "a time within " + file.path() + " counts as certain";
+  }
   for (int i = 0; i < times_a_history; ++i) {
     const archive::Filed& file = history.files()[prng_.below(history.files().size())];
     if (file.head.kind != archive::FileKind::entries || file.head.first.index == file.head.last.index) continue;
@@ -94,6 +103,10 @@ std::string ArchiveOracle::check_time(archive::History& history) {
     ++times_;
     if (moment.choices.front().index < last_index(file))
       return "the time at the end of " + file.path() + " lacks its entry";
+    const std::vector<Instant> moments = disk.moments_of(file.head.last.time);
+    if (moments.empty()) return file.path() + " ends at a time that its clock has never shown";
+    if (disk.applied_at(moment.choices.front().index) > moments.back() + Duration::microseconds(1))
+      return "the time at the end of " + file.path() + " has a later entry";
   }
   return "";
 }
@@ -169,6 +182,7 @@ void ArchiveOracle::count(Counts& counts) const {
   counts.add("judged: archive, exports refused for a gap", refusals_);
   counts.add("judged: archive, exports of latest", latest_);
   counts.add("judged: archive, times", times_);
+  counts.add("judged: archive, steps of the clock", steps_);
   counts.add("judged: archive, marks", marks_);
   counts.add("mark: gaps in archives", gaps_);
   if (plan_.machines() > 1) counts.add("mark: archives of several members joined", joined_);

@@ -1,7 +1,8 @@
 // Checks the archives of all machines at the end of a run, each alone and all together. An export at a drawn revision
 // equals the model there, or that revision lies in a gap which its member has named. No file is damaged or missing,
 // unless the disk has lost it. An export of `latest` or of a time is refused, or has all that it must have. No mark
-// vouches for a state that was outdated, and nothing was pruned within the retention.
+// vouches for a state that was outdated, and files are pruned neither early nor late. A step of the clock is noted, and
+// no time within it counts as certain.
 #ifndef METASTORE_SIM_ORACLES_ARCHIVE_ARCHIVES_H_
 #define METASTORE_SIM_ORACLES_ARCHIVE_ARCHIVES_H_
 
@@ -32,7 +33,7 @@ class ArchiveOracle {
   std::string check_history(archive::History& history, bool has_lost_files, const Model& model);
   std::string check_marks(const archive::Catalog& catalog, std::span<const archive::Source> sources,
                           std::span<ArchiveDisk* const> disks);
-  std::string check_time(archive::History& history);
+  std::string check_time(const archive::History& history, const ArchiveDisk& disk);
   /// It leaves a drawn file out.
   std::string check_latest(archive::Catalog& catalog);
   std::string check_export(archive::History& history, std::int64_t revision, const Model& model);
@@ -45,6 +46,7 @@ class ArchiveOracle {
   std::uint64_t joined_ = 0;
   std::uint64_t marks_ = 0;
   std::uint64_t times_ = 0;
+  std::uint64_t steps_ = 0;
   std::uint64_t latest_ = 0;
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "archive/timekeeper.h"
 #include "core/base/overloaded.h"
 
 namespace metastore::sim {
@@ -40,8 +39,8 @@ void AccessOracle::on_input(std::uint64_t machine, const Input& input, const Rep
   View& view = machines_[machine];
   const Overloaded visitor{
       [&](const ClientRequest& request) {
-        // No client gets its response.
-        if (archive::is_own_read(request.id)) return;
+        // The archive and the health checks read as the member. No client gets those responses.
+        if (request.caller.kind == CallerKind::member && request.method == kv::Method::range) return;
         if (request.message.view().find(password_mark) != BytesView::npos) complain("a password has reached the core");
         begin(view, view.calls[request.id] = {request.method, request.caller}, input.now, request.message.view(),
               replica);

@@ -1,4 +1,4 @@
-// The four oracles of the subject `memory` (table.h), for one member. They are checked in each turn.
+// The oracles of the subject `memory` (table.h) that are checked in each turn of one member.
 #ifndef METASTORE_SIM_ORACLES_MEMORY_MEMORY_H_
 #define METASTORE_SIM_ORACLES_MEMORY_MEMORY_H_
 

@@ -58,6 +58,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   answers_.on_booted();
   memory_.on_booted();
   quotas_.on_booted();
+  limits_.on_booted();
   waiters_.on_booted();
   handover_.on_booted();
   if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
@@ -76,6 +77,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   answers_.on_input(input);
   memory_.on_input(input);
   quotas_.on_input(input, oracles_.raft().commits.committed());
+  limits_.on_input(input);
   waiters_.on_input(input);
   handover_.on_input(input);
   promptness_.on_input(input);
@@ -133,6 +135,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   answers_.on_turn(effects);
   memory_.on_turn(effects);
   quotas_.on_turn(effects);
+  limits_.on_turn(status, effects);
   waiters_.on_turn(effects);
   handover_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
@@ -371,6 +374,7 @@ void MemberOracles::count(Counts& counts) const {
   promptness_.count(counts);
   memory_.count(counts);
   quotas_.count(counts);
+  limits_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);

@@ -10,6 +10,7 @@
 
 #include "sim/oracles/calls/backlog.h"
 #include "sim/oracles/calls/leaderless.h"
+#include "sim/oracles/calls/limit_duties.h"
 #include "sim/oracles/calls/quotas.h"
 #include "sim/oracles/calls/refusals.h"
 #include "sim/oracles/calls/streams.h"
@@ -80,6 +81,7 @@ class MemberOracles {
   PromptnessObserver promptness_{subject_, oracles_.promptness()};
   MemoryOracles memory_{subject_};
   QuotaOracle quotas_{subject_};
+  LimitDutyOracle limits_{subject_};
   WaiterOracle waiters_{subject_};
   TransferOracle handover_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"),

@@ -1,0 +1,134 @@
+#include "sim/oracles/memory/evictions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metastore::sim {
+namespace {
+
+constexpr api::Pool contested_pools[] = {api::Pool::requests, api::Pool::reserved, api::Pool::answers};
+/// A member looks for stalled clients ten times a second, and its loop may lag.
+constexpr Duration eviction_look = Duration::milliseconds(110);
+/// What the other calls of Stall::some_streams hold at most.
+constexpr std::uint64_t passing_bytes = 2'048;
+
+}  // namespace
+
+EvictionOracle::EvictionOracle(const Subject& subject) : subject_(subject) {
+  look();
+  for (auto& [number, holder] : holders_) holder.came_at = Instant();
+}
+
+Duration EvictionOracle::time_of(Limit limit) const {
+  return Duration::milliseconds(static_cast<std::int64_t>(subject_.replica().config().limits.*limit));
+}
+
+bool EvictionOracle::take_report(Limit limit, std::uint64_t& reports) const {
+  const auto& counts = subject_.member->limit_log().counts();
+  const auto found = counts.find(name(limit));
+  return found != counts.end() && std::exchange(reports, found->second.total) < found->second.total;
+}
+
+std::uint64_t EvictionOracle::stalled_bytes(const Holder& holder, api::Pool pool, Duration margin) const {
+  if (!holder.stall || holder.is_gone || now_ < holder.changed_at + time_of(&Limits::client_stall_ms) + margin)
+    return 0;
+  if (holder.stall == Stall::unfinished_requests) return holder.bytes[pool];
+  // For some streams, the member has only an estimate.
+  if (holder.stall == Stall::some_streams) return pool == api::Pool::answers ? holder.bytes[pool] / 2 : 0;
+  return holder.bytes[api::Pool::answers] > 0 ? holder.bytes[pool] : 0;
+}
+
+std::string EvictionOracle::objection(const Holder& victim, api::Pool pool) const {
+  const std::uint64_t bytes = victim.bytes[pool];
+  // The largest go first, so only these were left when its turn came.
+  std::uint64_t left_bytes = 0;
+  for (const auto& [number, other] : holders_) {
+    if (other.stall != Stall::some_streams && stalled_bytes(other, pool, eviction_look) > bytes)
+      return "another stalled client holds more";
+    if (!other.is_gone || other.bytes[pool] <= bytes) left_bytes += std::min(other.bytes[pool], bytes);
+  }
+  const bool is_tolerable = left_bytes <= subject_.member->gateway().budget().bytes_max(pool) / 4;
+  return is_tolerable ? "stalled clients hold at most a quarter of the memory" : "";
+}
+
+void EvictionOracle::check_victim(const Holder& victim) {
+  if (victim.stall && now_ < victim.came_at + time_of(&Limits::client_stall_ms))
+    return fail("evicts a client before client_stall_ms");
+  std::string wrong = "no other client needs its memory";
+  for (const api::Pool pool : contested_pools) {
+    if (needed_since_[pool] && victim.bytes[pool] > 0 && !wrong.empty()) wrong = objection(victim, pool);
+  }
+  if (!wrong.empty()) fail("evicts a client, although " + wrong);
+}
+
+void EvictionOracle::check_survivors() {
+  const api::MemoryBudget& budget = subject_.member->gateway().budget();
+  const Duration margin = eviction_look * 4;
+  for (const api::Pool pool : contested_pools) {
+    const bool is_crowded = pool != api::Pool::reserved && budget.bytes(pool) > budget.bytes_max(pool) / 4 * 3;
+    std::optional<Instant>& since = needed_since_[pool];
+    since = is_crowded || budget.waiting(pool) > 0 ? std::optional(since.value_or(now_)) : std::nullopt;
+    if (!since || now_ < *since + time_of(&Limits::client_stall_ms) + margin) continue;
+    std::uint64_t bytes = 0;
+    for (const auto& [number, holder] : holders_) bytes += stalled_bytes(holder, pool, margin);
+    if (bytes > budget.bytes_max(pool) / 4)
+      fail("lets stalled clients keep " + std::to_string(bytes) + " bytes that others need");
+  }
+}
+
+void EvictionOracle::update(Holder& holder, api::ClientConnection& connection) const {
+  const bool is_busy = holder.stall == Stall::some_streams;
+  for (const api::Pool pool : contested_pools) {
+    const std::uint64_t bytes = holder.bytes[pool] = connection.account().bytes(pool);
+    if (is_busy && pool != api::Pool::answers) continue;
+    std::uint64_t& steady = holder.steady_bytes[pool];
+    if (bytes <= steady && bytes + (is_busy ? passing_bytes : 0) >= steady && !connection.is_parked) continue;
+    steady = bytes;
+    holder.changed_at = now_;
+  }
+}
+
+std::uint64_t EvictionOracle::look() {
+  now_ = subject_.loop->now();
+  const api::ClientConnections& connections = subject_.member->gateway().clients();
+  for (auto& [number, holder] : holders_) {
+    const auto found = connections.find(number);
+    holder.is_gone = found == connections.end() || found->second->is_gone();
+  }
+  const bool is_for_budget = take_report(&Limits::clients_bytes_max, budget_reports_);
+  const bool is_for_deadline = take_report(&Limits::client_deadline_ms, deadline_reports_);
+  const Duration deadline = time_of(&Limits::client_deadline_ms);
+  std::uint64_t evicted = 0;
+  for (const auto& [number, holder] : holders_) {
+    if (!holder.stall) continue;
+    if (holder.is_gone && is_for_budget) {
+      check_victim(holder);
+      ++evicted;
+    } else if (holder.is_gone && is_for_deadline && now_ < holder.came_at + deadline) {
+      fail("closes a connection before client_deadline_ms");
+    } else if (holder.stall == Stall::unfinished_requests &&
+               holder.bytes[api::Pool::requests] >= api::open_call_bytes &&
+               now_ > holder.changed_at + deadline + eviction_look) {
+      fail("keeps an unfinished request beyond client_deadline_ms");
+    }
+  }
+  std::erase_if(holders_, [](const auto& entry) { return entry.second.is_gone; });
+  for (const auto& [number, connection] : connections) {
+    if (connection->is_gone()) continue;
+    const auto [place, is_new] = holders_.try_emplace(number, Holder{.came_at = now_, .changed_at = now_});
+    for (std::uint64_t kind = 0; is_new && kind < stall_kinds; ++kind) {
+      const auto stall = static_cast<Stall>(kind);
+      if (connection->account().client().starts_with(host_of(stall))) place->second.stall = stall;
+    }
+    update(place->second, *connection);
+  }
+  check_survivors();
+  return evicted;
+}
+
+void EvictionOracle::fail(const std::string& what) {
+  subject_.verdict.fail({Oracle::evicts_stalled_clients, subject_.world.now(),
+                         "member " + std::to_string(subject_.machine) + " " + what});
+}
+
+}  // namespace metastore::sim
