@@ -37,7 +37,7 @@ if part != 'threads'
     'plan/action.cc', 'plan/drawn_limits.cc', 'plan/origin.cc', 'plan/plan.cc', 'plan/profiles.cc',
     'plan/request_text.cc', 'plan/settings.cc', 'plan/speed_plan.cc', 'plan/tuning.cc', 'plan/words.cc',
     'transport/client_call.cc', 'transport/client_transport.cc', 'transport/http1_line.cc', 'transport/http2_line.cc',
-    'transport/http2_variety.cc', 'transport/http_forms.cc', 'transport/wire.cc',
+    'transport/http2_variety.cc', 'transport/http_forms.cc', 'transport/sent_calls.cc', 'transport/wire.cc',
     'oracles/archive/archive_disk.cc', 'oracles/archive/archives.cc', 'oracles/archive/restored_cluster.cc',
     'oracles/auth/access.cc', 'oracles/calls/quotas.cc', 'oracles/calls/refusals.cc',
     'oracles/calls/whole_responses.cc',

@@ -16,7 +16,10 @@ ClientCall::ClientCall(ClientTransport& transport, kv::Method method, const Call
       began_(transport.world().now()) {
   if (transport.network() == nullptr) {
     if (!is_unary()) id_ = transport.post_call(method, {}, terms, this);
-  } else if (transport.draws_http1(exchange_)) {
+    return;
+  }
+  transport.on_sent(exchange_);
+  if (transport.draws_http1(exchange_)) {
     http1_ = is_unary() ? &transport.http1_line(terms.user) : &own_http1_.emplace(transport.connect(terms.user));
     http1_->begin(exchange_);
   } else {

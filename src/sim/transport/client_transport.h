@@ -20,6 +20,7 @@
 #include "core/kv/method.h"
 #include "sim/plan/plan.h"
 #include "sim/transport/client_call.h"
+#include "sim/transport/sent_calls.h"
 #include "sim/world/counts.h"
 #include "sim/world/network_sim.h"
 #include "sim/world/world.h"
@@ -90,7 +91,11 @@ class ClientTransport final : public port::ClientExecutor {
   /// Calls that are not in the history take so many bytes of the gateway's budget now.
   void on_unlisted(std::uint64_t bytes) { unlisted_bytes_max_ = std::max(unlisted_bytes_max_, bytes); }
   std::uint64_t unlisted_bytes_max() const { return unlisted_bytes_max_; }
-  /// What the member did wrong on a call of submit(), or "".
+  void on_sent(const Exchange& exchange) { sent_.on_sent(exchange, certificate_of(exchange.terms.user)); }
+  void on_input(const Input& input) {
+    if (network_ != nullptr && fault_.empty()) fault_ = sent_.on_input(input);
+  }
+  /// What the member did wrong on a call of submit(), or in passing a call on; or "".
   const std::string& fault() const { return fault_; }
 
   /// From now on, all clients read their replies at once.
@@ -137,6 +142,7 @@ class ClientTransport final : public port::ClientExecutor {
   std::map<std::string, std::list<Http2Line>> http2_lines_;
   std::vector<std::unique_ptr<Submitted>> submitted_;
   std::uint64_t unlisted_bytes_max_ = 0;
+  SentCalls sent_;
   std::string fault_;
   std::uint64_t http1_calls_ = 0;
   std::uint64_t http2_calls_ = 0;
