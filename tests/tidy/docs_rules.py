@@ -22,14 +22,18 @@ def titles(tree):
             yield path, 1, f"has {len(found)} titles (`# ...`); a document has one"
 
 
+def _anchors(text):
+    return [re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in re.findall(r"(?m)^#+ (.+)", text)]
+
+
 def links(tree):
     for path in _documents(tree):
         for number, line in enumerate(tree.lines(path), 1):
             for target in _LINK.findall(line):
-                target = target.split("#")[0]
-                if target and "://" not in target and not target.startswith("mailto:"):
-                    place = os.path.normpath(os.path.join(os.path.dirname(path), target))
-                    if not _exists(tree, place):
+                file, _, anchor = target.partition("#")
+                if "://" not in file and not file.startswith("mailto:"):
+                    place = os.path.normpath(os.path.join(os.path.dirname(path), file)) if file else path
+                    if not _exists(tree, place) or (anchor and anchor not in _anchors(tree.text(place))):
                         yield path, number, f"the link {target} leads nowhere"
 
 

@@ -150,7 +150,9 @@ EXAMPLES = {
         {"README.md": "# One\n\n```sh\n# a comment\n```\n"}],
     "links": [
         ({"docs/guide.md": "[the design](ARCHITECTURE.md)\n"}, "leads nowhere"),
-        {"docs/guide.md": "[up](../README.md#use), [web](https://etcd.io), [here](#top)\n", "README.md": ""}],
+        ({"docs/guide.md": "# Top\n[gone](#use)\n"}, "leads nowhere"),
+        {"docs/guide.md": "# Top\n[up](../README.md#use-it), [web](https://etcd.io), [here](#top)\n",
+         "README.md": "## Use `it`\n"}],
     "code_paths": [
         ({"README.md": "see `src/core/raft/raft.h`\n"}, "does not exist"),
         ({"README.md": "see `core/mvcc/`\n"}, "does not exist"),
