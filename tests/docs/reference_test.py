@@ -111,6 +111,16 @@ def amount(value, unit):
     return next(f"{value // size:,} {name}" for name, size in {**larger, unit: 1}.items() if value % size == 0)
 
 
+def help_of(program, words):
+    """`./dev sim --help` prints the simulator's blocks. The others omit what another section says."""
+    if program == METASTORE and words in (["explain"], ["replay"]):
+        return f"The same as [metastore-sim {words[0]}](#metastore-sim-{words[0]})."
+    text = output(program, "help", *words)
+    if program == METASTORE and "\nCommands:" in text:
+        text = re.sub(rf"\n({'Usage|Commands|Examples' if words else 'Commands'}):\n(  .*\n)+", "", text)
+    return f"```text\n{text}```"
+
+
 def scrape():
     """With every option that adds metrics, and after the requests that give them labels."""
     flags = ["--archive-dir=archive", "--metrics=extensive", "--metrics-heaviest=1", "--prefix-quotas=/=1%"]
@@ -136,8 +146,7 @@ class Reference(unittest.TestCase):
             for command in json.loads(output(program, "help", "-w", "json"))["commands"]:
                 name = command["name"]
                 index.append((f"[{name}](#{name.replace(' ', '-')})", prose(command["summary"])))
-                # `./dev sim --help` prints these blocks.
-                sections += f"\n## {name}\n\n```text\n{output(program, 'help', *name.split()[1:])}```\n"
+                sections += f"\n## {name}\n\n{help_of(program, name.split()[1:])}\n"
         self.check("commands.md", "src/cli/table.cc", COMMANDS + table("Index", ("command", "does"), index) + sections)
 
     def test_flags(self):
