@@ -207,7 +207,13 @@ StorageStatus Wal::fill() {
   const std::uint64_t end = std::min(filled + size, segment_size_);
   // Written zeros make a sync faster, but double the bytes. That pays only if requests queue for the disk.
   const bool is_busy = recent_entries_ / batches_averaged >= zeroed_entries_min_;
-  if (const auto status = is_busy ? file.write_zeros(filled, end) : file.allocate(filled, end); !status) return status;
+  const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
+  // If the disk may be nearly full, the zeros are a hole. Checkpoints need the last blocks as much as the log does.
+  const bool is_tight = !free || free.value() < size + reserve_while_borrowing(segment_size_);
+  const StorageStatus grown = is_tight  ? file.truncate(end)
+                              : is_busy ? file.write_zeros(filled, end)
+                                        : file.allocate(filled, end);
+  if (!grown) return grown;
   if (const StorageStatus status = sync(file); !status) return status;
   filled = end;
   return Done{};

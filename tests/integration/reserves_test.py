@@ -96,6 +96,19 @@ class Defragment(unittest.TestCase):
         self.assertLess(self.file.stat().st_size, 3 * MIB)
 
 
+class Log(unittest.TestCase):
+    def test_a_member_starts_and_restarts_without_room_to_preallocate(self):
+        for flags in [], ["--limits=wal_zeroed_entries_min=0"]:
+            member = Server(METASTORE, flags)
+            member.data_directory = self.enterContext(small_disk(self, 3))
+            http = HttpClient(self, self.enterContext(member).endpoint)
+            # Batches and preallocation take turns.
+            revisions = [http.put_all(["k"]) for _ in range(10)]
+            member.kill()
+            self.assertGreater(int(HttpClient(self, member.start().endpoint).put_all(["k"])), int(revisions[-1]))
+            self.assertEqual(0, member.terminate(), member.log())
+
+
 def client_hello():
     sent = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
