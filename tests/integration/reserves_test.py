@@ -55,6 +55,14 @@ class Defragment(unittest.TestCase):
         self.leave_free(int(needed))
         self.assertTrue(self.is_copied())
 
+    def test_a_failure_does_not_ask_for_a_restart(self):
+        self.start()
+        self.copy.mkdir()
+        message = self.http.attempt("maintenance/defragment", {})[1]["message"]
+        self.assertRegex(message, "next.tmp: Is a directory; fix that and defragment again$")
+        self.copy.rmdir()
+        self.assertTrue(self.is_copied())
+
     def test_a_small_store_in_a_large_file_needs_little_room(self):
         self.start(disk_mebibytes=100)
         self.write(["k"] * 16)

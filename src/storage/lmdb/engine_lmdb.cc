@@ -194,7 +194,7 @@ class EngineLmdb final : public port::Engine {
 
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
-    if (copy_ != nullptr) keep_copy_if(check_room(page_overhead_factor * checkpoint.size_bytes()));
+    if (copy_ != nullptr) keep_copy_if_room(page_overhead_factor * checkpoint.size_bytes());
     const StorageResult<bool> is_written =
         has_many_tombstones(checkpoint.rows.view(), options_.mapped_tombstone_bytes) ? write_mapped(checkpoint) : false;
     if (!is_written) return is_written.error();
@@ -368,7 +368,7 @@ class EngineLmdb final : public port::Engine {
     EngineOptions durable = options_;
     durable.syncs = true;
     copy_ = std::make_unique<Copy>(Copy{std::make_unique<EngineLmdb>(files_, data_directory_, file_before, durable)});
-    if (files_.exists(file_before)) copy_->status = files_.remove(file_before);
+    if (files_.exists(file_before)) keep_copy_if(files_.remove(file_before));
     copy_->bytes = file_bytes();
     // The exact size takes a pass over all records, and matters only on a tight disk.
     if (!check_room(copy_->bytes + disk_reserve_bytes)) {
@@ -376,7 +376,7 @@ class EngineLmdb final : public port::Engine {
       if (!unused) return unused.error();
       copy_->bytes -= unused.value();
     }
-    keep_copy_if(check_room(left_of(copy_->bytes, yielded_bytes)));
+    keep_copy_if_room(left_of(copy_->bytes, yielded_bytes));
     if (copy_->status) keep_copy_if(copy_->engine->create());
     return Done{};
   }
@@ -393,21 +393,26 @@ class EngineLmdb final : public port::Engine {
     if (bytes + reserve <= free.value()) return Done{};
     const std::uint64_t needed = std::max(copy_->bytes, copied + bytes) + reserve;
     return StorageError{"the copy needs " + std::to_string((needed >> 20) + 1) + " MiB of free disk space, and " +
-                            full_path(engine_directory) + " has " + std::to_string(room >> 20) + " MiB",
-                        "make room, or delete keys and compact"};
+                        full_path(engine_directory) + " has " + std::to_string(room >> 20) + " MiB"};
   }
 
-  /// After a failure it removes the copy at once, because the next write may need its space.
-  void keep_copy_if(const StorageStatus& status) {
+  /// After a failure it removes the copy at once, because the next write may need its space. The member goes on, so
+  /// `remedy` replaces the advice to start it again.
+  void keep_copy_if(const StorageStatus& status, const char* remedy = "fix that and defragment again") {
     if (status || !copy_->status) return;
     copy_->engine.reset();
     const StorageStatus removed = files_.exists(file_before) ? files_.remove(file_before) : Done{};
-    copy_->status = removed ? status : status.error().followed_by("; " + removed.error().message());
+    copy_->status = StorageError{
+        status.error().cause + (removed || removed.error() == status.error() ? "" : "; " + removed.error().cause),
+        remedy};
+  }
+  void keep_copy_if_room(std::uint64_t bytes) {
+    keep_copy_if(check_room(bytes), "make room, or delete keys and compact");
   }
 
   void write_to_copy(RowWriter& rows) {
     if (rows.size() == 0) return;
-    keep_copy_if(check_room(rows.size()));
+    keep_copy_if_room(rows.size());
     if (copy_->status) keep_copy_if(copy_->engine->write({{}, rows.take()}));
   }
 
