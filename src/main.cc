@@ -229,6 +229,8 @@ class Server {
 
   /// Each round opens the data directory anew, because a volume may have been mounted over it.
   Step start_member() {
+    if (net::sockets_max() == 0)
+      return std::string("file descriptor limit is too low for the member's own files; raise ulimit -n above 150");
     if (const std::uint64_t count = io_threads_.count(); count > 0)
       logger_.log({{LogLevel::info, "started I/O threads", {{"io-threads", count}}}});
     loop_.sockets().limit_to(net::sockets_max());

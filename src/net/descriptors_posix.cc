@@ -25,7 +25,7 @@ std::uint64_t sockets_max() {
   }
   const std::uint64_t all = descriptors.rlim_cur;
   const std::uint64_t own = std::clamp(all / 4, own_descriptors_min, own_descriptors_max);
-  return all > own ? all - own : 1;
+  return all > own ? all - own : 0;
 }
 
 Limits with_room_for_peers(Limits limits, std::uint64_t sockets) {

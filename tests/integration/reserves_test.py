@@ -125,6 +125,16 @@ def client_hello():
 
 
 class Descriptors(unittest.TestCase):
+    def test_a_member_starts_only_with_enough_for_a_defragmentation(self):
+        member = Server(METASTORE, wrapper=["prlimit", "--nofile=48"])
+        self.addCleanup(member.kill)
+        self.assertRaisesRegex(AssertionError, "(?s)exited with 1.*raise ulimit -n", member.start)
+        # That leaves room for a second client while the first one closes.
+        member.wrapper = ["prlimit", "--nofile=64"]
+        with member:
+            for command in ["put", "k", "v"], ["defrag"]:
+                self.assertEqual(0, etcdctl(member.endpoint, *command)[0], member.log())
+
     def test_unfinished_handshakes_leave_room_for_files_peers_and_clients(self):
         cluster = Cluster(METASTORE, 2, ["--peer-auto-tls"], peer_scheme="https")
         member, peer = cluster.members
