@@ -347,6 +347,10 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
     }
   }
   if (const StorageStatus status = check_fit(image.value(), log.value().recovered); !status) return status.error();
+  // A killed process may have renamed the engine's file without a sync. A power cut would bring back the former file,
+  // after the log has removed entries that it lacks.
+  if (const auto status = files.exists(engine_directory) ? files.sync_directory(engine_directory) : Done{}; !status)
+    return status.error();
   if (const StorageStatus status = engine.value()->drop_staged(); !status) return status.error();
   const Wal::Position& position = log.value().position;
   StorageResult<std::unique_ptr<Wal>> wal = Wal::resume(files, std::string(wal_directory), limits, position);
