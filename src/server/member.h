@@ -97,6 +97,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   const LimitLog& limit_log() const { return limit_log_; }
   /// Null if there is no archive.
   const archive::Archiver* archiver() const { return archiver_.get(); }
+  const storage::Scrub* scrub() const { return scrub_.get(); }
   /// For requests that do not come through the gateway.
   port::Inbox& inbox() { return locks_; }
   net::PeerLink& peer_link() { return *peers_.link; }

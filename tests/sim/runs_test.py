@@ -50,7 +50,8 @@ class Runs(unittest.TestCase):
                                  rf"  checked +\d+ responses, .* elections?, \d+ boots?\n{PASS_LINE.pattern}\n$")
 
     def test_the_oracles_of_recordings_raise_no_false_alarm(self):
-        result = run("swarm", "--seeds", "1..6", "--set", "judges_recordings=1")
+        # They would rightly report a state that the simulator has corrupted.
+        result = run("swarm", "--seeds", "1..6", "--set", "judges_recordings=1", "--set", "ends_with_corruption=0")
         self.assertIn("failed=0", result.stdout)
         for row in "entries", "replies", "watch events":
             self.assertRegex(result.stdout, rf"[1-9]\d* +judged: recordings, {row}")

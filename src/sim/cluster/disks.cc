@@ -29,9 +29,20 @@ std::unique_ptr<Disks::Disk> Disks::new_disk(const std::string& kind) const {
   return std::make_unique<Disk>(Prng(around_.plan.seed, name), around_.plan.crash_weights);
 }
 
-bool Disks::has_data() const {
-  const auto is_segment = [](const std::string& name) { return name.ends_with(".wal"); };
-  return std::ranges::any_of(files().names_in(storage::wal_directory), is_segment);
+std::vector<std::string> Disks::segments() const {
+  std::vector<std::string> paths;
+  for (const std::string& name : files().names_in(storage::wal_directory)) {
+    if (name.ends_with(".wal")) paths.push_back(storage::path_in(storage::wal_directory, name));
+  }
+  return paths;
+}
+
+std::string Disks::find_unsynced() const {
+  for (const std::string& path : files().all_files()) {
+    const bool is_used = path.ends_with(".wal") || path == storage::identity_path || path == "member/db/rows";
+    if (is_used && !files().is_synced(path)) return path;
+  }
+  return "";
 }
 
 void Disks::assign(MemberId id, bool needs_empty_disk) {
@@ -67,7 +78,8 @@ bool Disks::on_failed(const port::StorageError& error) {
   // Otherwise the directory may lack its mark.
   is_outdated_ = has_forgotten() && error == port::outdated_error() && is_working();
   // Damage that the scrub finds does not stop a member.
-  const bool is_outvoted = disk_->is_corrupt && error.kind == port::StorageError::Kind::damage;
+  const bool is_outvoted =
+      disk_->is_corrupt && (error.kind == port::StorageError::Kind::damage || around_.plan.tuning.checks_at_start);
   return is_outdated_ || is_outvoted;
 }
 
@@ -120,7 +132,14 @@ void Disks::damage(const Flip& flip) {
   doubt();
 }
 
+void Disks::damage_last_row(Table table) {
+  engines().damage_last_row(table);
+  disk_->is_damaged = true;
+  doubt();
+}
+
 void Disks::undo_damage() {
+  engines().damage_last_row(std::nullopt);
   const auto damage = std::exchange(disk_->last_damage, std::nullopt);
   if (!damage) return;
   const auto& [flip, bytes] = *damage;
@@ -138,9 +157,7 @@ void Disks::wipe_log() {
   if (!files().powered()) files().power_on();
   files().power_off_at(0);
   files().repair();
-  for (const std::string& name : files().names_in(storage::wal_directory)) {
-    if (storage::parse_segment_name(name)) ASSERT(files().remove(storage::path_in(storage::wal_directory, name)).ok());
-  }
+  for (const std::string& path : segments()) ASSERT(files().remove(path).ok());
   ASSERT(!files().exists(storage::wal_directory) || files().sync_directory(storage::wal_directory).ok());
   disk_->is_damaged = true;
   doubt();
@@ -155,6 +172,12 @@ void Disks::force_by_mistake() {
   }
   doubt();
   is_forced_ = true;
+}
+
+bool Disks::has_corrupt_row(const Replica& replica) {
+  // No real id is as small as the number of a machine.
+  const std::set<MemberId>& removed = replica.members().removed();
+  return !removed.empty() && removed.begin()->value() < 8;
 }
 
 void Disks::corrupt() {

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sim/cluster/surroundings.h"
 #include "sim/plan/action.h"
@@ -28,7 +29,12 @@ class Disks {
   EnginesSim& engines() { return disk_->engines; }
   const EnginesSim& engines() const { return disk_->engines; }
   bool is_working() const { return files().powered() && !files().has_broken(); }
-  bool has_data() const;
+  bool has_lost_power() const { return !files().powered() && !files().is_killed(); }
+  /// The paths of the log's segments, in their order.
+  std::vector<std::string> segments() const;
+  bool has_data() const { return !segments().empty(); }
+  /// A file of the member that a power cut could change, or "".
+  std::string find_unsynced() const;
 
   /// The member of this machine.
   MemberId id() const { return id_; }
@@ -51,10 +57,11 @@ class Disks {
   void swap();
   /// Replaces the files by an older copy. The log ended at `last_index` before.
   void roll_back(const FilesSim& copy, LogIndex last_index);
-  /// See LoseDisk. All but damage() and undo_damage() require that the member is down.
+  /// See LoseDisk. All but those about damage require that the member is down.
   void wipe(bool is_whole);
   void give_back();
   void damage(const Flip& flip);
+  void damage_last_row(Table table);
   void undo_damage();
   void corrupt();
   void wipe_log();
@@ -65,6 +72,8 @@ class Disks {
   bool has_wiped_disk() const { return wiped_disk_ != nullptr; }
   bool is_damaged() const { return disk_->is_damaged; }
   bool is_corrupt() const { return disk_->is_corrupt; }
+  /// Whether the state has the row of corrupt(). A snapshot takes it to other members.
+  static bool has_corrupt_row(const Replica& replica);
   /// Whether the log lacks entries that it had before a rollback.
   bool has_forgotten() const { return forgotten_ != LogIndex(); }
   /// Whether the member has stopped because of that rollback.

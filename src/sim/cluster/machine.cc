@@ -36,6 +36,7 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
       is_admitted_(number <= surroundings.plan.members),
       is_newcomer_(!is_admitted_),
       disk_oracle_(surroundings.plan.disk.report_max) {
+  message_faults_.damage_snapshots_with(snapshot_damage_);
   const ForkOrigin* const origin = around_.plan.origin;
   if (origin == nullptr) return;
   for (std::size_t i = 0; i < origin->members.size(); ++i)
@@ -87,12 +88,15 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
   if (!booted) {
     if (!facts_.contains("starting a new member")) ++failed_first_boots_;
     workers_.on_boot_failed();
-    if (!files().powered()) darken(around_, number_);
+    if (disks_.has_lost_power()) darken(around_, number_);
     clear();
     return booted.error();
   }
   member_ = std::move(booted).value();
   disks_.set_forced(false);
+  // The member acknowledges all that it has found.
+  if (const std::string path = disks_.is_working() ? disks_.find_unsynced() : ""; !path.empty())
+    around_.oracles.fail({Oracle::no_lost_write, around_.world.now(), "a member boots without a sync of " + path});
   if (around_.plan.tuning.rejoins) run_.is_first_boot = disks_.on_booted(replica().config().member);
   if (disks_.is_outdated())
     around_.oracles.fail({Oracle::no_stale_copy, around_.world.now(), "a member starts again on an outdated copy"});
@@ -245,7 +249,7 @@ bool Machine::settle() {
   }
   const bool is_over = !files().powered() || run_.is_drained || run_.has_failed;
   if (!is_over) return false;
-  if (!files().powered()) darken(around_, number_);
+  if (disks_.has_lost_power()) darken(around_, number_);
   if (std::string fault = run_.is_drained ? archive_.on_stopped(member_->archiver()) : ""; !fault.empty())
     around_.oracles.fail({Oracle::exact_export, around_.world.now(), std::move(fault)});
   if (run_.is_drained && run_.is_removed && !was_replaced() && !around_.oracles.is_forced_by_mistake) {
@@ -325,6 +329,7 @@ void Machine::on_effects(const Effects& effects) {
   write_value(encoder, effects);
   around_.hash.add(effects_record, number_, encoded_);
   const ReplicaStatus status = member_->replica().status();
+  if (around_.plan.ends_with_corruption && Disks::has_corrupt_row(replica())) subject_.is_corrupt = true;
   member_oracles_.on_turn(status, effects);
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
   disks_.on_turn(replica(), status, effects);
@@ -392,6 +397,7 @@ void Machine::count(Counts& counts) const {
   if (around_.plan.machines() == 1) return;
   if (around_.plan.disk_losses > 0) counts.add("mark: members that saw a replacement end", logged("replaced a member"));
   counts.add("mark: snapshots of other members installed", logged("applied snapshot"));
+  if (around_.plan.damaged_snapshot_percent > 0) counts.add("mark: snapshots refused", logged("refused a snapshot"));
   if (around_.plan.undialable > 0) {
     counts.add("mark: connections that were reversed",
                logged("cannot dial a peer; using a connection that it has opened"));

@@ -127,6 +127,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// From now on, none of its messages to peers is lost, repeated or late, and its archive works.
   void heal() {
     message_faults_.heal();
+    snapshot_damage_.heal();
     archive_.heal();
   }
   ArchiveDisk& archive() { return archive_; }
@@ -169,6 +170,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     return facts_.contains("memory is full; compact, delete keys, or raise --memory-limit");
   }
   const Subject& subject() const { return subject_; }
+  const storage::Scrub& scrub() const { return *member_->scrub(); }
   const net::PeerLink& peer_link() const { return member_->peer_link(); }
   /// Adds its rows.
   void count(Counts& counts) const;
@@ -216,6 +218,9 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::string booted_url_;
   const std::string name_;
   const std::unique_ptr<port::Network> network_;
+  SnapshotDamage snapshot_damage_{around_.plan.damaged_snapshot_percent,
+                                  Prng(around_.plan.seed, "snapshots of " + name_),
+                                  around_.oracles.causes().damaged_snapshots};
   MessageFaults message_faults_;
   std::uint64_t boots_ = 0;
   Disks disks_{around_, number_, boots_};

@@ -28,6 +28,8 @@ void MessageFaults::send(std::vector<Envelope> messages) {
   std::vector<Envelope> on_time;
   for (Envelope& message : messages) {
     ++counts_.sent;
+    if (auto* part = get_if<SnapshotPart>(&message.message); part != nullptr && snapshot_damage_ != nullptr)
+      counts_.damaged += snapshot_damage_->strike(*part);
     const bool is_withheld = faults_.loses_reminders && holds_alternative<LogReminder>(message.message);
     if (is_withheld || prng_.chance(faults_.lost_permille, 1000)) {
       ++counts_.lost;

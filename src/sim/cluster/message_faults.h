@@ -1,7 +1,7 @@
 // Loses, repeats and delays whole messages between a member and its peer link. A delayed message may arrive after the
 // run of the member that sent it. A real network that keeps the order of bytes does less than that, but the laws of the
 // boundary allow it (effects.h). All other messages, and the delayed ones in the end, travel over the production link.
-// It must never change a message.
+// Only SnapshotDamage may change a message.
 #ifndef METASTORE_SIM_CLUSTER_MESSAGE_FAULTS_H_
 #define METASTORE_SIM_CLUSTER_MESSAGE_FAULTS_H_
 
@@ -13,6 +13,7 @@
 #include "core/base/prng.h"
 #include "core/host/port/executors.h"
 #include "core/replica/boundary/peer_messages.h"
+#include "sim/cluster/snapshot_damage.h"
 #include "sim/plan/plan.h"
 #include "sim/world/world.h"
 
@@ -21,6 +22,7 @@ namespace metastore::sim {
 struct MessageFaultCounts {
   std::uint64_t sent = 0;
   std::uint64_t lost = 0;
+  std::uint64_t damaged = 0;
   std::uint64_t repeated = 0;
   std::uint64_t late = 0;
   std::uint64_t handed_over_late = 0;  ///< Late and repeated messages that became due.
@@ -34,6 +36,7 @@ class MessageFaults final : public port::PeerExecutor {
   MessageFaults(const MessageFaults&) = delete;
   MessageFaults& operator=(const MessageFaults&) = delete;
 
+  void damage_snapshots_with(SnapshotDamage& damage) { snapshot_damage_ = &damage; }
   void open(port::PeerExecutor& link) { link_ = &link; }
   void close();
   /// The member is paused, or resumes. Late messages wait until it does.
@@ -61,6 +64,7 @@ class MessageFaults final : public port::PeerExecutor {
   MessageFaultRates faults_;
   Prng prng_;
   MessageFaultCounts counts_;
+  SnapshotDamage* snapshot_damage_ = nullptr;
   port::PeerExecutor* link_ = nullptr;
   std::map<std::uint64_t, std::unique_ptr<Late>> late_;
   std::map<MemberId, std::string> urls_;

@@ -119,12 +119,8 @@ void DiskLosses::damage_two() {
   std::vector<std::uint64_t> numbers = draw_order(plan_, prng_);
   numbers.resize(2);
   for (const std::uint64_t number : numbers) {
-    std::vector<std::string> names = machine_at(number).files().names_in(storage::wal_directory);
-    std::erase_if(names, [](const std::string& name) { return !storage::parse_segment_name(name); });
-    if (names.empty()) continue;
-    decide({number,
-            LoseDisk::Kind::damage_briefly,
-            {storage::path_in(storage::wal_directory, names.back()), head_offset}});
+    const std::vector<std::string> segments = machine_at(number).disks().segments();
+    if (!segments.empty()) decide({number, LoseDisk::Kind::damage_briefly, {segments.back(), head_offset}});
   }
 }
 

@@ -17,6 +17,7 @@ void Faults::see(Machine& machine, std::size_t index) {
   if (machine.take_first_boot()) disk_losses.on_first_boot(index + 1);
   if (machine.take_offer()) sender_loss.on_offer(index + 1);
   if (machine.take_installing()) {
+    nemeses[index]->on_installing();
     read_during_install.on_installing(machine, index + 1);
     elect_during_install.on_installing(index + 1);
   }
@@ -24,6 +25,7 @@ void Faults::see(Machine& machine, std::size_t index) {
 }
 
 void Faults::retire() {
+  rescues.retire();
   disasters.retire();
   cluster_operator.retire();
   moves.retire();

@@ -19,6 +19,8 @@
 #include "sim/faults/operator.h"
 #include "sim/faults/partitions.h"
 #include "sim/faults/read_during_install.h"
+#include "sim/faults/repairs.h"
+#include "sim/faults/rescues.h"
 #include "sim/faults/sender_loss.h"
 #include "sim/faults/split_brain.h"
 
@@ -51,6 +53,8 @@ struct Faults {
   Interventions interventions{context};
   DiskLosses disk_losses{context, cluster_operator};
   ReadDuringInstall read_during_install{context};
+  Rescues rescues{context};
+  Repairs repairs{context, partitions, cluster_operator, disk_losses};
 };
 
 }  // namespace metastore::sim

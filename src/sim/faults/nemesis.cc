@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t failures_max = 6;
 /// How many configurations besides the plan's there are.
 constexpr std::uint64_t configurations = 1'000;
+/// About as many file operations as a boot takes.
+constexpr std::uint64_t boot_operations = 64;
 /// Longer than any run.
 constexpr Duration for_good = Duration::seconds(30 * 24 * 3600);
 
@@ -58,6 +60,13 @@ void Nemesis::on_down() {
     if (broken_ == Rest::disk && --failures_left_ == 0) broken_ = Rest::down;
     return schedule(plan_.down_max);
   }
+  if (machine_.files().is_killed()) {
+    ++counts_.unsynced_kills;
+    was_killed_ = true;
+    note("the member is killed before a sync");
+    return schedule(plan_.down_max);
+  }
+  if (!machine_.files().powered()) on_power_cut();
   if (!machine_.files().powered()) ++counts_.faults[static_cast<std::size_t>(Fault::power_at_operation)];
   note(machine_.files().powered() ? "the member has stopped" : "the power failed during a file operation");
   schedule(plan_.down_max);
@@ -66,6 +75,16 @@ void Nemesis::on_down() {
 void Nemesis::on_image_step() {
   if (is_spent() || plan_.is_scripted || has_stalled_ || !images_.chance(1, 6)) return;
   interrupt_within(plan_.disk.work_max);
+}
+
+void Nemesis::on_installing() {
+  if (is_spent() || plan_.is_scripted || !draws_unsynced_kill()) return;
+  ++strikes_;
+  decide(Kill{number_, 1, kills_.chance(1, 3)});
+}
+
+void Nemesis::cut_power_after_kill() {
+  if (was_killed_ && !is_retired_) suffer(PowerOff{number_});
 }
 
 void Nemesis::interrupt_within(Duration longest) {
@@ -165,6 +184,8 @@ void Nemesis::boot() {
   if (!crash_operations_.empty()) {
     boot.power_off_after = crash_operations_.front();
     crash_operations_.pop_front();
+  } else if (was_killed_ && !is_retired_ && kills_.chance(1, 2)) {
+    boot.power_off_after = 1 + kills_.below(boot_operations);
   } else if (!is_spent() && prng_.below(100) < plan_.boot_crash_percent) {
     boot.power_off_after = 1 + prng_.below(plan_.boot_operations_ahead_max);
   }
@@ -199,6 +220,10 @@ void Nemesis::finish_boot() {
   if (boot_.configuration > 0) ++counts_.reconfigured;
   if (!machine_.is_down()) {
     if (broken_ == Rest::disk) fail_again();
+    if (was_killed_ && !plan_.is_scripted && !is_retired_) {
+      const Duration longest = kills_.chance(1, 2) ? plan_.disk.work_max : plan_.election_timeout * 4;
+      cut_timer_ = world_.after(draw_odd_pause(kills_, {}, longest), cutting_);
+    }
     if (!is_spent()) schedule(plan_.fault_interval_max);
   } else if (machine_.disks().is_working()) {
     // The start was refused. An init system tries again.
@@ -232,7 +257,7 @@ Launcher::Booted Nemesis::start(const Boot& boot) {
 }
 
 std::optional<Nemesis::Damage> Nemesis::flip(const Flip& flip) {
-  if (!has_byte(flip.path, flip.offset)) return std::nullopt;
+  if (!has_byte(flip.path, flip.offset) || !machine_.files().is_synced(flip.path)) return std::nullopt;
   note("a bit of " + flip.path + " flips, at " + std::to_string(flip.offset));
   // Compares the whole sector to find out whether the member has overwritten it. A single byte could be equal by
   // chance.
@@ -348,6 +373,8 @@ void Nemesis::strike() {
   schedule(plan_.fault_interval_max);
   if (machine_.is_draining()) return;
   ++strikes_;
+  if (draws_unsynced_kill())
+    return decide(kills_.chance(1, 3) ? Kill{number_, 1, true} : Kill{number_, 1 + kills_.below(8)});
   const auto fault = static_cast<Fault>(prng_.weighted(plan_.fault_weights.data(), plan_.fault_weights.size()));
   const auto draw_operation = [&] { return 1 + prng_.below(plan_.operations_ahead_max); };
   switch (fault) {
@@ -408,6 +435,7 @@ void Nemesis::perform(const PowerOff& off) {
   }
   ++counts_.faults[static_cast<std::size_t>(Fault::power_now)];
   note("cuts the power");
+  on_power_cut();
   machine_.power_off();
   if (machine_.files().has_broken()) mend();
 }
@@ -419,8 +447,12 @@ void Nemesis::perform(const BreakDisk& disk) {
   note("orders a failure of the disk");
 }
 
-void Nemesis::perform(const Kill&) {
+void Nemesis::perform(const Kill& kill) {
   if (machine_.is_down()) return;
+  if (kill.before_sync > 0) {
+    machine_.files().kill_before_sync(kill.before_sync, kill.of_directory);
+    return note("orders a kill before a sync");
+  }
   ++counts_.faults[static_cast<std::size_t>(Fault::kill)];
   note("kills the member");
   machine_.kill();
@@ -462,6 +494,10 @@ void Nemesis::count(Counts& counts) const {
   counts.add("fault: power off during a boot", counts_.boot_crashes);
   counts.add("fault: power off between operations", fault(Fault::power_now));
   counts.add("fault: kill", fault(Fault::kill));
+  if (plan_.unsynced_kill_percent > 0) {
+    counts.add("fault: kill before a sync", counts_.unsynced_kills);
+    counts.add("mark: power cuts after a kill before a sync", counts_.cuts_after_kills);
+  }
   counts.add("fault: restart", fault(Fault::restart));
   counts.add("fault: pauses", fault(Fault::pause));
   counts.add("fault: wall clocks that jump", fault(Fault::clock_jump));

@@ -36,6 +36,8 @@ struct NemesisCounts {
   std::uint64_t reconfigured = 0;           ///< Boots with settings that differ from the plan's.
   DamageCounts flips;
   DamageCounts misplaced;
+  std::uint64_t unsynced_kills = 0;
+  std::uint64_t cuts_after_kills = 0;
 };
 
 /// None if the drawn file is empty.
@@ -57,6 +59,8 @@ class Nemesis final : private port::Task {
   /// The member has begun to stage or install a part of a snapshot. Such moments are rare, so a crash soon after is
   /// worth a test.
   void on_image_step();
+  /// The member is about to write the mark of a snapshot, and then to install it.
+  void on_installing();
   /// The machine went down by itself. It will be booted again.
   void on_down();
   void perform(const Boot& boot);
@@ -106,6 +110,9 @@ class Nemesis final : private port::Task {
   JumpClock draw_jump();
   bool has_byte(const std::string& path, std::uint64_t offset) const;
   void strike();
+  bool draws_unsynced_kill() { return kills_.chance(plan_.unsynced_kill_percent, 100); }
+  void cut_power_after_kill();
+  void on_power_cut() { counts_.cuts_after_kills += std::exchange(was_killed_, false); }
   /// Lets a disk that keeps failing fail again soon.
   void fail_again();
   void interrupt();
@@ -125,6 +132,10 @@ class Nemesis final : private port::Task {
   Prng prng_;
   Prng oddities_;  ///< For misplaced data and other configurations.
   Prng images_;
+  Prng kills_{plan_.seed, name_ + " of kills"};
+  bool was_killed_ = false;  ///< Before a sync, and the power has stayed on since.
+  Calling<&Nemesis::cut_power_after_kill> cutting_{*this};
+  Timer cut_timer_;
   Timer timer_;
   Boot boot_;
   Calling<&Nemesis::finish_boot> started_{*this};

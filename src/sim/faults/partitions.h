@@ -24,6 +24,8 @@ class Partitions final : private FaultContext, private port::Task {
   /// Cuts all links.
   void scatter();
   void mend();
+  /// Adds all links of this site to `cut`.
+  void isolate(Site one, CutLinks& cut) const;
   void perform(const CutLinks& cut);
   void perform(const Mend& mend);
   /// Restores all links for good.
@@ -37,7 +39,6 @@ class Partitions final : private FaultContext, private port::Task {
   void decide(const Kind& kind);
   /// Returns an empty cut if it begins later.
   CutLinks draw_cut();
-  void isolate(Site one, CutLinks& cut) const;
 
   Prng prng_;
   Timer timer_;

@@ -35,6 +35,12 @@ namespace metastore::sim {
   X(boots_or_refuses, "storage/boots-or-refuses", "O11", \
     "A member boots from any disk that a crash leaves, refuses only a damaged file and names it, and stops if its " \
     "disk fails.") \
+  X(finds_damage, "storage/finds-damage", "damage", \
+    "A damaged file or snapshot, a state that differs and a second cluster are found in bounded time. The right " \
+    "members get the alarm, stop or are replaced.") \
+  X(salvages_the_rest, "storage/salvages-the-rest", "salvage", \
+    "A salvage returns the beginning of a log that once existed, as far as the remaining records prove it, and " \
+    "reports the loss.") \
   X(quorum_serves, "liveness/quorum-serves", "O8", \
     "A healthy quorum elects a leader in bounded time, and after the faults every client is served and every " \
     "member catches up.") \

@@ -80,7 +80,11 @@ struct ActionPrinter {
   std::string operator()(const PowerOff& off) const {
     return "power_off" + named("member", off.member) + (off.after > 0 ? named("after", off.after) : "");
   }
-  std::string operator()(const Kill& kill) const { return "kill" + named("member", kill.member); }
+  std::string operator()(const Kill& kill) const {
+    return "kill" + named("member", kill.member) +
+           (kill.before_sync > 0 ? named("before_sync", kill.before_sync) : "") +
+           flag("of_directory", kill.of_directory);
+  }
   std::string operator()(const Stop& stop) const { return "stop" + named("member", stop.member); }
   std::string operator()(const BreakDisk& disk) const {
     return "break_disk" + named("member", disk.member) +
@@ -271,7 +275,8 @@ std::optional<ActionKind> parse_renew(WordReader& words) {
 std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words) {
   if (verb == "boot") return parse_boot(words);
   if (verb == "power_off") return PowerOff{words.take_count("member", 1), words.take_count("after", 0)};
-  if (verb == "kill") return Kill{words.take_count("member", 1)};
+  if (verb == "kill")
+    return Kill{words.take_count("member", 1), words.take_count("before_sync", 0), words.take_flag("of_directory")};
   if (verb == "stop") return Stop{words.take_count("member", 1)};
   if (verb == "break_disk") return parse_break(words);
   if (verb == "swap_disk") return SwapDisk{words.take_count("member", 1)};

@@ -91,6 +91,8 @@ struct PowerOff {
 /// The process dies. What it wrote stays with the operating system.
 struct Kill {
   std::uint64_t member = 0;
+  std::uint64_t before_sync = 0;  ///< It dies just before its n-th sync from now. 0: at once.
+  bool of_directory = false;      ///< Only the syncs of directories count.
 };
 
 /// The process is asked to stop.

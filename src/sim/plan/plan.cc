@@ -419,6 +419,31 @@ void draw_prefix_quotas(Plan& plan) {
   if (plan.members > 1 && prng.chance(1, 4)) plan.tuning.without_quotas = 1 + prng.below(plan.members);
 }
 
+void draw_damage(Plan& plan) {
+  Prng prng(plan.seed, "plan damage");
+  if (prng.chance(1, 3)) plan.damaged_snapshot_percent = static_cast<std::uint32_t>(prng.between(20, 70));
+  if (plan.is_in_memory) return;
+  if (prng.chance(1, 3)) plan.unsynced_kill_percent = static_cast<std::uint32_t>(prng.between(20, 80));
+  // A forced member may write another entry with the same index and term.
+  if (prng.chance(1, 3) && plan.forced_clusters == 0) plan.salvages = 1 + prng.below(2);
+  // The recorder keeps compacted records on the disk.
+  if (plan.tuning.trace_bytes > 0 || prng.chance(1, 8)) plan.short_starts = 1 + prng.below(2);
+}
+
+void draw_repairs(Plan& plan) {
+  Prng prng(plan.seed, "plan repairs");
+  // Their reports of hashes may come after the leader's timeout.
+  if (plan.is_in_memory || plan.has_slow_disks() || plan.peers.network.connect_delay_max > Duration()) return;
+  Tuning& tuning = plan.tuning;
+  plan.ends_with_scrub = plan.limits.scrub_interval_ms <= 5'000;
+  plan.ends_with_second_cluster = tuning.rejoins && (plan.members == 1 || tuning.stale_flags > 0);
+  // The oracles of a replay rightly object to states that differ.
+  if (tuning.checks_recordings) return;
+  plan.ends_with_corruption = plan.machines() > 1 && (tuning.rejoins || prng.chance(1, tuning.checks_at_start ? 2 : 5));
+  if (plan.ends_with_corruption && (plan.limits.state_hash_entries > 16 || tuning.check_interval > Duration()))
+    tuning.check_interval = prng.between(Duration::seconds(1), Duration::seconds(3));
+}
+
 /// Faults end with the requests. So they must come sooner if the clients are fast.
 void fit_faults(Plan& plan) {
   const auto rounds = static_cast<std::int64_t>(std::min<std::uint64_t>(plan.operations, 2'000) / plan.clients);
@@ -479,6 +504,8 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_stalling_clients(plan);
   fit_faults(plan);
   draw_prefix_quotas(plan);
+  draw_damage(plan);
+  draw_repairs(plan);
   return plan;
 }
 
@@ -505,6 +532,8 @@ Plan without_faults(Plan plan) {
   plan.forced_clusters = plan.conversions = plan.undialable = plan.moves = plan.disk_losses = 0;
   plan.writes_on = plan.reads_during_install = plan.adds_only_learners = false;
   plan.stalling_groups = 0;
+  plan.salvages = plan.short_starts = plan.unsynced_kill_percent = plan.damaged_snapshot_percent = 0;
+  plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
   plan.quota_bytes = -1;

@@ -202,6 +202,15 @@ struct Plan {
   Duration disaster_interval_max;
   std::uint64_t relapses = 0;  ///< Disks lost while their members reach only members without the newest entries.
 
+  std::uint32_t unsynced_kill_percent =
+      0;  ///< Faults of a machine that are a kill before a sync, and then a power cut.
+  std::uint32_t damaged_snapshot_percent = 0;
+  std::uint64_t salvages = 0;  ///< For these two, see faults/rescues.h.
+  std::uint64_t short_starts = 0;
+  bool ends_with_scrub = false;  ///< For these three, see faults/repairs.h.
+  bool ends_with_second_cluster = false;
+  bool ends_with_corruption = false;
+
   /// How members that a quorum does not need stay broken, until that quorum has served all clients. All zero: none
   /// does.
   std::array<std::uint32_t, rest_kinds> rest_weights = {};

@@ -151,6 +151,10 @@ void shape_rejoin(Plan& plan, Prng& prng) {
   // Each of these may keep a member waiting for ever.
   plan.clones = plan.undialable = plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
   plan.tuning.skips_reconfig_check = false;
+  // A member that began alone can begin a second cluster, once the first one has grown.
+  if (plan.machines() > 1) return;
+  plan.newcomers = 2;
+  plan.member_change_interval_max = Duration::seconds(3);
 }
 
 /// Only the network fails, because a member that restarts has lost everything.
@@ -209,7 +213,7 @@ constexpr Profile all_profiles[] = {
      "mostly three members, up to five"},
     {"membership",      9, {0, 1, 20, 2, 3},    15,  10, 100,  40, leave_as_drawn,
      "members that come and go"},
-    {"rejoin",          5, {1, 0, 6, 1, 3},     10,  10,  40,  50, shape_rejoin,
+    {"rejoin",          5, {3, 0, 6, 1, 3},     10,  10,  40,  50, shape_rejoin,
      "`--auto-rejoin`, disks that are wiped, damaged or rolled back for good, and mistakes of operators"},
     {"users",           5, {1, 0, 1},           30, 100,  10,  33, shape_users,
      "users and roles that change, beside leases and transactions"},

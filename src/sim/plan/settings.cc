@@ -173,6 +173,21 @@ void visit_faults(AnyPlan& plan, Field&& field) {
   field("flip_percent", "boots that find a flipped bit", plan.flip_percent);
   field("reconfigure_percent", "boots with other timeouts and limits", plan.reconfigure_percent);
   field("misplaced_percent", "boots that find a misdirected write", plan.misplaced_percent);
+  field("unsynced_kill_percent",
+        "faults of a machine that are a kill before a sync, with a power cut after the restart",
+        plan.unsynced_kill_percent);
+  field("damaged_snapshot_percent", "snapshots that arrive damaged", plan.damaged_snapshot_percent);
+  field("salvages", "copies of a log that are damaged and salvaged", plan.salvages);
+  field("short_starts", "starts with too little memory, on a copy of a member's data", plan.short_starts);
+  field("ends_with_scrub", "after the checkup, a running member's disk is damaged; needs a short `scrub_interval_ms`",
+        plan.ends_with_scrub);
+  field("ends_with_second_cluster",
+        "after the checkup, a wiped member begins a second cluster; needs `auto_rejoin`, and one initial member or "
+        "`stale_flags`",
+        plan.ends_with_second_cluster);
+  field("ends_with_corruption",
+        "after the checkup, a member's state differs; needs a short `check_interval` or few `state_hash_entries`",
+        plan.ends_with_corruption);
 }
 
 /// Calls `field` with the name, the meaning and the value of every setting but the limits. Weights also have names.

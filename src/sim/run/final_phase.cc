@@ -40,7 +40,8 @@ void FinalPhase::on_event(bool has_happened) {
   if (auto violation = liveness_.on_event(stage_.world.now(), has_happened))
     stage_.oracles.fail(with_recoverability(*violation));
   if (checkup_.has_begun()) {
-    is_over_ = checkup_.go_on();
+    if (!faults_.repairs.has_begun() && checkup_.go_on()) faults_.repairs.begin(final_bound());
+    is_over_ = faults_.repairs.is_over();
   } else if (has_begun()) {
     check();
   }

@@ -28,7 +28,7 @@ std::optional<Violation> LivenessChecks::on_event() {
   std::uint64_t message_faults = 0;
   for (const auto& machine : machines_) {
     const MessageFaultCounts& messages = machine->messages();
-    message_faults += messages.lost + messages.late + messages.handed_over_late;
+    message_faults += messages.lost + messages.damaged + messages.late + messages.handed_over_late;
   }
   if (std::exchange(message_faults_, message_faults) != message_faults) service.on_message_fault(now);
   if (std::exchange(cuts_, network_.changes()) != network_.changes()) service.on_fault(now);

@@ -213,6 +213,8 @@ Counts Simulation::count() const {
   for (const auto& client : clients_.lock_clients) client->count(counts);
   transports_.count(counts);
   faults_.interventions.count(counts);
+  faults_.rescues.count(counts);
+  faults_.repairs.count(counts);
   final_phase_.checkup().count(counts);
   clients_.backup_client.count(counts);
   clients_.stalling.count(counts);

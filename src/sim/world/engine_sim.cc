@@ -64,8 +64,8 @@ std::optional<Slot> decode_slot(BytesView bytes) {
 
 class EngineSim final : public port::Engine {
  public:
-  EngineSim(FilesSim& files, EngineCounts& counts, std::string_view path)
-      : files_(files), counts_(counts), path_(path) {}
+  EngineSim(FilesSim& files, EngineCounts& counts, RowDamage& damage, std::string_view path)
+      : files_(files), counts_(counts), damage_(damage), path_(path) {}
 
   StorageStatus load() {
     if (!files_.exists(path_)) return Done{};
@@ -91,6 +91,8 @@ class EngineSim final : public port::Engine {
       good_slot_ = i;
     }
     if (!newest) return StorageError{path_ + " is damaged", {}, StorageError::Kind::damage};
+    // LMDB writes and syncs its last page in one call, so a kill cannot come between the two.
+    if (const auto status = files_.is_synced(path_) ? Done{} : file.value()->sync(); !status) return status;
     tables_.clear();
     live_bytes_ = 0;
     change(rows);
@@ -111,7 +113,14 @@ class EngineSim final : public port::Engine {
   }
 
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
-    return storage::read_rows(tables_[table], table, visitor);
+    damage_.has_row = damage_.table && !tables_[*damage_.table].empty();
+    storage::RowsMemory& rows = tables_[table];
+    if (damage_.table != table || rows.empty()) return storage::read_rows(rows, table, visitor);
+    auto damaged = rows.extract(std::prev(rows.end()));
+    const StorageStatus status = storage::read_rows(rows, table, visitor);
+    const bool is_reached = status.ok() && visitor.wants_more() && visitor.first_key() <= damaged.key();
+    rows.insert(std::move(damaged));
+    return is_reached ? StorageError{path_ + " has a damaged row", {}, StorageError::Kind::damage} : status;
   }
 
   StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override {
@@ -141,12 +150,12 @@ class EngineSim final : public port::Engine {
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
     if (const StorageStatus status = drop_staged(); !status) return status.error();
-    return std::unique_ptr<port::Engine>(new EngineSim(files_, counts_, staged_path));
+    return std::unique_ptr<port::Engine>(new EngineSim(files_, counts_, damage_, staged_path));
   }
 
   StorageResult<std::unique_ptr<port::Engine>> staged() override {
     if (!files_.exists(staged_path)) return std::unique_ptr<port::Engine>();
-    auto engine = std::make_unique<EngineSim>(files_, counts_, staged_path);
+    auto engine = std::make_unique<EngineSim>(files_, counts_, damage_, staged_path);
     if (const StorageStatus status = engine->load(); !status) return status.error();
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
@@ -223,6 +232,7 @@ class EngineSim final : public port::Engine {
 
   FilesSim& files_;
   EngineCounts& counts_;
+  RowDamage& damage_;
   const std::string path_;
   std::map<Table, storage::RowsMemory> tables_;
   std::uint64_t defragment_calls_ = 0;
@@ -237,7 +247,8 @@ class EngineSim final : public port::Engine {
 StorageResult<std::unique_ptr<port::Engine>> EnginesSim::open() {
   if (const StorageStatus status = files_.create_directory(storage::engine_directory); !status) return status.error();
   if (const StorageStatus status = files_.sync_directory("member"); !status) return status.error();
-  auto engine = std::make_unique<EngineSim>(files_, counts_, rows_path);
+  damage_ = {};
+  auto engine = std::make_unique<EngineSim>(files_, counts_, damage_, rows_path);
   if (const StorageStatus status = engine->load(); !status) return status.error();
   return std::unique_ptr<port::Engine>(std::move(engine));
 }

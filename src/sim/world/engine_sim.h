@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "core/host/port/engine.h"
 #include "core/host/port/files.h"
@@ -20,15 +21,24 @@ struct EngineCounts {
   std::uint64_t installed = 0;    ///< Installed snapshots.
 };
 
+struct RowDamage {
+  std::optional<Table> table;
+  bool has_row = false;  ///< That table was not empty at the last read of any table.
+};
+
 class EnginesSim final : public port::Engines {
  public:
   explicit EnginesSim(FilesSim& files) : files_(files) {}
   port::StorageResult<std::unique_ptr<port::Engine>> open() override;
   const EngineCounts& counts() const { return counts_; }
+  /// The open engine cannot read the last row of this table. None: all rows are whole again.
+  void damage_last_row(std::optional<Table> table) { damage_ = {table}; }
+  bool has_damaged_row() const { return damage_.has_row; }
 
  private:
   FilesSim& files_;
   EngineCounts counts_;
+  RowDamage damage_;
 };
 
 }  // namespace metastore::sim

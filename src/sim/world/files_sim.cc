@@ -87,7 +87,7 @@ class FilesSim::Handle final : public port::File {
     return Done{};
   }
   StorageStatus sync() override {
-    if (!begin_call() || files_.ends_powerless()) return refused("sync", path_, power_is_off);
+    if (!begin_call() || files_.ends_before_sync(false)) return refused("sync", path_, power_is_off);
     if (files_.breaks(DiskFault::sync_error, path_)) {
       inode_->image.fail_sync(files_.prng_);
       return refused("sync", path_, device_failed);
@@ -198,7 +198,7 @@ StorageStatus FilesSim::remove(std::string_view path) {
 }
 
 StorageStatus FilesSim::sync_directory(std::string_view directory) {
-  if (!begin_call() || ends_powerless()) return refused("sync directory", directory, power_is_off);
+  if (!begin_call() || ends_before_sync(true)) return refused("sync directory", directory, power_is_off);
   Inode* const inode = find(directory);
   if (inode == nullptr || !inode->is_directory) return refused("sync directory", directory, "no such directory");
   if (breaks(DiskFault::sync_error, directory)) return refused("sync directory", directory, device_failed);
@@ -211,7 +211,7 @@ StorageStatus FilesSim::sync_directory(std::string_view directory) {
 void FilesSim::end_process() {
   ASSERT(powered_);
   powered_ = false;
-  power_off_at_ = 0;
+  power_off_at_ = syncs_until_kill_ = 0;
   ++power_cycle_;
   for (auto& [id, inode] : inodes_) inode->handles = 0;
 }
@@ -232,6 +232,7 @@ void FilesSim::power_off() {
 void FilesSim::power_on() {
   ASSERT(!powered_);
   powered_ = true;
+  is_killed_ = false;
 }
 
 void FilesSim::break_at(std::uint64_t operation, DiskFault fault) {
@@ -308,7 +309,11 @@ void FilesSim::overwrite(std::string_view path, std::uint64_t offset, BytesView 
 bool FilesSim::is_synced(std::string_view path) const {
   const Inode* const inode = find(path);
   ASSERT(inode != nullptr && !inode->is_directory);
-  return inode->image.is_synced();
+  std::string_view name;
+  const Inode& directory = *find_parent(path, name);
+  const auto durable = directory.durable_names.find(name);
+  return inode->image.is_synced() && durable != directory.durable_names.end() &&
+         *durable == *directory.names.find(name);
 }
 
 std::string FilesSim::contents(std::string_view path) const {
@@ -329,10 +334,18 @@ bool FilesSim::begin_call() {
   return true;
 }
 
+bool FilesSim::ends_before_sync(bool of_directory) {
+  // A disk that has failed is repaired with the power off.
+  const bool counts = syncs_until_kill_ > 0 && (of_directory || !kills_at_directory_) && !has_broken();
+  if (counts && --syncs_until_kill_ == 0) kill_at(operations_);
+  return ends_powerless();
+}
+
 bool FilesSim::ends_powerless() {
   // If the chosen call was refused for another reason, the next one ends instead.
   if (power_off_at_ == 0 || operations_ < power_off_at_) return false;
   if (ends_process_alone_) {
+    is_killed_ = true;
     end_process();
     drop_unreachable();
   } else {

@@ -60,12 +60,20 @@ class FilesSim final : public port::Files {
   void power_off_at(std::uint64_t operation) {
     power_off_at_ = operation;
     ends_process_alone_ = false;
+    syncs_until_kill_ = 0;
   }
   /// The same, but only the process ends: the call is completed, and un-synced data is neither lost nor made durable.
   void kill_at(std::uint64_t operation) {
     power_off_at_ = operation;
     ends_process_alone_ = true;
   }
+  /// Ends the process just before the n-th sync from now, or that of a directory.
+  void kill_before_sync(std::uint64_t syncs, bool of_directory) {
+    syncs_until_kill_ = syncs;
+    kills_at_directory_ = of_directory;
+  }
+  /// Whether only the process has ended. Then, too, powered() is false until power_on().
+  bool is_killed() const { return is_killed_; }
   /// Cuts the power now, and decides which un-synced changes survive. Open handles become invalid for good.
   void power_off();
   void power_on();
@@ -95,7 +103,7 @@ class FilesSim final : public port::Files {
 
   /// Overwrites a part of the file durably; it does not grow. Requires: the file exists.
   void overwrite(std::string_view path, std::uint64_t offset, BytesView bytes);
-  /// Whether no write of the file waits for a sync. Requires: the file exists.
+  /// Whether neither a write of the file nor its name waits for a sync. Requires: the file exists.
   bool is_synced(std::string_view path) const;
 
   /// Reads a file as programs see it, or replaces it durably from outside. Neither counts as an operation. Requires:
@@ -113,6 +121,7 @@ class FilesSim final : public port::Files {
   /// Whether the power fails during the current call. Must be called after the call has made its change, so that the
   /// crash decides how much of it survives.
   bool ends_powerless();
+  bool ends_before_sync(bool of_directory);
   /// Whether the current call on `path` fails.
   bool breaks(DiskFault fault, std::string_view path);
   Inode* find(std::string_view path) const;
@@ -131,6 +140,9 @@ class FilesSim final : public port::Files {
   std::uint64_t operations_ = 0;
   std::uint64_t power_off_at_ = 0;
   bool ends_process_alone_ = false;
+  std::uint64_t syncs_until_kill_ = 0;
+  bool kills_at_directory_ = false;
+  bool is_killed_ = false;
   std::uint64_t power_cycle_ = 0;
   bool powered_ = true;
   bool is_displaced_ = false;

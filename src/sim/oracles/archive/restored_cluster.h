@@ -7,7 +7,7 @@
 #include <string>
 
 #include "backup/etcd_database.h"
-#include "sim/oracles/archive/fingerprint.h"
+#include "sim/oracles/storage/fingerprint.h"
 
 namespace metastore::sim {
 

@@ -119,6 +119,7 @@ std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Ef
   if (!offer_) return {};
   const auto& offer = get_as<raft::SnapshotOffer>(offer_->message);
   if (offer.term < status.term || offer.mark.index <= status.commit_index) return {};
+  if (causes_.damaged_snapshots.contains({offer.term, offer.image})) return {};
   const auto refuses = [&](const Envelope& envelope) {
     const auto* reply = get_if<raft::SnapshotReply>(&envelope.message);
     return reply != nullptr && !reply->wanted && envelope.to == offer_->from && reply->image == offer.image;

@@ -17,6 +17,7 @@ namespace metastore::sim {
 /// What has happened on any member, and can be a cause on all others.
 struct SharedCauses {
   std::set<MemberId> removals_asked;
+  std::set<std::pair<Term, std::uint64_t>> damaged_snapshots;  ///< By the term and the image of their offers.
   std::uint64_t store_bytes_max = 0;
   std::uint64_t request_cost_max = 0;
 };
@@ -38,7 +39,7 @@ class ExcuseOracle {
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
   /// A leader keeps the entries after a snapshot for a peer that answers, however little memory it has.
   std::string_view check_held_entries(const Effects& effects);
-  /// No fault damages a message, so a member may refuse only an outdated snapshot.
+  /// A member may refuse only an outdated or damaged snapshot.
   std::string_view check_offer(const ReplicaStatus& status, const Effects& effects) const;
   std::string_view check_alarms(const ReplicaStatus& status);
   std::string_view check_removal(const Effects& effects) const;

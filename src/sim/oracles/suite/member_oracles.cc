@@ -144,6 +144,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   if (effects.serve) check_readiness(status);
   half_applied_ += replica.applier().is_half_applied();
   check_level(effects);
+  check_install(effects);
   log_reads_ += effects.log_reads.size();
   raft_.on_turn(status, effects);
   check_backlog(status, effects);
@@ -265,6 +266,15 @@ void MemberOracles::check_level(const Effects& effects) {
                      "a member of an older release cannot apply entry " + std::to_string(entry.index.value())});
     }
   }
+}
+
+void MemberOracles::check_install(const Effects& effects) {
+  for (const Envelope& envelope : effects.messages) {
+    if (const auto* reply = get_if<raft::SnapshotReply>(&envelope.message); reply != nullptr && reply->parts > 0)
+      is_staged_damaged_ = oracles_.causes().damaged_snapshots.contains({reply->term, reply->image});
+  }
+  if (is_staged_damaged_ && std::ranges::count(effects.image_steps, ImageStep::Kind::install, &ImageStep::kind) > 0)
+    oracles_.fail({Oracle::finds_damage, subject_.world.now(), "a member installs a damaged snapshot"});
 }
 
 void MemberOracles::check_log_files() {

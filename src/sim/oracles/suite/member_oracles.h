@@ -61,6 +61,7 @@ class MemberOracles {
   void check_backlog(const ReplicaStatus& status, const Effects& effects);
   void check_refusals(const ReplicaStatus& status, const Effects& effects);
   void check_log_files();
+  void check_install(const Effects& effects);
   /// A member of an older command level stops at an entry that it does not know.
   void check_level(const Effects& effects);
   void check_hashes(const ReplicaStatus& status, const Effects& effects);
@@ -104,6 +105,7 @@ class MemberOracles {
   std::uint64_t half_applied_ = 0;    ///< Turns that ended within an entry.
   std::uint64_t overloaded_turns_ = 0;
   std::uint64_t log_reads_ = 0;
+  bool is_staged_damaged_ = false;  ///< The snapshot of which it has last acknowledged a part.
   // The counts of former runs of the member.
   std::uint64_t changes_checked_ = 0;
   std::uint64_t streams_expired_ = 0;

@@ -1,7 +1,7 @@
 // What a backup must preserve, as a few numbers. They are taken from the store in memory, so they share nothing with
 // the path through checkpoints and bbolt's pages that they check.
-#ifndef METASTORE_SIM_ORACLES_ARCHIVE_FINGERPRINT_H_
-#define METASTORE_SIM_ORACLES_ARCHIVE_FINGERPRINT_H_
+#ifndef METASTORE_SIM_ORACLES_STORAGE_FINGERPRINT_H_
+#define METASTORE_SIM_ORACLES_STORAGE_FINGERPRINT_H_
 
 #include <cstdint>
 
@@ -41,4 +41,4 @@ struct Fingerprint {
 
 }  // namespace metastore::sim
 
-#endif  // METASTORE_SIM_ORACLES_ARCHIVE_FINGERPRINT_H_
+#endif  // METASTORE_SIM_ORACLES_STORAGE_FINGERPRINT_H_
