@@ -13,7 +13,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, eventually, version_of
 from tests.options import ETCD, LOAD_CLIENT, METASTORE, option
 
 KEYS = ""
@@ -289,4 +289,4 @@ class Backups(unittest.TestCase):
 if __name__ == "__main__":
     KEYS = option("--keys", "2000")
     ETCD, ETCDCTL, ETCDUTL = etcd_programs(ETCD)
-    IS_OLD = subprocess.check_output([ETCD, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
+    IS_OLD = version_of(ETCD) < (3, 6)

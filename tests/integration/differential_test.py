@@ -11,7 +11,7 @@ import unittest
 
 from tests.integration.drawn_history import History
 from tests.integration.drawn_requests import REQUEST_BYTES_MAX
-from tests.integration.servers import Server
+from tests.integration.servers import Server, version_of
 from tests.integration.transports import Grpc, Json, methods_of
 from tests.options import DESCRIPTORS, ETCD, METASTORE
 
@@ -36,7 +36,7 @@ def main():
     parser.add_argument("--operations", type=int, default=500, help="at least so many for each seed")
     options = parser.parse_args()
     etcd = etcd_of(ETCD)
-    is_old = subprocess.check_output([etcd, "--version"], text=True).split()[2].startswith(("3.4.", "3.5."))
+    is_old = version_of(etcd) < (3, 6)
     methods = methods_of(DESCRIPTORS)
     counts = collections.Counter()
     for seed in range(options.seeds[0], options.seeds[1] + 1):

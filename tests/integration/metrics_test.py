@@ -11,7 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids, version_of
 from tests.options import ETCD, METASTORE
 
 ABSENT = f"{os.path.dirname(__file__)}/metrics_absent.txt"
@@ -210,6 +210,7 @@ class Metrics(unittest.TestCase):
         self.assertGreater(page.value("process_resident_memory_bytes"), 1 << 20)
         self.assertGreater(page.value("process_open_fds"), 3)
 
+    @unittest.skipUnless(ETCD and version_of(ETCD) < (3, 6), "it needs etcd 3.4 or 3.5")
     def test_etcd_gives_the_same_numbers(self):
         page = self.check_work(ETCD)
         with Server(METASTORE) as server:

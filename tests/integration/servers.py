@@ -267,6 +267,10 @@ def small_disk(test, megabytes):
             subprocess.run(["umount", "--lazy", place], check=True)
 
 
+def version_of(program: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", subprocess.check_output([program, "--version"], text=True))[:3]))
+
+
 def etcd_programs(path):
     """The paths of etcd, etcdctl and etcdutl. `path` is a Go module that has them as tools, or a server. Debian's
     etcdctl stands in for the tools that do not lie beside that server."""

@@ -12,7 +12,7 @@ import unittest
 
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient, b64, wait_until
-from tests.integration.servers import HOST, Server, etcdctl, free_ports
+from tests.integration.servers import HOST, Server, etcdctl, free_ports, version_of
 from tests.options import ETCD, METASTORE
 
 PASSWORD = "pass:word"
@@ -276,8 +276,8 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), before | {b"other": b"v"})
 
     def test_an_etcd_that_reports_the_progress_of_a_watch_too_early_is_refused(self):
-        if not ETCD or "Version: 3.4.2" not in subprocess.check_output([ETCD, "--version"], text=True):
-            self.skipTest("it needs the etcd of Debian 12")
+        if not ETCD or version_of(ETCD) >= (3, 4, 31):
+            self.skipTest("it needs an etcd before 3.4.31")
         self.server = self.enterContext(Server(ETCD))
         self.assertIn("cannot tell when a watch has all events", self.undo("--prefix=app/", status=1))
 
