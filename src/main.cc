@@ -231,8 +231,6 @@ class Server {
   Step start_member() {
     if (net::sockets_max() == 0)
       return std::string("file descriptor limit is too low for the member's own files; raise ulimit -n above 150");
-    if (const std::uint64_t count = io_threads_.count(); count > 0)
-      logger_.log({{LogLevel::info, "started I/O threads", {{"io-threads", count}}}});
     loop_.sockets().limit_to(net::sockets_max());
     while (member_ == nullptr) {
       if (Step done = open_directory(); !done) return done;
@@ -276,6 +274,8 @@ class Server {
 
   /// Returns the exit status.
   int run() {
+    if (const std::uint64_t count = io_threads_.count(); count > 0)
+      logger_.log({{LogLevel::info, "started I/O threads", {{"io-threads", count}}}});
     ending_.begin_with(*member_);
     const net::SignalsAsio signals(loop_, [this](int number) {
       for (const int next : {SIGTERM, SIGINT}) std::signal(next, exit_by_signal);

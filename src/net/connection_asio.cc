@@ -138,7 +138,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   bool lend(port::Borrower* borrower, Rope& bytes) {
     ASSERT(!writing_ && !ending_);
     IoThreads* const threads = loop_.io_threads();
-    if (threads == nullptr || socket_ < 0 || !threads->wants(bytes.size(), is_dialed_)) return false;
+    if (threads == nullptr || socket_ < 0 || !threads->wants(bytes.size())) return false;
     writing_ = true;
     job_.stream = shared_from_this();
     job_.socket = socket_;

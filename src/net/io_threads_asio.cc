@@ -33,8 +33,6 @@ IoThreads::~IoThreads() {
   collect();
 }
 
-bool IoThreads::wants(std::size_t bytes, bool) const { return bytes >= thresholds_.write_bytes; }
-
 void IoThreads::submit(port::Job& job, std::size_t bytes, bool is_urgent) {
   turn_.push_back({&job, bytes, is_urgent});
   turn_bytes_ += bytes;

@@ -36,7 +36,7 @@ class IoThreads final : private port::Task {
   ~IoThreads();
 
   std::size_t count() const { return threads_.size(); }
-  bool wants(std::size_t bytes, bool is_urgent) const;
+  bool wants(std::size_t bytes) const { return bytes >= thresholds_.write_bytes; }
   /// Urgent jobs start first. The others share the threads by their bytes, so a short job overtakes long ones.
   /// `job` must stay alive until its `done`.
   void submit(port::Job& job, std::size_t bytes, bool is_urgent);

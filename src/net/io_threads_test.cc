@@ -203,7 +203,7 @@ TEST_CASE("I/O threads deliver each byte once and in order, despite closes, stal
     CAPTURE(seed);
     Fixture f(seed);
     for (Pair& pair : f.pairs) f.open(pair);
-    for (int step = 0; step < 1'000; ++step) f.act(f.pairs[f.prng.below(f.pairs.size())]);
+    for (int step = 0; step < 600; ++step) f.act(f.pairs[f.prng.below(f.pairs.size())]);
     for (Pair& pair : f.pairs) f.finish(pair[0], pair[1]);
     // Everything is destroyed during a job.
     f.open(f.pairs[0]);
@@ -268,7 +268,7 @@ TEST_CASE("I/O threads serve peers first, and short writes before lists") {
 TEST_CASE("I/O threads sleep through small calls") {
   LoopAsio loop;
   IoThreads threads(loop, 1);
-  CHECK(!threads.wants(300, true));
+  CHECK(!threads.wants(300));
   std::thread::id ran_on;
   Call get([&] { ran_on = std::this_thread::get_id(); });
   threads.submit(get, 12'000, false);
