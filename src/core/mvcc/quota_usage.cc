@@ -33,10 +33,13 @@ bool QuotaUsage::Scope::has(const QuotaRule& rule) const {
 
 inline BytesView QuotaUsage::Scope::prefix_of(BytesView key) const {
   const QuotaRule& rule = *rules.front();
-  if (!key.starts_with(rule.prefix)) return {};
+  // Most rules do not match, and their last bytes show that without a call.
+  const std::size_t size = rule.prefix.size();
+  if (key.size() < size || (size > 0 && key[size - 1] != rule.prefix.back())) return {};
+  if (BytesView(key.data(), size) != rule.prefix) return {};
   if (!rule.is_for_children) return rule.prefix;
-  const std::size_t slash = key.find('/', rule.prefix.size());
-  return slash == BytesView::npos ? BytesView() : key.substr(0, slash + 1);
+  const std::size_t slash = key.find('/', size);
+  return slash == BytesView::npos ? BytesView() : BytesView(key.data(), slash + 1);
 }
 
 QuotaUsage::QuotaUsage(const std::vector<QuotaRule>& rules) {
@@ -77,13 +80,13 @@ void QuotaUsage::reset(const Store& store) {
   }
 }
 
-void QuotaUsage::on_revision(const Store& store) {
+[[gnu::flatten]] void QuotaUsage::on_revision(const Store& store) {
   // After a large delete, it is faster to ask the index about each prefix.
   std::size_t deletes_left = 16;
   for (const Scope& scope : scopes_) deletes_left += 8 * scope.tallies.size();
   store.visit_last_changes([&](Record record) {
-    if (record.tombstone() && (deletes_left == 0 || --deletes_left == 0)) return;
     const std::int64_t after = live_bytes_of(record);
+    if (after == 0 && (deletes_left == 0 || --deletes_left == 0)) return;
     const std::int64_t before = live_bytes_of(record.previous());
     if (after == before) return;
     const BytesView key = record.key();
@@ -92,7 +95,7 @@ void QuotaUsage::on_revision(const Store& store) {
   if (deletes_left == 0) refresh(store);
 }
 
-void QuotaUsage::refresh(const Store& store) {
+[[gnu::noinline]] void QuotaUsage::refresh(const Store& store) {
   memory_bytes_ = 0;
   for (Scope& scope : scopes_) {
     for (auto former = std::exchange(scope.tallies, {}); !former.empty(); former.erase(former.begin())) {
@@ -109,7 +112,7 @@ bool QuotaUsage::is_replaced(const QuotaRule& rule, BytesView prefix) const {
          });
 }
 
-std::optional<QuotaUse> QuotaUsage::exceeded(std::span<const NewKey> keys) const {
+[[gnu::flatten]] std::optional<QuotaUse> QuotaUsage::exceeded(std::span<const NewKey> keys) const {
   for (const Scope& scope : scopes_) {
     BytesView last;
     Sums added;

@@ -33,12 +33,20 @@ void add_puts(const auto& request, const mvcc::Store& store, NewKeys& keys) {
   }
 }
 
-std::optional<mvcc::QuotaUse> exceeded_by(NewKeys& keys, const mvcc::QuotaUsage& usage, const mvcc::Store& store) {
+bool has_key(const kv::Applier& applier, BytesView key) {
+  const mvcc::Store& store = applier.store();
+  // The newest record is cheaper to find, and is the current one between two entries.
+  const mvcc::Record record =
+      applier.is_half_applied() ? store.get(key, store.current_revision()) : store.index().newest(key);
+  return record && !record.tombstone();
+}
+
+std::optional<mvcc::QuotaUse> exceeded_by(NewKeys& keys, const mvcc::QuotaUsage& usage, const kv::Applier& applier) {
   // The bytes make it a total order.
   if (keys.size() > 1) std::ranges::sort(keys, {}, [](const auto& one) { return std::pair(one.key, one.bytes); });
   // Most writes fit even if all their keys are new, which saves the lookups.
   if (!usage.exceeded(keys)) return std::nullopt;
-  const auto exists = [&](const auto& one) { return static_cast<bool>(store.get(one.key, store.current_revision())); };
+  const auto exists = [&](const mvcc::NewKey& one) { return has_key(applier, one.key); };
   return usage.exceeded({keys.begin(), std::remove_if(keys.begin(), keys.end(), exists)});
 }
 
@@ -52,9 +60,13 @@ std::string quota_detail(const mvcc::QuotaUse& use) {
 }  // namespace
 
 bool PrefixQuotas::may_exceed(const kv::Request& request) const {
+  if (const auto* put = get_if<kv::PutRequest>(&request.body())) {
+    const mvcc::NewKey key = new_key_of(*put, state_.store());
+    return usage_.exceeded({&key, 1}) && !has_key(*state_.applier, put->key);
+  }
   NewKeys keys;
   add_puts(request.body(), state_.store(), keys);
-  return exceeded_by(keys, usage_, state_.store()).has_value();
+  return exceeded_by(keys, usage_, *state_.applier).has_value();
 }
 
 void PrefixQuotas::hold(Write write, const kv::Request& request, const auth::Caller& caller) {
@@ -78,7 +90,7 @@ void PrefixQuotas::decide(const Read& read, Effects& effects) {
     add_puts(read.request.body(), store, keys);
   }
   auto held = held_.extract(read.key);
-  if (const auto full = exceeded_by(keys, usage_, store); !full) {
+  if (const auto full = exceeded_by(keys, usage_, *state_.applier); !full) {
     admitted_.push_back(std::move(held.mapped()));
   } else if (const auto id = calls_.waiting.take(read.key)) {
     effects.replies.push_back({*id, ErrorCode::prefix_full, Bytes::copy_of(quota_detail(*full))});
