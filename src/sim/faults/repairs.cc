@@ -28,6 +28,18 @@ bool can_restart(const Machine& machine, Prng prng) {
   return storage::recover(copy, engines, machine.replica().config().limits, {}).ok();
 }
 
+/// A member that has not caught up may still have the alarm of the checkup.
+std::set<MemberId> alarmed_members(const std::vector<std::unique_ptr<Machine>>& machines) {
+  std::set<MemberId> alarmed;
+  for (const auto& machine : machines) {
+    if (!machine->is_ready() || !machine->status().is_leader) continue;
+    for (const kv::Alarm& alarm : machine->status().alarms) {
+      if (alarm.type == kv::AlarmType::corrupt) alarmed.insert(alarm.member);
+    }
+  }
+  return alarmed;
+}
+
 }  // namespace
 
 void Repairs::begin(Duration bound) {
@@ -88,6 +100,8 @@ void Repairs::begin_next() {
   // A member on an outdated copy has stopped for good. A learner takes the place that a replacement needs.
   if (running != std::ssize(leader.members().all())) return end();
   if (plan_.tuning.rejoins && !leader.replica().raft().conf_state().learners.empty()) return end();
+  // A checkup that was cut short may have left its alarm.
+  if (leader.replica().applier().alarms().is_raised(kv::AlarmType::corrupt)) return end();
   choose(draw_running());
   if (std::exchange(will_split_, false)) return await(&Repairs::grow, "the cluster has three voters");
   // Old damage could be found as well, and a disk with too many damaged directories counts as failing.
@@ -162,7 +176,8 @@ void Repairs::grow() {
   if (victim().is_down() || victim().is_newcomer()) return go_on();
   if (!is_replaceable_) {
     const auto spare = std::ranges::find(machines_, false, &Machine::is_admitted);
-    if (spare == machines_.end()) return go_on();
+    const auto is_in_doubt = [](const auto& one) { return one->disks().is_in_doubt(); };
+    if (spare == machines_.end() || std::ranges::any_of(machines_, is_in_doubt)) return go_on();
     const auto number = static_cast<std::uint64_t>(spare - machines_.begin()) + 1;
     return operator_.perform(ChangeMembers{leader_, ChangeMembers::Kind::add, number});
   }
@@ -199,6 +214,8 @@ void Repairs::see_second_cluster_end() {
 // --- A state that differs --------------------------------------------------------------------------------------------
 
 void Repairs::corrupt() {
+  // An only voter is its own majority.
+  if (voters_ == 1) choose(draw_running(leader_));
   const std::vector<MemberId> voters = victim().replica().raft().conf_state().voters;
   std::size_t sound = voters_ - (raft::contains(voters, victim_id_) ? 1 : 0);
   may_get_majority_ = sound * 2 > voters_;
@@ -219,14 +236,11 @@ void Repairs::corrupt() {
 }
 
 void Repairs::see_verdict() {
-  std::set<MemberId> alarmed;
+  const std::set<MemberId> alarmed = alarmed_members(machines_);
   for (const auto& machine : machines_) {
     if (machine->is_down()) continue;
     // A snapshot has healed the member or spread its row, or there was no checkpoint.
     if (Disks::has_corrupt_row(machine->replica()) != (machine->id() == victim_id_)) return end();
-    for (const kv::Alarm& alarm : machine->status().alarms) {
-      if (alarm.type == kv::AlarmType::corrupt) alarmed.insert(alarm.member);
-    }
     if (may_get_majority_ && alarmed.size() > 1 && !has_taken(machine->replica().config().request_timeout() / 2))
       return fail("sound members get the alarm before the missing one could report");
   }
@@ -247,17 +261,15 @@ void Repairs::see_verdict() {
   }
   // Without an interval, only entries lead to the next comparison.
   const std::optional<std::uint64_t> leading = leading_machine(machines_);
-  if (plan_.tuning.check_interval > Duration() || !leading || world_.now() < asks_at_) return;
+  if (plan_.tuning.check_interval > Duration() || alarmed == suspects_ || !leading || world_.now() < asks_at_) return;
   asks_at_ = world_.now() + plan_.entry_time() * 8 + Duration::milliseconds(50);
   operator_.perform(Flood{*leading, 4});
 }
 
 void Repairs::see_alarms() {
   if (victim().is_down() || victim().boots() > boots_ + 1) return fail("it stops, although it is not to be replaced");
-  for (const kv::Alarm& alarm : victim().status().alarms) {
-    if (alarm.type == kv::AlarmType::corrupt && !suspects_.contains(alarm.member))
-      return fail("a member of the majority gets the alarm");
-  }
+  if (!std::ranges::includes(suspects_, alarmed_members(machines_)))
+    return fail("a member of the majority gets the alarm");
   if (has_taken(plan_.election_timeout)) end();
 }
 

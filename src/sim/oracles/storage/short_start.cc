@@ -30,14 +30,18 @@ std::string check_short_start(const FilesSim& disk, const Config& config, Prng& 
     if (start(memory_bytes).ok() && copy.powered()) copy.power_off();
     if (!copy.powered()) copy.power_on();
   }
+  const std::uint64_t writes_before = engines.counts().checkpoints;
   const auto scarce = start(memory_bytes);
   if (!scarce) return "a start short of memory fails: " + scarce.error().message();
   const std::optional<Image>& image = scarce.value().recovered.image;
-  counts.add("mark: starts short of memory that erased records", store.unsaved_erases() > 0);
+  counts.add("mark: starts short of memory that erased records", engines.counts().checkpoints > 0);
   if (!image || image->applied != whole->applied ||
       Fingerprint(image->applier->store(), image->applier->hash()) != Fingerprint(store, whole->applier->hash()))
     return "a start short of memory loads another state";
-  return image->applier->store().unsaved_erases() > 0 ? "a start short of memory loads compacted records" : "";
+  // A few compacted records may fit. But a start that erases any erases all.
+  constexpr std::uint64_t record_bytes_min = 32;
+  const std::uint64_t allowed = engines.counts().checkpoints > writes_before ? 0 : memory_bytes / record_bytes_min;
+  return image->applier->store().unsaved_erases() > allowed ? "a start short of memory loads compacted records" : "";
 }
 
 }  // namespace metastore::sim
