@@ -222,6 +222,17 @@ class Tls(unittest.TestCase):
         self.assertEqual((0, ""), (load.returncode, err))
         self.assertEqual((1500, 0), (json.loads(out)["done"], json.loads(out)["errors"]))
 
+    def test_io_threads_send_large_values_to_peers_and_clients(self):
+        values = {f"k{number}": os.urandom(50_000).hex() for number in range(6)}
+        with Cluster(METASTORE, 3, ["--io-threads=4", "--peer-auto-tls"], peer_scheme="https") as cluster:
+            leader = cluster.leader()
+            self.assert_log(leader, "started I/O threads", '"io-threads":4')
+            for key, value in values.items():
+                self.assertEqual(0, etcdctl(leader.endpoint, "put", key, value)[0])
+            for member in cluster.members:
+                listed = etcdctl(member.endpoint, "get", "--prefix", "k", "--print-value-only")[1]
+                self.assertEqual(list(values.values()), listed.split())
+
     @needs_storage
     def test_members_encrypt_their_traffic_and_lose_nothing_when_the_leader_dies(self):
         with Cluster(METASTORE, 3, [SETTLED_SOON, "--peer-auto-tls"], peer_scheme="https") as cluster:
