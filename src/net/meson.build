@@ -22,7 +22,8 @@ if part != 'pure'
     'tls/certificate_check_openssl.cc', 'tls/certificate_form_openssl.cc', 'tls/certificate_names_openssl.cc',
     'tls/pem_openssl.cc', 'tls/revocations_openssl.cc', 'tls/self_signed_openssl.cc', 'tls/tls_connection_openssl.cc',
     'tls/tls_context_openssl.cc', 'tls/tls_handshake_openssl.cc', 'tls/tls_network_openssl.cc',
-    'tls/tls_output_openssl.cc', 'tls/trust_review_openssl.cc', 'tls/address_check_posix.cc',
+    'tls/tls_input_openssl.cc', 'tls/tls_output_openssl.cc', 'tls/trust_review_openssl.cc',
+    'tls/address_check_posix.cc',
     include_directories: root_inc, dependencies: [base_dep, openssl_dep])
   tls_dep = declare_dependency(link_with: tls_lib, dependencies: [base_dep, openssl_dep, threads_dep])
 endif

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "net/tls/tls_input_openssl.h"
 #include "net/tls/tls_output_openssl.h"
 
 namespace metastore::net {
@@ -67,10 +68,11 @@ class TlsConnection::Session final : public std::enable_shared_from_this<Session
     ASSERT(!is_lent());
     return ssl_.get();
   }
+  TlsInput& input() const { return TlsInput::of(SSL_get_rbio(ssl())); }
 
   bool lend(port::Connection& raw, Rope& rope) {
     // Input that has left the socket is decrypted first. So nothing waits here for the end of a loan.
-    if (SSL_pending(ssl()) > 0 || BIO_ctrl_pending(SSL_get_rbio(ssl())) > 0 || !raw.lend(*this, rope)) return false;
+    if (SSL_pending(ssl()) > 0 || !input().empty() || !raw.lend(*this, rope)) return false;
     lent_ = shared_from_this();
     return true;
   }
@@ -139,7 +141,7 @@ void TlsConnection::cut_off() {
 
 void TlsConnection::on_bytes(BytesView bytes) {
   if (has_ended_ || user_ == nullptr) return;
-  BIO_write(SSL_get_rbio(session_->ssl()), bytes.data(), static_cast<int>(bytes.size()));
+  session_->input().add(bytes);
   read();
 }
 
@@ -165,13 +167,14 @@ void TlsConnection::read() {
   std::size_t size = 0;
   forget_errors();
   int status = 1;
-  const auto has_input = [ssl] { return SSL_has_pending(ssl) || BIO_ctrl_pending(SSL_get_rbio(ssl)) > 0; };
-  while (status == 1 && size < buffer.size() && has_input()) {
+  TlsInput& input = session_->input();
+  while (status == 1 && size < buffer.size() && (!input.empty() || SSL_has_pending(ssl))) {
     std::size_t count = 0;
     status = SSL_read_ex(ssl, buffer.data() + size, buffer.size() - size, &count);
     size += count;
     was_record_full_ = count == SSL3_RT_MAX_PLAIN_LENGTH;
   }
+  input.keep();
   if (size == buffer.size()) {
     loop_.run_soon(*this);  // There may be more.
   } else if (status != 1 && SSL_get_error(ssl, status) != SSL_ERROR_WANT_READ) {

@@ -12,6 +12,7 @@
 #include "net/tls/certificate_check_openssl.h"
 #include "net/tls/certificate_form_openssl.h"
 #include "net/tls/certificate_names_openssl.h"
+#include "net/tls/tls_input_openssl.h"
 #include "net/tls/tls_output_openssl.h"
 
 namespace metastore::net {
@@ -138,7 +139,7 @@ SslPointer begin(SSL_CTX* context, const std::string& host, std::uint64_t genera
   SslPointer ssl(SSL_new(context));
   ASSERT(ssl != nullptr);
   SSL_set_app_data(ssl.get(), (new Call{host, generation}));
-  SSL_set_bio(ssl.get(), BIO_new(BIO_s_mem()), new_output());
+  SSL_set_bio(ssl.get(), TlsInput::new_bio(), new_output());
   return ssl;
 }
 
