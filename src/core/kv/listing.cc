@@ -166,6 +166,9 @@ bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, 
     ++done;
     return true;
   };
+  // A chunk has only a few large records. Growing to that size would cost as much as finding them.
+  constexpr std::uint64_t reserved_records_max = 32;
+  slice.records.reserve(std::min(selected_ - done, reserved_records_max));
   if (is_kept_) {
     while (keys > 0 && done < selected_ && take(kept_[done])) --keys;
   } else if (done < selected_) {

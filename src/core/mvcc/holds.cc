@@ -26,8 +26,9 @@ void Holds::hold(Holder holder, std::span<const Record> records, Revision since)
   std::vector<Wanted> wanted;
   for (const Record record : records) {
     if (!record.is_large()) continue;
-    ++counts_[hold.revisions.emplace_back(record.revision())];
-    if (record.is_missing()) wanted.push_back({record.revision(), record.digest()});
+    const RevisionPair revision = hold.revisions.emplace_back(record.revision());
+    ++counts_[revision];
+    if (record.is_missing()) wanted.push_back({revision, record.digest()});
   }
   if (wanted.empty()) return;
   // Equal revisions are equal records, so this is a total order.

@@ -79,9 +79,10 @@ void Values::lend(Record record, Bytes message) {
   ASSERT(message.size() == record.size());
   missing_bytes_ -= message.size();
   lent_bytes_ += message.size();
-  lent_.insert(record.revision());
+  const RevisionPair revision = record.revision();
+  lent_.insert(revision);
   record.point_to(message.data());
-  records_.find(record.revision())->second.message = std::move(message);
+  records_.find(revision)->second.message = std::move(message);
 }
 
 void Values::take_back(RevisionPair revision) {

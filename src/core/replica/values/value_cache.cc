@@ -16,10 +16,11 @@ std::optional<mvcc::Holder> ValueCache::on_fetched(const Fetched& event, Effects
   ASSERT(fetch != nullptr);
   ASSERT(fetch->records.size() == event.messages.size());
   const std::vector<mvcc::Wanted>& wanted = fetch->records;
+  if (!state_.holds.is_awaited(event.id)) return state_.holds.end_fetch(event.id, true);
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     // A compaction may have freed the record meanwhile, and erased its row.
     const mvcc::Record record = values().find(wanted[i].revision);
-    if (!record || !record.is_missing() || !state_.holds.is_awaited(event.id)) continue;
+    if (!record || !record.is_missing()) continue;
     if (!event.messages[i].empty()) {
       values().lend(record, event.messages[i]);
       continue;
