@@ -53,7 +53,8 @@ void LeaseClient::run() {
 }
 
 void LeaseClient::perform(const Renew& renew) {
-  if (transport_->number() != renew.member) perform(CloseLeaseClient{});
+  // A drawn run has chosen its next member already. It must close and connect in the same order as its scenario.
+  if (!has_stream() || transport_->number() != renew.member) perform(CloseLeaseClient{});
   transport_ = &transports_.of(renew.member);
   if (!transport_->is_open()) return;
   if (!has_stream()) {
