@@ -83,8 +83,9 @@ Duration StallingClients::stall_time() const {
 }
 
 void StallingClients::act() {
-  if (!oracle_ && (stage_.is_final || groups_ == stage_.plan.stalling_groups)) return;
-  if (!oracle_) begin_group();
+  // A fast workload leaves no time to stall, and faults end many groups early. So two more groups follow it.
+  if (!oracle_ && stage_.is_final && ++final_attempts_ > 2) return;
+  if (!oracle_ && (stage_.is_final || (groups_ < stage_.plan.stalling_groups && prng_.chance(1, 4)))) begin_group();
   if (oracle_ && clients_left_ > 0 && stage_.world.now() >= comes_at_) add_client();
   for (const auto& line : lines_) line->go_on();
   timer_ = stage_.world.after(
@@ -95,16 +96,16 @@ void StallingClients::begin_group() {
   member_ = 1 + prng_.below(machines_.size());
   // The oracle knows only the budget of clients_bytes_max. Lists need some keys.
   if (machine().serving() == nullptr || machine().replica().config().limits.memory_bytes_max < no_bound ||
-      machine().status().revision < Revision(8) || !prng_.chance(1, 4))
+      machine().status().revision < Revision(8))
     return;
   ++groups_;
   oracle_.emplace(machine().subject());
   member_steady_since_ = machine().steady_since();
   usual_stall_ = static_cast<Stall>(prng_.below(stall_kinds));
-  clients_left_ = 2 + prng_.below(5);
+  clients_left_ = 3 + prng_.below(4);
   leaves_at_ = stage_.world.now() + stall_time() * 6 + Duration::seconds(2);
-  if (usual_stall_ == Stall::unfinished_requests && groups_ == stage_.plan.stalling_groups)
-    leaves_at_ = leaves_at_ + Duration::milliseconds(static_cast<std::int64_t>(stage_.plan.limits.client_deadline_ms));
+  const bool overstays = usual_stall_ == Stall::unfinished_requests && prng_.chance(1, 2);
+  overstay_ = Duration::milliseconds(overstays ? static_cast<std::int64_t>(stage_.plan.limits.client_deadline_ms) : 0);
 }
 
 void StallingClients::add_client() {
@@ -140,7 +141,7 @@ void StallingClients::on_event() {
   if (!oracle_) return;
   const bool is_steady = machine().serving() != nullptr && machine().steady_since() == member_steady_since_;
   if (is_steady) evicted_ += oracle_->look();
-  if (is_steady && !stage_.is_final && stage_.world.now() < leaves_at_) return;
+  if (is_steady && stage_.world.now() < leaves_at_ + (stage_.is_final ? Duration() : overstay_)) return;
   oracle_.reset();
   lines_.clear();
 }

@@ -22,6 +22,7 @@ class StallingClients {
 
   /// Call it after each event.
   void on_event();
+  bool is_idle() const { return !timer_.is_pending(); }
   void count(Counts& counts) const;
 
  private:
@@ -40,6 +41,7 @@ class StallingClients {
   Calling<&StallingClients::act> acting_{*this};
   Timer timer_;
   std::uint64_t groups_ = 0;
+  int final_attempts_ = 0;
   std::uint64_t evicted_ = 0;
   // Of the current group.
   std::optional<EvictionOracle> oracle_;
@@ -49,6 +51,7 @@ class StallingClients {
   std::uint64_t clients_left_ = 0;
   Instant comes_at_;
   Instant leaves_at_;
+  Duration overstay_;  ///< Only during the workload.
   std::vector<std::unique_ptr<Line>> lines_;
 };
 

@@ -76,7 +76,7 @@ void FinalPhase::check() {
 
 bool FinalPhase::has_everything_been_told() const {
   // A backup cannot turn to another member.
-  return (!rest_.empty() || clients_.backup_client.is_idle()) &&
+  return (!rest_.empty() || clients_.backup_client.is_idle()) && clients_.stalling.is_idle() &&
          std::all_of(clients_.watchers.begin(), clients_.watchers.end(),
                      [](const auto& watcher) { return watcher->has_concluded(); });
 }

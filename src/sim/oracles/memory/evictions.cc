@@ -33,8 +33,8 @@ std::uint64_t EvictionOracle::stalled_bytes(const Holder& holder, api::Pool pool
   if (!holder.stall || holder.is_gone || now_ < holder.changed_at + time_of(&Limits::client_stall_ms) + margin)
     return 0;
   if (holder.stall == Stall::unfinished_requests) return holder.bytes[pool];
-  // For some streams, the member has only an estimate.
-  if (holder.stall == Stall::some_streams) return pool == api::Pool::answers ? holder.bytes[pool] / 2 : 0;
+  if (holder.stall == Stall::some_streams)
+    return pool == api::Pool::answers ? left_of(holder.bytes[pool], passing_bytes) : 0;
   return holder.bytes[api::Pool::answers] > 0 ? holder.bytes[pool] : 0;
 }
 
