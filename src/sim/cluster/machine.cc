@@ -333,6 +333,8 @@ void Machine::on_effects(const Effects& effects) {
   member_oracles_.on_turn(status, effects);
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
   disks_.on_turn(replica(), status, effects);
+  // A removed member may die while it marks its directory, before it is asked to stop.
+  if (effects.leave) around_.history.set(History::Spell::stopping, number_, true, around_.world.now());
   if (!effects.image_steps.empty()) run_.has_image_step = true;
   if (std::any_of(effects.log_writes.begin(), effects.log_writes.end(), marks_snapshot))
     run_.has_begun_installing = true;
