@@ -41,9 +41,10 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
     return refusal("the caller has another --name, so it may run on a copy of that member's data directory");
   }
   if (reversal.urls_hash != hash_of_urls(registered.urls)) {
-    return refusal(
-        "the caller has other --initial-advertise-peer-urls; if the member has moved, run 'member update', and start "
-        "it with the new URLs");
+    std::string urls;
+    for (const std::string& url : registered.urls) urls += (urls.empty() ? "" : ",") + url;
+    return refusal("the caller's --initial-advertise-peer-urls are not " + urls +
+                   "; start it with those, or run 'member update' if it has moved");
   }
   const PeerIdentity& caller = reversal.hello.from;
   if (dialed.run_id.is_known() && caller.run_id != dialed.run_id && caller.incarnation <= dialed.incarnation) {
