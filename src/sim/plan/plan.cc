@@ -353,6 +353,11 @@ void draw_stalling_clients(Plan& plan) {
   plan.limits.client_stall_ms =
       draw_scaled(prng, 50, 500) + static_cast<std::uint64_t>((plan.network.delay_max * 8).milliseconds());
   plan.think_max = std::max(plan.think_max, Duration::milliseconds(100));
+  if (plan.writes_on || prng.chance(1, 2)) return;
+  // Their lists stay unfinished, and pin history that is compacted meanwhile.
+  plan.limits.pinned_bytes_max = draw_scaled(prng, 1, 4'000);
+  plan.limits.stream_credit_bytes = draw_scaled(prng, 1'000, 16'000);
+  plan.mix[static_cast<std::size_t>(Kind::compact)] += 2;
 }
 
 /// An only voter waits for no peer, so nothing but its care for the learners lets them catch up.
@@ -367,7 +372,8 @@ void draw_only_learners(Plan& plan) {
   Limits& limits = plan.limits;
   limits.pinned_bytes_max = Limits().pinned_bytes_max;
   for (const Limit size :
-       {&Limits::snapshot_part_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max})
+       {&Limits::snapshot_part_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max,
+        &Limits::wal_batch_bytes_max, &Limits::peer_urgent_bytes_max})
     limits.*size = std::max<std::uint64_t>(limits.*size, 8'192);
 }
 

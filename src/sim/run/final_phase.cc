@@ -20,6 +20,11 @@ constexpr std::uint64_t requests_beside_a_write = 8;
 void FinalPhase::begin() {
   faults_.retire();
   for (const auto& machine : machines_) machine->heal();
+  // Faults excuse most lost notes of an archive. So one step of the clock comes after them.
+  if (stage_.plan.tuning.archives && stage_.plan.fault_weights[static_cast<std::size_t>(Fault::clock_jump)] > 0) {
+    Prng prng(stage_.plan.seed, "last step of the clock");
+    for (const auto& machine : machines_) machine->jump(Duration::seconds(prng.between(-10'000'000, 10'000'000)));
+  }
   faults_.partitions.retire();
   network_.heal();
   transports_.heal();
@@ -192,7 +197,7 @@ void FinalPhase::flood_beside_writer() {
     stage_.write_pause_max = (plan.entry_time() + plan.disk.report_max + plan.tuning.task_lag * 4) * 6;
     if (!plan.adds_only_learners) return;
   }
-  faults_.cluster_operator.perform(Flood{*leading, requests_beside_a_write});
+  faults_.cluster_operator.perform(Flood{*leading, requests_beside_a_write * (plan.adds_only_learners ? 3 : 1)});
 }
 
 std::uint64_t FinalPhase::count_progress() {

@@ -96,9 +96,7 @@ void ArchiveDisk::lose_files() {
 void ArchiveDisk::on_clock_step(Duration by, const archive::Archiver* archiver) {
   offsets_.insert_or_assign(world_.now(), offsets_.rbegin()->second + by);
   const Duration size = std::max(by, Duration() - by);
-  if (archiver != nullptr && size > large_step)
-    step_ =
-        Step{archiver, archiver->figures().gaps, world_.now(), !step_ && archiver->figures().restorable != LogIndex()};
+  if (archiver != nullptr && size > large_step) step_ = Step{archiver, archiver->figures().gaps, world_.now()};
   if (size < options_.mark_interval() * 4 + options_.interval * 2 + Duration::seconds(4))
     small_steps_ = small_steps_ + size;
 }
@@ -132,7 +130,7 @@ void ArchiveDisk::check_step() {
   if (!has_new(archive::FileKind::mark) && !has_new(archive::FileKind::late)) return;
   const bool is_kept = options_.bytes_max == UINT64_MAX && vanished_files_ == 0 && is_trusted && oldest_base_ &&
                        !follows(*oldest_base_) && step_->archiver->figures().gaps == step_->gaps;
-  if (step_->is_alone && is_kept && !has_new(archive::FileKind::step)) fault_ = "a step of the clock has no note";
+  if (is_kept && !has_new(archive::FileKind::step)) fault_ = "a step of the clock has no note";
   step_.reset();
 }
 

@@ -59,12 +59,11 @@ class ArchiveDisk final : public port::Directory {
     LogIndex applied;
   };
 
-  /// A large step of the clock, under a member that still runs.
+  /// The last large step of the clock, under a member that still runs.
   struct Step {
     const archive::Archiver* archiver = nullptr;
     std::uint64_t gaps = 0;  ///< A later gap may drop its note.
     Instant at;
-    bool is_alone = true;  ///< Two steps in a row may get one note.
   };
 
   std::vector<archive::FileName> names() const;
