@@ -127,7 +127,12 @@ void ArchiveDisk::check_step() {
     return std::ranges::any_of(all, [&](const auto& name) { return name.kind == kind && follows(name); });
   };
   // Notes are written in order. Each is pruned with the base before it.
-  if (!has_new(archive::FileKind::mark) && !has_new(archive::FileKind::late)) return;
+  // A busy member writes no marks. But it cannot apply entries in four different seconds without a look at its clock.
+  std::set<std::uint64_t> seconds;
+  for (const archive::FileName& name : all) {
+    if (name.kind == archive::FileKind::entries && follows(name)) seconds.insert(name.unix_seconds);
+  }
+  if (seconds.size() < 4 && !has_new(archive::FileKind::mark) && !has_new(archive::FileKind::late)) return;
   const bool is_kept = options_.bytes_max == UINT64_MAX && vanished_files_ == 0 && is_trusted && oldest_base_ &&
                        !follows(*oldest_base_) && step_->archiver->figures().gaps == step_->gaps;
   if (is_kept && !has_new(archive::FileKind::step)) fault_ = "a step of the clock has no note";
