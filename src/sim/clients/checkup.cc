@@ -46,7 +46,9 @@ void Checkup::choose_member() {
   leader_ = leading_machine(machines_).value_or(0);
   const Instant quiet_at = stage_.oracles.service().disturbed_at() + election_timeout_max(stage_.plan) * 2;
   // A lagging loop makes each write count as a delay, and notes on leases may never end.
-  if (leader_ == 0 || stage_.world.now() < std::min(quiet_at, stepped_at_ + bound_ / 2)) return;
+  if (leader_ == 0 ||
+      stage_.world.now() < std::min(quiet_at, stepped_at_ + std::min(bound_ / 2, Duration::seconds(60))))
+    return;
   const Machine& leader = *machines_[leader_ - 1];
   std::vector<std::uint64_t> voters;
   for (const std::uint64_t number : draw_order(stage_.plan, prng_)) {
