@@ -318,6 +318,13 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
                     {"election-timeout", milliseconds(config.election_timeout)},
                     {"snapshot-catchup-entries", config.limits.log_entries_kept}}});
   lines.push_back(quota_line(config.quota_bytes));
+  for (std::uint64_t number = 0; const mvcc::QuotaRule& rule : config.prefix_quotas) {
+    lines.push_back({LogLevel::info,
+                     "enabled prefix quota",
+                     {{"rule", ++number},
+                      {"prefix", to_notation(rule.prefix) + (rule.is_for_children ? "*/" : "")},
+                      {rule.counts_keys ? "quota-keys" : "quota-size-bytes", rule.limit}}});
+  }
   // Recovery has freed all that the last compaction left. Scripts wait for this line after a restart.
   if (const auto& image = recovery.recovered.image; image && image->applier->store().compact_revision().value() > 0) {
     const auto revision = image->applier->store().compact_revision().value();

@@ -30,7 +30,7 @@ std::string_view read_quota_limit(std::string_view text, std::int64_t backend_by
   const std::string_view unit = trimmed(text.substr(digits.size()));
   rule.counts_keys = unit == "keys";
   const std::optional<std::uint64_t> number = cli::parse_size(rule.counts_keys || unit == "%" ? digits : text);
-  if (!number) return "the quota must be a whole number with a unit, such as 25%, 1GiB or 100000keys";
+  if (!number) return "the quota must be a whole number of bytes, or have a unit, such as 25%, 1GiB or 100000keys";
   if (number == 0) return "the quota must be more than 0";
   rule.limit = static_cast<std::int64_t>(*number);
   if (unit != "%") return "";
