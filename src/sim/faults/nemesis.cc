@@ -83,8 +83,12 @@ void Nemesis::on_installing() {
   decide(Kill{number_, 1, kills_.chance(1, 3)});
 }
 
-void Nemesis::cut_power_after_kill() {
-  if (was_killed_ && !is_retired_) suffer(PowerOff{number_});
+void Nemesis::strike_after_boot() {
+  if (was_killed_ && !is_retired_) return suffer(PowerOff{number_});
+  // Renames are rare, so the kill waits for one from the boot on.
+  if (is_spent() || !draws_unsynced_kill()) return;
+  ++strikes_;
+  decide(Kill{number_, 1 + kills_.below(2), true});
 }
 
 void Nemesis::interrupt_within(Duration longest) {
@@ -220,7 +224,7 @@ void Nemesis::finish_boot() {
   if (boot_.configuration > 0) ++counts_.reconfigured;
   if (!machine_.is_down()) {
     if (broken_ == Rest::disk) fail_again();
-    if (was_killed_ && !plan_.is_scripted && !is_retired_) {
+    if (plan_.unsynced_kill_percent > 0 && !plan_.is_scripted && !is_retired_) {
       const Duration longest = kills_.chance(1, 2) ? plan_.disk.work_max : plan_.election_timeout * 4;
       cut_timer_ = world_.after(draw_odd_pause(kills_, {}, longest), cutting_);
     }

@@ -111,7 +111,7 @@ class Nemesis final : private port::Task {
   bool has_byte(const std::string& path, std::uint64_t offset) const;
   void strike();
   bool draws_unsynced_kill() { return kills_.chance(plan_.unsynced_kill_percent, 100); }
-  void cut_power_after_kill();
+  void strike_after_boot();
   void on_power_cut() { counts_.cuts_after_kills += std::exchange(was_killed_, false); }
   /// Lets a disk that keeps failing fail again soon.
   void fail_again();
@@ -134,7 +134,7 @@ class Nemesis final : private port::Task {
   Prng images_;
   Prng kills_{plan_.seed, name_ + " of kills"};
   bool was_killed_ = false;  ///< Before a sync, and the power has stayed on since.
-  Calling<&Nemesis::cut_power_after_kill> cutting_{*this};
+  Calling<&Nemesis::strike_after_boot> cutting_{*this};
   Timer cut_timer_;
   Timer timer_;
   Boot boot_;
