@@ -114,10 +114,13 @@ TEST_CASE("a member of the cluster that was left by --force-new-cluster cannot i
   CHECK(pair.one.link.counts().connections == 0);
 }
 
-TEST_CASE("a restored lone member does not call the cluster that has replaced its id") {
+TEST_CASE("a lone member calls the cluster that has replaced its id only if its log is empty") {
+  bool is_restored = false;
+  SUBCASE("with an empty log") {}
+  SUBCASE("restored") { is_restored = true; }
   Pair pair;
   pair.two.reset();
-  pair.one.link.set_peers({peer(1, 101)});
+  if (is_restored) pair.one.link.set_peers({peer(1, 101)});
   Peer removed = peer(1, 101);
   removed.is_removed = true;
   Peer successor = peer(4, 104);
@@ -127,7 +130,7 @@ TEST_CASE("a restored lone member does not call the cluster that has replaced it
   third.link.set_peers({removed, peer(3, 103), successor});
   pair.run(Duration::seconds(3));
   CHECK(pair.one.link.introduction().has_value());
-  CHECK(pair.one.reasons("no connection to a peer: refused").empty());
+  CHECK(std::ranges::count(pair.one.events, Event{Expelled{MemberId(3)}}) == (is_restored ? 0 : 1));
 }
 
 TEST_CASE("a member that lost its data is refused on incoming and outgoing connections") {

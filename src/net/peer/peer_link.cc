@@ -100,7 +100,9 @@ void PeerLink::run() {
     introduction_ = std::exchange(context_.introduction, std::nullopt);
     if (context_.contradicted != nullptr) context_.ports.loop.run_soon(*context_.contradicted);
     // The caller may want another member at this URL. If this one was restored, the caller's cluster would expel it.
-    if (std::ranges::count(introduction_->peers, context_.self.member, &Peer::id) > 0) learn(*introduction_);
+    // With an empty log it has nothing to lose, and no other way to learn that it was removed.
+    if (replica_peers_.empty() || std::ranges::count(introduction_->peers, context_.self.member, &Peer::id) > 0)
+      learn(*introduction_);
     return;
   }
   const Instant now = context_.ports.loop.now();
