@@ -314,6 +314,7 @@ void Machine::on_input(const Input& input) {
   write_value(encoder, input);
   around_.hash.add(input_record, number_, encoded_);
   transport_.on_input(input);
+  subject_.is_damaged = disks_.is_damaged();
   member_oracles_.on_input(input, encoded_);
   const auto* message = get_if<Envelope>(&input.event);
   if (message != nullptr && holds_alternative<raft::SnapshotOffer>(message->message)) run_.has_offer = true;

@@ -35,6 +35,7 @@ struct Subject {
   MemberId id = {};
   bool is_on_own_disk = true;
   bool is_corrupt = false;  ///< Its state differs on purpose.
+  bool is_damaged = false;  ///< A fault has changed its files.
   server::LocalMember* member = nullptr;
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;

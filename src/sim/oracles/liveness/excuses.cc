@@ -15,7 +15,7 @@ void ExcuseOracle::on_input(const Input& input) {
     light_fetches_.erase(fetched->id);
   }
   if (const auto* result = get_if<EntriesRead>(&input.event); result != nullptr && result->entries.empty())
-    has_lost_entries_ = result->read.first > subject_.replica().raft().floor_index();
+    has_lost_entries_ = !subject_.is_damaged && result->read.first > subject_.replica().raft().floor_index();
   const auto* envelope = get_if<Envelope>(&input.event);
   if (envelope != nullptr && holds_alternative<raft::SnapshotOffer>(envelope->message)) offer_ = *envelope;
   const auto* request = get_if<ClientRequest>(&input.event);
