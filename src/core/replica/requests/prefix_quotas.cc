@@ -61,8 +61,9 @@ std::string quota_detail(const mvcc::QuotaUse& use) {
 
 bool PrefixQuotas::may_exceed(const kv::Request& request) const {
   if (const auto* put = get_if<kv::PutRequest>(&request.body())) {
+    if (has_key(*state_.applier, put->key)) return false;
     const mvcc::NewKey key = new_key_of(*put, state_.store());
-    return usage_.exceeded({&key, 1}) && !has_key(*state_.applier, put->key);
+    return usage_.exceeded({&key, 1}).has_value();
   }
   NewKeys keys;
   add_puts(request.body(), state_.store(), keys);
