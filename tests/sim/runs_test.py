@@ -76,7 +76,7 @@ class Runs(unittest.TestCase):
 
     def test_without_seeds_a_swarm_stops_at_the_first_failure_and_makes_it_small(self):
         with tempfile.TemporaryDirectory() as folder:
-            result = run("swarm", "--members", "1", "--seconds", "30", *STUCK, cwd=folder)
+            result = run("swarm", "--profile", "single", "--calm", "--seconds", "30", *STUCK, cwd=folder)
             self.assertEqual(result.returncode, 1, result.stdout)
             seed = re.search(r"^FAIL seed=(\d+) oracle=O8 ", result.stdout, re.MULTILINE)[1]
             first = re.match(r"seeds from (\d+) on", result.stdout)[1]
