@@ -210,9 +210,9 @@ StorageStatus Wal::fill() {
   const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
   // If the disk may be nearly full, the zeros are a hole. Checkpoints need the last blocks as much as the log does.
   const bool is_tight = !free || free.value() < size + reserve_while_borrowing(segment_size_);
-  const StorageStatus grown = is_tight  ? file.truncate(end)
-                              : is_busy ? file.write_zeros(filled, end)
-                                        : file.allocate(filled, end);
+  StorageStatus grown = is_tight  ? file.truncate(end)
+                        : is_busy ? file.write_zeros(filled, end)
+                                  : file.allocate(filled, end);
   if (!grown) return grown;
   if (const StorageStatus status = sync(file); !status) return status;
   filled = end;
