@@ -76,7 +76,7 @@ void ReversalDialer::on_pong(const Ping& pong, const PeerAddress& address, Incar
   address_ = address;
   const std::uint64_t of_flags = hash_of_urls(context_.flags.urls);
   if (pong.confirms_caller || newest_urls_hash() == of_flags) return dial(newest_urls_hash());
-  // Nobody has confirmed this run. The peer refuses its flags, and both sides log why.
+  // No majority has confirmed this run. A reversal with the URLs of its flags is refused, which both sides log.
   if (!probes_.empty()) return dial(of_flags);
   for (const auto& [key, channel] : context_.channels) {
     if (key.first != peer_ && key.second == Lane::urgent && context_.ports.table->has_voter(key.first))
