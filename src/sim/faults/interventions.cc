@@ -48,8 +48,7 @@ void Interventions::perform(const ForceCluster& force) {
   }
   survivor.kill();
   survivor.disks().set_forced(true);
-  stage_.oracles.raft().elections.on_forced();
-  stage_.oracles.raft().logs.on_forced();
+  stage_.oracles.on_forced();
   nemesis_at(force.member).on_down();
 }
 

@@ -32,6 +32,10 @@ class RecordedClusterOracle {
                std::int64_t revision);
   /// The newest revision that a client knew for certain before `asked`. Null if there is none. The pointer stays valid.
   const Told* known_before(std::uint64_t source, const Replica& replica, WallTime asked);
+  /// A forced cluster may use the terms of its lost members again.
+  void on_forced() {
+    for (auto& [id, cluster] : clusters_) cluster.leaders.clear();
+  }
   /// Whether the recording's whole state was compared with that of another recording.
   bool is_compared(std::uint64_t source) const { return compared_.contains(source); }
 

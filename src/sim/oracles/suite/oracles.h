@@ -140,6 +140,11 @@ class Oracles : public Verdict {
   RecordedClusterOracle* recordings() {
     return plan_.tuning.checks_recordings || plan_.is_sequential ? &recordings_ : nullptr;
   }
+  void on_forced() {
+    raft_.elections.on_forced();
+    raft_.logs.on_forced();
+    recordings_.on_forced();
+  }
   void on_crash(MemberId member) {
     replies_of(member).on_crash();
     raft_.on_crash(member);

@@ -361,6 +361,10 @@ TEST_CASE("merged replays find members that disagree, and reads that are stale b
   Recorded first(cluster);
   first.ask(Put{"a", "old"});
   SUBCASE("leaders") { Recorded(cluster, 2, MemberId(8)).expect(Oracle::one_leader_one_log, "and so does m"); }
+  SUBCASE("but a forced cluster may repeat a term") {
+    cluster.on_forced();
+    CHECK(Recorded(cluster, 2, MemberId(8)).found.find("and so does") == std::string::npos);
+  }
   SUBCASE("states") {
     Recorded second(cluster, 2);
     second.ask(Put{"a", "new"});
