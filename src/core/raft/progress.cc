@@ -30,7 +30,7 @@ void Progress::on_accepted(LogIndex match) {
 
 bool Progress::on_rejected(LogIndex rejected, LogIndex hint) {
   if (mode_ == Mode::snapshot || rejected <= match_index_ || rejected >= next_index_) return false;
-  if (mode_ == Mode::probe && rejected != next_index_.previous()) return false;
+  // An earlier probe counts too. Under steady writes, on_compacted() moves the probe on within each round trip.
   probe_from(std::min(rejected, hint.next()));
   return true;
 }

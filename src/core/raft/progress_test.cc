@@ -18,7 +18,7 @@ TEST_CASE("entries are sent before earlier ones are acknowledged, up to the wind
   progress.check_invariants();
 }
 
-TEST_CASE("a rejection counts once, and only if it answers the present probe") {
+TEST_CASE("a rejection counts once, and only between the match index and the next index") {
   Progress progress(LogIndex(10));
   progress.on_accepted(LogIndex(3));
   CHECK_FALSE(progress.on_rejected(LogIndex(3), LogIndex(2)));
@@ -28,9 +28,7 @@ TEST_CASE("a rejection counts once, and only if it answers the present probe") {
   CHECK(progress.next_index() == LogIndex(7));
   CHECK_FALSE(progress.can_send_entries(1'000'000));
 
-  // A repeated rejection and a late one do not answer the probe at 6.
   CHECK_FALSE(progress.on_rejected(LogIndex(9), LogIndex(6)));
-  CHECK_FALSE(progress.on_rejected(LogIndex(5), LogIndex(4)));
   CHECK(progress.next_index() == LogIndex(7));
   // Even with a wrong hint the next probe is earlier, but never at or before match_index.
   CHECK(progress.on_rejected(LogIndex(6), LogIndex(6)));
@@ -42,6 +40,14 @@ TEST_CASE("a rejection counts once, and only if it answers the present probe") {
   CHECK(progress.mode() == Progress::Mode::replicate);
   CHECK(progress.next_index() == LogIndex(4));
   progress.check_invariants();
+}
+
+TEST_CASE("the rejection of a probe counts although the log was compacted while it was in flight") {
+  Progress progress(LogIndex(10));
+  progress.on_compacted(LogIndex(20));
+  progress.on_compacted(LogIndex(21));
+  CHECK(progress.on_rejected(LogIndex(20), LogIndex(21)));
+  CHECK(progress.next_index() == LogIndex(20));
 }
 
 TEST_CASE("a peer that gets a snapshot gets no entries until it accepts an append again") {

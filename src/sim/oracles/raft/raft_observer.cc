@@ -58,6 +58,10 @@ void RaftObserver::on_input(const Input& input) {
   if (request != nullptr && request->method == kv::Method::move_leader && kv::read(request->message.view(), move)) {
     oracles_.elections.on_move_asked(input.now, subject_.id, request->id, move.target);
   }
+  if (const auto* envelope = get_if<Envelope>(&input.event)) {
+    const auto* reply = get_if<raft::AppendReply>(&envelope->message);
+    if (reply != nullptr && !reply->accepted) rejections_.insert_or_assign(envelope->from, *reply);
+  }
   const auto* written = get_if<LogWritten>(&input.event);
   if (written != nullptr && subject_.is_on_own_disk) oracles_.durable_logs.on_written(subject_.id, written->id);
 }
@@ -102,7 +106,12 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
   }
   for (const raft::PeerStatus& peer : subject_.replica().peers()) {
     subject_.verdict.take(matches_.on_peer(now, status.term, peer.id, peer.match_index));
+    const auto rejection = rejections_.find(peer.id);
+    if (rejection == rejections_.end() || rejection->second.term != status.term) continue;
+    subject_.verdict.take(
+        matches_.on_rejected(now, peer, rejection->second.rejected_index, subject_.replica().raft().floor_index()));
   }
+  rejections_.clear();
   for (const raft::LogWrite& write : effects.log_writes) {
     for (const raft::Entry& entry : write.append) {
       const std::uint64_t contents = crc32c_extend(static_cast<std::uint32_t>(entry.type), entry.data.view());

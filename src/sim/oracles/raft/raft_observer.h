@@ -3,6 +3,7 @@
 #ifndef METASTORE_SIM_ORACLES_RAFT_RAFT_OBSERVER_H_
 #define METASTORE_SIM_ORACLES_RAFT_RAFT_OBSERVER_H_
 
+#include <map>
 #include <vector>
 
 #include "sim/oracles/raft/matches.h"
@@ -30,8 +31,9 @@ class RaftObserver {
   const Subject& subject_;
   RaftOracles& oracles_;
   MatchOracle matches_;
-  LogIndex committed_;       ///< The commit index at the end of the last turn.
-  std::vector<Term> risen_;  ///< Scratch: the terms of the entries committed since then.
+  std::map<MemberId, raft::AppendReply> rejections_;  ///< The last one of each peer in this turn.
+  LogIndex committed_;                                ///< The commit index at the end of the last turn.
+  std::vector<Term> risen_;                           ///< Scratch: the terms of the entries committed since then.
 };
 
 }  // namespace metastore::sim
