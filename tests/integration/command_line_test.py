@@ -171,6 +171,10 @@ class Table(Shell):
                 ("metastore-sim swarm --seed 1", 2, "did you mean --seeds?"),
                 ("metastore-sim --seed 1 --profile x", 2, "kubernetes, "),
                 ("metastore-sim --seed 1 --set x=1", 2, "no such setting: x"),
+                ("metastore-sim --seed 1 --set keys=x", 2, "no such value: keys=x"),
+                ("metastore-sim --seed 1 --set keys=0", 2, "keys: at least 1"),
+                ("metastore-sim --plan p --set keys=1", 2, "--set does not work with --plan"),
+                ("metastore-sim --plan p --print-plan", 2, "--print-plan does not work with --plan"),
                 ("metastore-sim --seed 1 --print-plan -w json", 2, "leave out -w json")):
             done = self.shell(line, status)
             self.assertEqual("", done.stdout)

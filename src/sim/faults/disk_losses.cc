@@ -61,7 +61,8 @@ void DiskLosses::undo() {
   }
   // With stale flags, a second cluster has another id, and only an operator finds it.
   const std::uint64_t number = plan_.tuning.stale_flags;
-  if (number != 0 && plan_.members > 1 && machine_at(number).disks().has_stray()) act({number, wipe});
+  if (number != 0 && number <= plan_.machines() && plan_.members > 1 && machine_at(number).disks().has_stray())
+    act({number, wipe});
 }
 
 bool DiskLosses::make_mistake() {

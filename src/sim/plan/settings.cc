@@ -182,11 +182,13 @@ void visit_faults(AnyPlan& plan, Field&& field) {
   field("ends_with_scrub", "after the checkup, a running member's disk is damaged; needs a short `scrub_interval_ms`",
         plan.ends_with_scrub);
   field("ends_with_second_cluster",
-        "after the checkup, a wiped member begins a second cluster; needs `auto_rejoin`, and one initial member or "
+        "after the checkup, a wiped member begins a second cluster; needs the profile `rejoin`, and one initial member "
+        "or "
         "`stale_flags`",
         plan.ends_with_second_cluster);
   field("ends_with_corruption",
-        "after the checkup, a member's state differs; needs a short `check_interval` or few `state_hash_entries`",
+        "after the checkup, a member's state differs; needs a short `check_interval` or few `state_hash_entries`, and "
+        "no `judges_recordings`",
         plan.ends_with_corruption);
 }
 
@@ -304,14 +306,16 @@ std::string read_plan(std::string_view lines, Plan& plan) {
     if (sign == std::string_view::npos) return "no value: " + std::string(line);
     reader.values[std::string(line.substr(0, sign))] = line.substr(sign + 1);
   }
+  const auto given = reader.values;
   visit_settings(plan, [&reader](std::string_view name, std::string_view, auto&&... place) { reader(name, place...); });
 #define METASTORE_READ_LIMIT(name, value, unit, reason) reader("limit " #name, plan.limits.name);
   METASTORE_LIMITS(METASTORE_READ_LIMIT)
 #undef METASTORE_READ_LIMIT
   for (const std::string_view retired : retired_limits) reader.values.erase("limit " + std::string(retired));
-  if (!reader.wrong.empty()) return "no such value: " + reader.wrong;
+  if (!reader.wrong.empty()) return "no such value: " + reader.wrong + "=" + given.find(reader.wrong)->second;
   if (!reader.values.empty()) return "no such setting: " + reader.values.begin()->first;
   if (plan.members == 0 || plan.machines() > 7) return "members and newcomers: 1 to 7";
+  if (plan.keys == 0 && !plan.is_scripted) return "keys: at least 1";
   if (plan.is_sequential && (!plan.is_scripted || plan.uses_sockets))
     return "sequential: only in a scenario without http2";
   return "";

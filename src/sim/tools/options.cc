@@ -35,6 +35,10 @@ void read_which_run(cli::Arguments& flags, Options& options) {
     flags.refuse("name one run, with --seed, --plan or --speed");
   if (runs > 0 && !flags.operands.empty() && flags.command->name == "shrink")
     flags.refuse("name either a run or traces");
+  for (const char* name : {"members", "profile", "calm", "set", "print-plan"}) {
+    if (flags.has("plan") && flags.has(name))
+      flags.refuse(std::string("--") + name + " does not work with --plan, whose file has all settings");
+  }
   options.members = flags.number("members", 1, members_max);
   options.profile = flags.text("profile");
   options.is_calm = flags.is_on("calm");

@@ -71,7 +71,6 @@ int run_scenario(const Options& options) {
 }
 
 int print_plan(const Options& options) {
-  if (!options.plan_path.empty()) return 2;
   const Plan plan = drawn_plan(options);
   const std::string about = "The run of " + name_of(options) + ", written down.";
   const std::string frame = scenario_text(about, plan, "");
