@@ -44,8 +44,9 @@ if get_option('b_pgo') == 'use' and cpp.get_id() == 'gcc'
     language: 'cpp')
   # With a profile, g++ would copy and clear with `rep movs` and `rep stos`, which start slowly.
   add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall', '-fno-plt'), language: 'cpp')
-  # Across files, GCC 12 warns about the writes in Bytes::build, whose size it cannot know.
-  add_project_link_arguments('-Wno-stringop-overflow', language: 'cpp')
+  # Across files, GCC 12 warns about the writes in Bytes::build, whose size it cannot know, and about the move
+  # of a long std::string, which it takes for a short one.
+  add_project_link_arguments('-Wno-stringop-overflow', '-Wno-stringop-overread', language: 'cpp')
 endif
 
 if part == 'checked'
