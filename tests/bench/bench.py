@@ -413,34 +413,30 @@ class Bench:
                 self.add_rate_and_cpu(f"{what}, 64 in flight", self.calls(servers, workload, 64), *targets)
 
     def memory_rows(self):
-        """Loads one server at a time with many keys, then restarts it."""
+        """Loads one server at a time with many keys, then restarts them in turns."""
         if not self.wanted("memory"):
             return
         found = {name: {} for name in ("fresh", "restarted", "seconds", "disk")}
-        for side in self.sides:
-            server = self.server(side)
+
+        def restart(side: str) -> float:
+            server = servers[side]
+            began = time.monotonic()
+            server.start(wait=False).wait_ready()
+            seconds = time.monotonic() - began
+            self.client(server, "range", requests=1, in_flight=1, keys=self.settings.many_keys)
+            found["restarted"][side] = resident_megabytes(server.process.pid)
+            server.terminate(seconds=120)
+            return seconds
+        with self.servers() as servers:
             try:
-                server.start()
-                self.client(server, "fill", keys=self.settings.many_keys, in_flight=8)
-                found["fresh"][side] = resident_megabytes(server.process.pid)
-                server.terminate(seconds=120)
-                found["disk"][side] = megabytes_on_disk(server.data_directory)
-                seconds = []
-                for _ in range(1 if self.settings.smoke else 3):
-                    began = time.monotonic()
-                    server.start(wait=False)
-                    server.wait_ready()
-                    seconds.append(time.monotonic() - began)
-                    self.client(server, "range", requests=1, in_flight=1, keys=self.settings.many_keys)
-                    found["restarted"][side] = resident_megabytes(server.process.pid)
+                for side, server in servers.items():
+                    self.client(server.start(), "fill", keys=self.settings.many_keys, in_flight=8)
+                    found["fresh"][side] = resident_megabytes(server.process.pid)
                     server.terminate(seconds=120)
-                found["seconds"][side] = Median(seconds)
+                    found["disk"][side] = megabytes_on_disk(server.data_directory)
+                found["seconds"] = {side: Median(times) for side, times in self.in_turns(servers, restart).items()}
             except (Invalid, OSError, AssertionError, subprocess.SubprocessError) as reason:
-                for values in found.values():
-                    values.setdefault(side, str(reason))
-            finally:
-                server.kill()
-                shutil.rmtree(server.directory, ignore_errors=True)
+                found = {name: dict.fromkeys(servers, str(reason)) | values for name, values in found.items()}
         keys = f"{self.settings.many_keys} keys"
         self.add(f"resident memory, {keys}, fresh", found["fresh"], "MiB", 0.5, smaller_is_better=True)
         self.add(f"resident memory, {keys}, restarted", found["restarted"], "MiB", 0.5, smaller_is_better=True)
