@@ -71,7 +71,8 @@ A seed draws these settings, and `--set NAME=VALUE` replaces one. A scenario set
 `--set 'limit NAME=VALUE'` sets a limit of the members.
 
 Seeds draw only settings that fit together, but `--set` allows any combination. A run fails if it breaks an oracle's
-assumptions, for example with more damaged disks than a cluster can survive. Start from a `--profile` that has the feature.
+assumptions, for example with more damaged disks than a cluster can survive.
+Start from a `--profile` that has the feature.
 
 A switch is `0` or `1`. A name that ends in `_max` is an upper bound. A list such as `put:3,get:1` gives weights.
 Settings that begin with `network_` apply to the connections of clients, and `peers_` to those between members.
