@@ -183,8 +183,7 @@ void visit_faults(AnyPlan& plan, Field&& field) {
         plan.ends_with_scrub);
   field("ends_with_second_cluster",
         "after the checkup, a wiped member begins a second cluster; needs the profile `rejoin`, and one initial member "
-        "or "
-        "`stale_flags`",
+        "or `stale_flags`",
         plan.ends_with_second_cluster);
   field("ends_with_corruption",
         "after the checkup, a member's state differs; needs a short `check_interval` or few `state_hash_entries`, and "
