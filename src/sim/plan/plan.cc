@@ -462,6 +462,13 @@ void fit_faults(Plan& plan) {
   }
 }
 
+/// A run ends with a list of all keys, whose client waits ten seconds. Each round trip carries one window of it.
+void fit_client_window(Plan& plan) {
+  const auto round_trip_ms = static_cast<std::uint64_t>(plan.network.delay_max.milliseconds());
+  const auto needed = static_cast<std::uint32_t>(plan.keys * plan.value_bytes_max * round_trip_ms / 10'000);
+  plan.client_window_bytes = std::max(plan.client_window_bytes, needed);
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profile_name) {
@@ -514,6 +521,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_prefix_quotas(plan);
   draw_damage(plan);
   draw_repairs(plan);
+  fit_client_window(plan);
   return plan;
 }
 
