@@ -26,7 +26,7 @@ seeds_repeated=12
 seeds_sanitized=8
 seeds_fresh=60
 seeds_of_three=30
-releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928)
+releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4)
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
 
@@ -247,7 +247,7 @@ stage_upgrade() {
     compile_release "$release" src/metastore
     check "upgrade from $release" tests/run.py tests/integration/leader_kills_test.py \
       --older "$tree/build/src/metastore" --release "$release"
-    if [[ $release == 5bf2ccc || $release == 1067928 ]]; then
+    if [[ $release == 5bf2ccc || $release == 1067928 || $release == cc935b4 ]]; then
       check "the archive beside $release" tests/run.py tests/integration/recovery/mixed_archive_test.py \
         --older "$tree/build/src/metastore"
       check "replacements beside $release" tests/run.py tests/integration/recovery/mixed_rejoin_test.py \

@@ -84,7 +84,7 @@ test('peer changes', python_test, args: files('peer_changes_test.py'), kwargs: q
 test('peer names', python_test, args: files('names_test.py'), kwargs: quick)
 test('leader kills', python_test, args: files('leader_kills_test.py'), kwargs: quick)
 # First and alone: its members have fixed ports, which the system may give to the connections of other tests.
-foreach release : ['655dd7b', '7a16fd9', 'f565f3b', '5bf2ccc', '1067928']
+foreach release : ['655dd7b', '7a16fd9', 'f565f3b', '5bf2ccc', '1067928', 'cc935b4']
   test('released data, ' + release, python_test, args: [files('released_test.py'), '--release', release],
     kwargs: quick, is_parallel: false, priority: 2)
 endforeach
