@@ -65,12 +65,6 @@ std::size_t write_at_once(int socket, const Rope& bytes) {
   return static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
 }
 
-/// 0 if the socket is closed. Source: tcp(7), unix(7).
-std::uint64_t queue_bytes(int socket, unsigned long queue) {
-  int bytes = 0;
-  return ::ioctl(socket, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
-}
-
 std::string address_of(const AnyStream::socket& socket) {
   error_code error;
   const AnyStream::endpoint remote = socket.remote_endpoint(error);
@@ -106,13 +100,23 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     error_code ignored;  // A broken connection fails at its first read.
     socket.non_blocking(true, ignored);
     socket_ = socket.release(ignored);
-    if (socket_ >= 0) loop_.sockets().on_opened();
+    if (!is_open()) return;
+    loop_.sockets().on_opened();
     if (remote_address_ != unix_socket_address) set_options(socket_);
   }
 
   const std::string& remote_address() const { return remote_address_; }
 
-  int socket() const { return socket_; }
+  /// 0 if the socket is closed. Source: tcp(7), unix(7).
+  std::uint64_t queue_bytes(unsigned long queue) const {
+    int bytes = 0;
+    return is_open() && ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
+  }
+
+  void discard_on_close() const {
+    const linger none{.l_onoff = 1, .l_linger = 0};
+    if (is_open()) setsockopt(socket_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+  }
 
   void set_user(port::ConnectionUser& user) {
     user_ = &user;
@@ -131,6 +135,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   void write(Rope bytes) {
     if (lend(nullptr, bytes)) return;
     writing_ = true;
+    if (!is_open()) return;
     unsent_ = send_or_keep(socket_, bytes);
     unsent_.empty() ? loop_.run_soon(*this) : await();
   }
@@ -138,7 +143,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   bool lend(port::Borrower* borrower, Rope& bytes) {
     ASSERT(!writing_ && !ending_);
     IoThreads* const threads = loop_.io_threads();
-    if (threads == nullptr || socket_ < 0 || !threads->wants(bytes.size())) return false;
+    if (threads == nullptr || !is_open() || !threads->wants(bytes.size())) return false;
     writing_ = true;
     job_.stream = shared_from_this();
     job_.socket = socket_;
@@ -195,7 +200,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     // An assignment would keep the string's buffer.
     std::exchange(job_.bytes, {});
     if (job_.borrower != nullptr) std::exchange(job_.borrower, nullptr)->on_returned();
-    if (socket_ < 0) return close(job_.socket);
+    if (!is_open()) return close(job_.socket);
     unsent_ = std::exchange(job_.unsent, {});
     const bool has_input = std::exchange(is_input_held_, false);
     await();
@@ -208,7 +213,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   void hold_input() {
     is_input_held_ = true;
     loop_.io_threads()->collect();
-    if (socket_ >= 0) await();
+    if (is_open()) await();
   }
 
   void close(int socket) {
@@ -216,11 +221,12 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     loop_.sockets().on_closed();
   }
 
+  bool is_open() const { return socket_ >= 0; }
   bool is_reading() const { return !paused_ && !is_input_held_ && user_ != nullptr; }
 
   void await() {
     const std::uint32_t events = (is_reading() ? EPOLLIN : 0U) | (unsent_.empty() ? 0U : EPOLLOUT);
-    if (loop_.poller().await(socket_, *this, events)) return;
+    if (is_open() ? loop_.poller().await(socket_, *this, events) : events == 0) return;
     has_failed_ = true;
     loop_.run_soon(*this);
   }
@@ -231,7 +237,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     const auto alive = shared_from_this();
     if (job_.borrower != nullptr) return hold_input();
     if ((events & EPOLLIN) != 0) read();
-    if ((events & EPOLLOUT) != 0) write_rest();
+    if ((events & EPOLLOUT) != 0 && is_open()) write_rest();
   }
 
   void read() {
@@ -266,7 +272,9 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   }
 
   /// If this fails, the connection is broken, and ends by its read.
-  void end() { ::shutdown(socket_, SHUT_WR); }
+  void end() {
+    if (is_open()) ::shutdown(socket_, SHUT_WR);
+  }
 
   void on_ended() {
     port::ConnectionUser* const user = user_;
@@ -277,7 +285,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   LoopAsio& loop_;
   std::string remote_address_;
   const bool is_dialed_;
-  int socket_;  ///< -1 once it is closed, so that all calls fail.
+  int socket_;  ///< -1 once it is closed. The owner may still call, but no system call follows.
   port::ConnectionUser* user_ = nullptr;
   Unsent unsent_;
   WriteJob job_;
@@ -296,13 +304,9 @@ void ConnectionAsio::write(Rope bytes) { stream_->write(std::move(bytes)); }
 bool ConnectionAsio::lend(port::Borrower& borrower, Rope& bytes) { return stream_->lend(&borrower, bytes); }
 void ConnectionAsio::pause_reading(bool paused) { stream_->pause_reading(paused); }
 void ConnectionAsio::shut_down() { stream_->shut_down(); }
-std::uint64_t ConnectionAsio::unsent_bytes() const { return queue_bytes(stream_->socket(), SIOCOUTQ); }
-std::uint64_t ConnectionAsio::unread_bytes() const { return queue_bytes(stream_->socket(), SIOCINQ); }
-void ConnectionAsio::discard_on_close() {
-  const linger none{.l_onoff = 1, .l_linger = 0};
-  // This fails only if the socket is closed already.
-  setsockopt(stream_->socket(), SOL_SOCKET, SO_LINGER, &none, sizeof none);
-}
+std::uint64_t ConnectionAsio::unsent_bytes() const { return stream_->queue_bytes(SIOCOUTQ); }
+std::uint64_t ConnectionAsio::unread_bytes() const { return stream_->queue_bytes(SIOCINQ); }
+void ConnectionAsio::discard_on_close() { stream_->discard_on_close(); }
 std::string_view ConnectionAsio::remote_address() const { return stream_->remote_address(); }
 
 }  // namespace metastore::net

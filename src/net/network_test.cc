@@ -11,6 +11,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
+#include <cerrno>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -285,6 +286,29 @@ TEST_CASE_FIXTURE(Fixture, "a write that waits ends a paused connection when the
   pair.client.close();
   run_until([&] { return pair.server.closed == 1; });
   CHECK(pair.server.drained == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a connection that has ended makes no system call") {
+  const auto uses_closed_socket = [](auto call) {
+    errno = 0;
+    call();
+    return errno == EBADF;
+  };
+  for (const bool is_writing : {false, true}) {
+    Pair pair(loop);
+    port::Connection& connection = *pair.server.connection;
+    if (is_writing) connection.write(std::string(16 << 20, 'x'));
+    pair.client.close();
+    CHECK_FALSE(uses_closed_socket([&] { run_until([&] { return pair.server.closed == 1; }); }));
+    CHECK_FALSE(uses_closed_socket([&] { connection.discard_on_close(); }));
+    CHECK_FALSE(uses_closed_socket([&] { CHECK(connection.unsent_bytes() + connection.unread_bytes() == 0); }));
+    CHECK_FALSE(uses_closed_socket([&] { connection.pause_reading(false); }));
+    CHECK_FALSE(uses_closed_socket([&] { connection.shut_down(); }));
+  }
+  Pair pair(loop);
+  pair.client.close();
+  run_until([&] { return pair.server.closed == 1; });
+  CHECK_FALSE(uses_closed_socket([&] { pair.server.connection->write("late"); }));
 }
 
 TEST_CASE_FIXTURE(Fixture, "connections that are always ready take turns, also if one poll cannot report all") {
