@@ -85,6 +85,30 @@ TEST_CASE("a snapshot is not installed if the log already has its entries") {
   raft.check_invariants();
 }
 
+TEST_CASE("a late acknowledgement in the same turn as a rejection does not keep a peer from its snapshot") {
+  const AppendReply late{.term = Term(2), .accepted = true, .match_index = LogIndex(5)};
+  const AppendReply rejection{.term = Term(2), .rejected_index = LogIndex(6), .hint_index = LogIndex(5)};
+  for (const std::vector<AppendReply>& turn : {std::vector{rejection, late}, std::vector{late, rejection}}) {
+    // The leader's log begins after entry 10.
+    const Mark mark{LogIndex(10), Term(1), {{MemberId(1), MemberId(2)}, {}}};
+    Raft raft({.id = MemberId(1), .seed = 7, .pre_vote = false}, {.hard_state = {Term(1)}, .compacted = mark}, {});
+    const Instant now = raft.wake_at();
+    Output out;
+    raft.on_woken(now, out);
+    raft.flush(now, out);
+    raft.on_log_written(now, LogWriteId(1), out);
+    raft.on_message(now, MemberId(2), VoteReply{Term(2), Term(2), false, true}, out);
+    REQUIRE(raft.role() == Role::leader);
+    raft.on_peer_unreachable(now, MemberId(2), out);
+    raft.flush(now, out);
+
+    for (const AppendReply& reply : turn) raft.on_message(now, MemberId(2), reply, out);
+    raft.flush(now, out);
+    CHECK(out.snapshots_wanted == std::vector{MemberId(2)});
+    CHECK(raft.on_snapshot_opened(MemberId(2), LogIndex(10)));
+  }
+}
+
 TEST_CASE("only a leader reports the progress of the other members") {
   Instant now;
   Recovered recovered = new_member();

@@ -225,6 +225,9 @@ void on_append_reply(State& state, MemberId from, const AppendReply& reply, Outp
   Peer& peer = found->second;
   peer.heard = state.now;
   peer.round_echoed = std::max(peer.round_echoed, reply.read_round);
+  // An earlier event of this turn may have moved next_index before the log's start. A late acknowledgement would then
+  // cancel a snapshot, and a rejection would seem late.
+  peer.progress.on_compacted(state.log.floor());
   if (reply.accepted) {
     ASSERT(reply.match_index <= state.log.last_index());
     if (reply.match_index > peer.progress.match_index()) peer.moved_at = state.now;

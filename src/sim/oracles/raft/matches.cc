@@ -6,10 +6,7 @@
 namespace metastore::sim {
 
 std::optional<Violation> MatchOracle::on_peer(Instant now, Term term, MemberId peer, LogIndex match) {
-  if (std::exchange(term_, term) != term) {
-    matches_.clear();
-    ignored_.clear();
-  }
+  if (std::exchange(term_, term) != term) matches_.clear();
   const LogIndex before = std::exchange(matches_[peer], match);
   if (match > before) ++checked_;
   if (match >= before || match == LogIndex()) return std::nullopt;
@@ -29,15 +26,10 @@ std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner
                        std::to_string(match) + " of " + std::to_string(last) + " entries"};
 }
 
-std::optional<Violation> MatchOracle::on_rejected(Instant now, const raft::PeerStatus& peer, LogIndex rejected,
-                                                  LogIndex floor) {
-  // The floor may have passed an index only after its rejection, in the same turn.
-  constexpr std::uint64_t ignored_max = 3;
-  std::uint64_t& ignored = ignored_[peer.id];
-  ignored = peer.is_probed && peer.match_index < rejected && rejected <= floor ? ignored + 1 : 0;
-  if (ignored <= ignored_max) return std::nullopt;
+std::optional<Violation> MatchOracle::on_rejected(Instant now, const raft::PeerStatus& peer, LogIndex rejected) {
+  if (peer.is_snapshotted || peer.match_index >= rejected) return std::nullopt;
   return Violation{Oracle::quorum_serves, now,
-                   "peer " + std::to_string(peer.id.value()) + " keeps rejecting appends, and gets no snapshot"};
+                   "peer " + std::to_string(peer.id.value()) + " lacks compacted entries, and gets no snapshot"};
 }
 
 }  // namespace metastore::sim

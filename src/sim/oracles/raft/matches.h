@@ -1,7 +1,7 @@
 // raft/one-leader-one-log: checks what a leader knows of its peers. Within its term, the match index of a peer never
 // falls, in whatever order responses arrive. Commits are counted by it. A learner that lacks more than a tenth of the
 // log is not promoted (etcd: Cluster).
-// liveness/quorum-serves: a peer that keeps rejecting appends from before the leader's log gets a snapshot.
+// liveness/quorum-serves: a peer that rejects an append from before the leader's log gets a snapshot at once.
 // Source: leaders of other systems whose match indexes fell; learners that were promoted before they had started.
 #ifndef METASTORE_SIM_ORACLES_RAFT_MATCHES_H_
 #define METASTORE_SIM_ORACLES_RAFT_MATCHES_H_
@@ -27,9 +27,9 @@ class MatchOracle {
   /// Called after on_peer() for the same turn: the leader has appended the promotion of `learner` at `index`.
   std::optional<Violation> on_promotion(Instant now, MemberId learner, LogIndex index) const;
 
-  /// Called at the end of a turn in which `peer` rejected an append of this term after `rejected`. The leader's log
-  /// begins after `floor`.
-  std::optional<Violation> on_rejected(Instant now, const raft::PeerStatus& peer, LogIndex rejected, LogIndex floor);
+  /// Called at the end of a turn in which `peer` rejected an append of this term after `rejected`. When the rejection
+  /// arrived, the leader could no longer send that entry.
+  static std::optional<Violation> on_rejected(Instant now, const raft::PeerStatus& peer, LogIndex rejected);
 
   /// How often a match index rose.
   std::uint64_t checked() const { return checked_; }
@@ -37,7 +37,6 @@ class MatchOracle {
  private:
   Term term_;
   std::map<MemberId, LogIndex> matches_;
-  std::map<MemberId, std::uint64_t> ignored_;  ///< Such turns in a row that began no snapshot.
   std::uint64_t checked_ = 0;
 };
 

@@ -33,14 +33,11 @@ TEST_CASE("a learner that lacks more than a tenth of the log is not promoted") {
   CHECK(!oracle.on_promotion(at(2), learner, LogIndex(21)));
 }
 
-TEST_CASE("a peer that lacks the start of the leader's log must not be probed for ever") {
-  MatchOracle oracle;
-  raft::PeerStatus peer{.id = MemberId(2), .is_probed = true};
-  for (int turn = 0; turn < 9; ++turn) CHECK(!oracle.on_rejected(at(1), peer, LogIndex(21), LogIndex(20)));
-  for (int turn = 0; turn < 3; ++turn) CHECK(!oracle.on_rejected(at(2), peer, LogIndex(19), LogIndex(20)));
-  CHECK(oracle.on_rejected(at(3), peer, LogIndex(19), LogIndex(20))->oracle == Oracle::quorum_serves);
-  peer.is_probed = false;
-  CHECK(!oracle.on_rejected(at(4), peer, LogIndex(19), LogIndex(20)));
+TEST_CASE("a peer that lacks the start of the leader's log gets a snapshot, unless its rejection is late") {
+  raft::PeerStatus peer{.id = MemberId(2), .match_index = LogIndex(18), .is_probed = true};
+  CHECK(!MatchOracle::on_rejected(at(1), peer, LogIndex(18)));
+  CHECK(MatchOracle::on_rejected(at(2), peer, LogIndex(19))->oracle == Oracle::quorum_serves);
+  CHECK(!MatchOracle::on_rejected(at(3), {.id = MemberId(2), .is_snapshotted = true}, LogIndex(19)));
 }
 
 }  // namespace

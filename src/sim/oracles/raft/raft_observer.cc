@@ -60,7 +60,10 @@ void RaftObserver::on_input(const Input& input) {
   }
   if (const auto* envelope = get_if<Envelope>(&input.event)) {
     const auto* reply = get_if<raft::AppendReply>(&envelope->message);
-    if (reply != nullptr && !reply->accepted) rejections_.insert_or_assign(envelope->from, *reply);
+    if (reply == nullptr || reply->accepted) return;
+    const raft::Raft& raft = subject_.replica().raft();
+    if (raft.role() == raft::Role::leader && reply->rejected_index <= raft.floor_index())
+      rejections_.insert_or_assign(envelope->from, *reply);
   }
   const auto* written = get_if<LogWritten>(&input.event);
   if (written != nullptr && subject_.is_on_own_disk) oracles_.durable_logs.on_written(subject_.id, written->id);
@@ -108,8 +111,7 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
     subject_.verdict.take(matches_.on_peer(now, status.term, peer.id, peer.match_index));
     const auto rejection = rejections_.find(peer.id);
     if (rejection == rejections_.end() || rejection->second.term != status.term) continue;
-    subject_.verdict.take(
-        matches_.on_rejected(now, peer, rejection->second.rejected_index, subject_.replica().raft().floor_index()));
+    subject_.verdict.take(MatchOracle::on_rejected(now, peer, rejection->second.rejected_index));
   }
   rejections_.clear();
   for (const raft::LogWrite& write : effects.log_writes) {

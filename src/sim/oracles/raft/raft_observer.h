@@ -31,7 +31,7 @@ class RaftObserver {
   const Subject& subject_;
   RaftOracles& oracles_;
   MatchOracle matches_;
-  std::map<MemberId, raft::AppendReply> rejections_;  ///< The last one of each peer in this turn.
+  std::map<MemberId, raft::AppendReply> rejections_;  ///< Of compacted entries: each peer's last in this turn.
   LogIndex committed_;                                ///< The commit index at the end of the last turn.
   std::vector<Term> risen_;                           ///< Scratch: the terms of the entries committed since then.
 };
