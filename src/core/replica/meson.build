@@ -1,3 +1,6 @@
+# In development, an edit compiles only a quarter of this library. Builds that ship keep it in one unit, within which
+# the compiler inlines freely.
+is_split = optimises_less and get_option('b_pgo') == 'off' and not meson.is_cross_build()
 replica_lib = static_library('replica', host_sources,
   'catch_up_pace.cc', 'lease_duty.cc', 'replica.cc', 'trail.cc', 'boundary/effects.cc', 'boundary/input.cc',
   'boundary/peer_messages.cc', 'maintenance/auto_compaction.cc', 'maintenance/backups.cc', 'maintenance/compactions.cc',
@@ -16,7 +19,7 @@ replica_lib = static_library('replica', host_sources,
   'stored/command_level.cc', 'stored/conf_change.cc', 'stored/image.cc', 'stored/image_reader.cc',
   'stored/member_id.cc', 'stored/members.cc', 'stored/state_rows.cc', 'values/prefetcher.cc', 'values/value_cache.cc',
   include_directories: root_inc, dependencies: [proto_dep, raft_dep, kv_dep, watch_dep, absl_dep],
-  override_options: 'unity_size=64')
+  override_options: 'unity_size=' + (is_split ? '16' : '64'))
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc,
   dependencies: [proto_dep, raft_dep, kv_dep, watch_dep])
 if part == 'all' or part == 'checked'
