@@ -83,12 +83,13 @@ unfuzzed_args = part == 'checked' ? ['-fno-sanitize=fuzzer-no-link'] : []
 cold_dep = declare_dependency(compile_args: optimises_less ? ['-Og', '-g0'] : unfuzzed_args)
 # For the code that runs and judges each event of a seed.
 seeds_dep = declare_dependency(compile_args: optimises_less ? ['-O1', '-g0'] : unfuzzed_args)
-doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]
-# With sanitizers, optimising a test takes longer than running it.
-doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []], dependencies: cold_dep,
-  link_with: static_library('doctest_main', 'tests/doctest_main.cc', cpp_args: doctest_args, dependencies: cold_dep,
-    build_by_default: false))
 script_dep = declare_dependency(include_directories: include_directories('.'))
+doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
+# With sanitizers, optimising a test takes longer than running it.
+doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []],
+  dependencies: [cold_dep, script_dep],
+  link_with: static_library('doctest_main', 'tests/doctest_main.cc', dependencies: cold_dep, build_by_default: false,
+    cpp_args: [doctest_args, '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]))
 # Runs a test in Python, and reports the cases that it skips.
 python_test = find_program('tests/run.py')
 

@@ -9,6 +9,7 @@
 #include "storage/engine_memory.h"
 #include "storage/files_memory.h"
 #include "storage/recovery.h"
+#include "tests/script/root.h"
 
 namespace metastore::storage::wal_dump_test {
 namespace {
@@ -16,7 +17,7 @@ namespace {
 const std::string first_segment = "0000000000000000-0000000000000000.wal";
 
 std::string etcd_segment() {
-  std::ifstream in(METASTORE_ROOT "/src/storage/testdata/etcd_3_4_wal.txt");
+  std::ifstream in(script::from_root("src/storage/testdata/etcd_3_4_wal.txt"));
   std::string bytes;
   for (std::string line; std::getline(in, line);) {
     if (line.starts_with('#')) continue;

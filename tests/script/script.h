@@ -9,14 +9,13 @@
 // that up to an empty line are its transcript. A word is anything without spaces, or in part quoted, with \0, \n, \",
 // \\ and \xNN inside the quotes. Use, from a doctest case:
 //
-//   for (const std::string& path : script::files(METASTORE_TESTDATA)) {
+//   for (const std::string& path : script::files(script::from_root("src/core/kv/testdata"))) {
 //     Machine machine;  // Fresh for each file.
 //     script::run(path, [&](const script::Command& command) { return machine.execute(command); });
 //   }
 //
-// The folder comes from meson (cpp_args: '-DMETASTORE_TESTDATA="..."', dependencies: script_dep). execute() returns
-// lines, none of them empty. With METASTORE_BLESS=1 in the environment, the files are rewritten with the actual
-// transcripts; read the diff before you commit it. After etcd raft's interaction tests.
+// execute() returns lines, none of them empty. With METASTORE_BLESS=1 in the environment, the files are rewritten with
+// the actual transcripts; read the diff before you commit it. After etcd raft's interaction tests.
 #ifndef METASTORE_TESTS_SCRIPT_SCRIPT_H_
 #define METASTORE_TESTS_SCRIPT_SCRIPT_H_
 

@@ -9,6 +9,7 @@
 #include "sim/plan/profiles.h"
 #include "sim/run/scenario.h"
 #include "sim/tools/text_file_posix.h"
+#include "tests/script/root.h"
 
 namespace metastore::sim::reference_test {
 namespace {
@@ -22,7 +23,7 @@ std::string table_row(const std::string& first, const std::string& second, std::
 void check_page(const std::string& file, const std::string& source, const std::string& body) {
   const std::string command = "./dev bless docs/reference/" + file;
   const std::string page = body + "\n<!-- Generated from " + as_code(source) + " by " + command + " -->\n";
-  const std::string path = METASTORE_ROOT "/docs/reference/" + file;
+  const std::string path = script::from_root("docs/reference/" + file);
   if (std::getenv("METASTORE_BLESS") != nullptr) REQUIRE(write_text_file(path, page));
   const bool is_current = read_text_file(path) == clean_text(page);
   CHECK_MESSAGE(is_current, "the page is stale; run " << command);

@@ -6,13 +6,14 @@
 #include "sim/run/scenario.h"
 #include "sim/tools/shrink.h"
 #include "sim/tools/text_file_posix.h"
+#include "tests/script/root.h"
 #include "tests/script/script.h"
 
 namespace metastore::sim {
 namespace {
 
 TEST_CASE("every scenario produces its expected output and converges") {
-  for (const std::string& path : script::files(METASTORE_ROOT "/tests/sim/scenarios")) {
+  for (const std::string& path : script::files(script::from_root("tests/sim/scenarios"))) {
     CAPTURE(path);
     Story story;
     script::run(path, [&story](const script::Command& command) {
@@ -59,7 +60,7 @@ TEST_CASE("a drawn run that was written down and read again is exactly the same 
 
 TEST_CASE("a scenario is the run that the shrinker has checked") {
   const std::string text =
-      read_text_file(METASTORE_ROOT "/tests/sim/scenarios/refused_campaign_is_told_first.txt").value();
+      read_text_file(script::from_root("tests/sim/scenarios/refused_campaign_is_told_first.txt")).value();
   std::string wrong;
   const std::vector<Command> commands = read_scenario(text, wrong).value();
   Story story;

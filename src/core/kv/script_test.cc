@@ -24,6 +24,7 @@
 #include "core/kv/command.h"
 #include "core/kv/request.h"
 #include "core/proto/rpc.pb.h"
+#include "tests/script/root.h"
 
 namespace metastore::kv::script_test {
 namespace {
@@ -295,7 +296,7 @@ class Machine {
 };
 
 TEST_CASE("requests get the recorded answers of their scripts") {
-  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/kv/testdata")) {
+  for (const std::string& path : script::files(script::from_root("src/core/kv/testdata"))) {
     Machine machine;
     script::run(path, [&](const Command& command) { return machine.execute(command); });
   }

@@ -12,6 +12,7 @@
 
 #include "core/mvcc/hash_scan.h"
 #include "core/mvcc/store.h"
+#include "tests/script/root.h"
 
 namespace metastore::mvcc {
 namespace {
@@ -202,7 +203,7 @@ class Machine {
 };
 
 TEST_CASE("the store gives the recorded output for each script") {
-  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/mvcc/testdata")) {
+  for (const std::string& path : script::files(script::from_root("src/core/mvcc/testdata"))) {
     CAPTURE(path);
     Machine machine;
     script::run(path, [&](const script::Command& command) { return machine.execute(command); });

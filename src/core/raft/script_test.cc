@@ -14,6 +14,7 @@
 
 #include "core/proto/raft.pb.h"
 #include "core/raft/cluster_test.h"
+#include "tests/script/root.h"
 
 namespace metastore::raft {
 namespace {
@@ -470,7 +471,7 @@ class Story {
 };
 
 TEST_CASE("the stories of small clusters have the expected transcripts") {
-  for (const std::string& path : script::files(METASTORE_ROOT "/src/core/raft/testdata")) {
+  for (const std::string& path : script::files(script::from_root("src/core/raft/testdata"))) {
     CAPTURE(path);
     Story story;
     script::run(path, [&story](const script::Command& command) { return story.execute(command); });

@@ -7,6 +7,7 @@
 #include "core/host/port/remedy.h"
 #include "core/replica/stored/member_id.h"
 #include "server/startup/bootstrap.h"
+#include "tests/script/root.h"
 
 namespace metastore::server::rules_test {
 namespace {
@@ -176,7 +177,7 @@ TEST_CASE("each rule of a start has its outcome") {
 TEST_CASE("the table of the manual has the same rules and outcomes") {
   constexpr const char* outcomes[] = {"run", "bootstrap", "join", "wait", "ask", "refuse"};
   std::map<int, std::string> documented;
-  std::ifstream page(METASTORE_ROOT "/docs/reference/startup.md");
+  std::ifstream page(script::from_root("docs/reference/startup.md"));
   for (std::string line; std::getline(page, line);) {
     if (line.size() > 2 && line[0] == '|' && line[2] >= '1' && line[2] <= '9')
       documented[std::stoi(line.substr(2))] = line.substr(line.rfind(" | "));
