@@ -29,7 +29,7 @@ LOAD_CLIENT = f"{BUILD}/tests/bench/load_client"
 GRPC_CLIENT = f"{BUILD}/tests/integration/grpc_client"
 CROWD = f"{BUILD}/tests/integration/crowd"
 DESCRIPTORS = f"{BUILD}/tests/integration/rpc.descriptors"
-# A server, or None. Tests that call etcd_programs() also accept a Go module, such as tests/bench/etcd.
-ETCD = path_option("--etcd", shutil.which(f"{ROOT}/build/etcd/usr/bin/etcd") or shutil.which("etcd"))
+# A server. Tests that call etcd_programs() also accept a Go module, such as tests/bench/etcd.
+ETCD = path_option("--etcd", shutil.which(f"{ROOT}/build/etcd/usr/bin/etcd") or shutil.which("etcd") or "etcd")
 # A released metastore, for the tests of mixed clusters.
 OLDER = path_option("--older")

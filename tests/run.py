@@ -5,6 +5,7 @@ options.py has the options that all tests share.
 unittest counts a skipped case as a success. Here each gets a line `SKIPPED NAME: REASON`, which `./dev test` counts. If
 all cases were skipped, the exit status is 77, which Meson reports as a skip."""
 
+import importlib
 import sys
 import types
 import unittest
@@ -31,6 +32,11 @@ def report_skip(case: str, reason: str) -> None:
     print(f"\nSKIPPED {case}: {' '.join(reason.split())}", flush=True)
 
 
+def is_measurement(script: Path, words: set[str]) -> bool:
+    """A measurement runs MetaStore as a user would, with the defaults for this host."""
+    return "--kills" in words or (script.parent.name in ("bench", "drill") and not words & {"--smoke", "--sample"})
+
+
 def main() -> None:
     unittest.TextTestRunner.resultclass = Result  # type: ignore[assignment]
     if len(sys.argv) < 2:
@@ -38,6 +44,8 @@ def main() -> None:
     del sys.argv[0]
     path = Path(sys.argv[0]).resolve()
     sys.path[0] = str(Path(__file__).resolve().parents[1])
+    if not is_measurement(path, set(sys.argv)):
+        importlib.import_module("tests.host").isolate()
     script = sys.modules["__main__"] = types.ModuleType("__main__")
     script.__file__ = str(path)
     try:

@@ -104,11 +104,12 @@ class Crash {
         directory_(new_directory()),
         data_directory_(directory_ + "/data"),
         syncs_cost_(sync_microseconds(directory_) >= sync_microseconds_min),
-        process_({options.binary, "--data-dir=" + data_directory_, "--listen-client-urls=http://" + endpoint_,
-                  "--advertise-client-urls=http://" + endpoint_, "--listen-peer-urls=http://" + peer_endpoint_,
-                  "--initial-advertise-peer-urls=http://" + peer_endpoint_,
-                  "--initial-cluster=default=http://" + peer_endpoint_, limits},
-                 data_directory_),
+        process_(
+            {options.binary, "--data-dir=" + data_directory_, "--listen-client-urls=http://" + endpoint_,
+             "--advertise-client-urls=http://" + endpoint_, "--listen-peer-urls=http://" + peer_endpoint_,
+             "--initial-advertise-peer-urls=http://" + peer_endpoint_,
+             "--initial-cluster=default=http://" + peer_endpoint_, limits, "--io-threads=4", "--memory-limit=1GiB"},
+            data_directory_),
         prng_(options.seed, "moments"),
         load_(options.seed) {}
 

@@ -1,5 +1,9 @@
 # The real LMDB under power cuts. It is linked statically, because otherwise its system calls cannot be replaced.
-lmdb_static = cpp.find_library('lmdb', static: true)
+lmdb_static = cpp.find_library('lmdb', static: true, required: false)
+if not lmdb_static.found()
+  test('power cuts of the engine', skip, args: 'it needs the static library of LMDB', suite: 'unit')
+  subdir_done()
+endif
 wraps = []
 foreach call : ['open', 'open64', 'close', 'close_range', 'pwrite', 'write', 'writev', 'fdatasync', 'fsync', 'mmap',
                 'msync', 'munmap', 'stat64', 'truncate64']

@@ -5,12 +5,14 @@ import contextlib
 import http.client
 import re
 import signal
+import socket
 import ssl
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
+from tests.host import require
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient, wait_until
 from tests.integration.servers import HOST, Server, free_ports
@@ -31,6 +33,7 @@ ALLOWED = re.compile(r"""
 
 class LoopCalls(unittest.TestCase):
     def setUp(self):
+        require("strace")
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     @contextlib.contextmanager
@@ -38,7 +41,9 @@ class LoopCalls(unittest.TestCase):
         calls = self.folder / "calls"
         # Without -f, only the first thread is traced. It runs the loop.
         strace = [*wrapper, "strace", "-D", "-y", "-s0", "-e", "signal=none", "-o", str(calls)]
-        environment = {"NOTIFY_SOCKET": str(self.folder / "notify"), "WATCHDOG_USEC": "200000"}
+        # Without a memory limit, the member keeps reading that of its cgroup.
+        environment = {"NOTIFY_SOCKET": str(self.folder / "notify"), "WATCHDOG_USEC": "200000",
+                       "METASTORE_MEMORY_LIMIT": ""}
         with Server(METASTORE, flags, str(self.folder), strace, environment) as member:
             of_start = calls.read_text().count("\n")
             yield member, HttpClient(self, member.endpoint)
@@ -79,6 +84,15 @@ class LoopCalls(unittest.TestCase):
             for words in " the trace", "archived a base", "the scrub found no damage", "rejected connection":
                 wait_until(lambda words=words: words in member.log())
             wait_until(lambda: any(self.folder.glob("a-*.gz")))
+
+    def test_while_clients_leave_in_the_middle_of_a_response(self):
+        with self.guarded() as (member, client):
+            client.put_all(["large"], "v" * 1_000_000)
+            for _ in range(10):
+                with socket.create_connection((HOST, member.client_port)) as reader:
+                    reader.sendall(b"GET /keys/large HTTP/1.1\r\nHost: a\r\n\r\n")
+                    self.assertEqual(b"H", reader.recv(1))
+            client.put_all(["last"])
 
     def test_while_it_resolves_and_dials_a_peer(self):
         (self.folder / "hosts").write_text(f"{HOST} peer.test\n")

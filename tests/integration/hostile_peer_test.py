@@ -212,7 +212,6 @@ class HostilePeers(unittest.TestCase):
 
 
 class RealEtcd(unittest.TestCase):
-    @unittest.skipUnless(ETCD, "it needs etcd")
     def test_an_etcd_that_connects_as_a_peer_is_refused_and_logged_once(self):
         with Server(METASTORE) as member:
             etcd = Server(ETCD, name="etcd", ports=free_ports(2))

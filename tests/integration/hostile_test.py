@@ -199,7 +199,8 @@ class Hostile(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.server = Server(METASTORE, [f"--memory-limit={MEMORY_LIMIT}"])
+        # The request timeout is 105 s then. On a busy machine, the log entries of an attack take more than 7 s.
+        cls.server = Server(METASTORE, [f"--memory-limit={MEMORY_LIMIT}", "--election-timeout=50000"])
         cls.addClassCleanup(cls.server.__exit__)
         cls.server.start()
         cls.healthy()

@@ -70,7 +70,8 @@ class Round:
         except OSError as error:
             raise unittest.SkipTest(f"no cgroup can be made: {error}") from error
         wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self.group.path / "cgroup.procs")]
-        self.server = cleanup.enter_context(Server(METASTORE, ["--quota-backend-bytes=-1"], wrapper=wrapper))
+        self.server = cleanup.enter_context(Server(METASTORE, ["--quota-backend-bytes=-1"], wrapper=wrapper,
+                                                   environment={"METASTORE_MEMORY_LIMIT": ""}))
         self.http = HttpClient(test, self.server.endpoint)
         self.clients, self.keys, self.steps, self.peak = [], 0, [], 0.0
         self.padding = bytes(self.random.choice([0, 13, 13, 80, 900]))

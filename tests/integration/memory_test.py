@@ -54,6 +54,7 @@ class Limited(unittest.TestCase):
         if group:
             self.addCleanup(group.rmdir)
             server.wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(group / "cgroup.procs")]
+            server.environment["METASTORE_MEMORY_LIMIT"] = ""
         else:
             server.arguments = [*server.arguments, f"--memory-limit={limit}"]
         peak, is_over = [0], threading.Event()

@@ -210,8 +210,9 @@ class Metrics(unittest.TestCase):
         self.assertGreater(page.value("process_resident_memory_bytes"), 1 << 20)
         self.assertGreater(page.value("process_open_fds"), 3)
 
-    @unittest.skipUnless(ETCD and version_of(ETCD) < (3, 6), "it needs etcd 3.4 or 3.5")
     def test_etcd_gives_the_same_numbers(self):
+        if version_of(ETCD) >= (3, 6):
+            self.skipTest("it needs etcd 3.4 or 3.5")
         page = self.check_work(ETCD)
         with Server(METASTORE) as server:
             self.do_work(server)

@@ -1,46 +1,25 @@
 """Members that find each other by name, in their own network namespace with the test's own name server. A name that is
 never resolved may delay only the member of that name."""
 
-import fcntl
 import http.client
-import os
 import socket
 import ssl
 import struct
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
 from tests.integration.authority import Authority
+from tests.integration.network_namespace import enter_network
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 from tests.options import METASTORE
 
-INSIDE = "METASTORE_TEST_NETWORK"
 SILENT = b"c"
-SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
 TYPE_A, TYPE_PTR, TYPE_SRV = 1, 12, 33
 # The SRV records of each name: targets and ports.
 SERVICES = {}
-
-
-def enter_network():
-    """Restarts this test in an empty network namespace, if this machine allows it."""
-    if os.environ.get(INSIDE):
-        return
-    if subprocess.run(["unshare", "-n", "-m", "true"], check=False, capture_output=True).returncode != 0:
-        raise unittest.SkipTest("no right to make a network namespace")
-    os.environ[INSIDE] = "yes"
-    os.execvp("unshare", ["unshare", "-n", "-m", *sys.orig_argv])
-
-
-def raise_loopback():
-    with socket.socket() as one:
-        request = struct.pack("16sh14x", b"lo", 0)
-        flags = struct.unpack("16sh14x", fcntl.ioctl(one, SIOCGIFFLAGS, request))[1]
-        fcntl.ioctl(one, SIOCSIFFLAGS, struct.pack("16sh14x", b"lo", flags | IFF_UP))
 
 
 def labels(name):
@@ -130,8 +109,8 @@ class Names(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    enter_network()
-    raise_loopback()
+    if not enter_network():
+        raise unittest.SkipTest("no right to make a network namespace")
     with tempfile.NamedTemporaryFile("w", suffix=".conf") as configuration:
         configuration.write("nameserver 127.0.0.1\n")
         configuration.flush()

@@ -58,7 +58,6 @@ class Runaway(ApiServerTest):
         self.assertNotIn("alarms", HttpClient(self, self.server.endpoint).call("maintenance/alarm"))
         self.assertLess(self.server.resident("VmHWM"), 64 << 20)
 
-    @unittest.skipUnless(ETCD, "it needs etcd")
     def test_the_same_loop_stops_etcd(self):
         self.start(Server(ETCD, STORE_FLAGS))
         self.assertIn("database space exceeded", self.run_away(LARGE, lambda: None))

@@ -16,6 +16,7 @@ import tempfile
 import time
 import unittest
 
+from tests.integration.network_namespace import enter_network
 from tests.integration.servers import Server, etcdctl, ids
 from tests.options import METASTORE, SIMULATOR, option
 
@@ -196,3 +197,8 @@ class Released(unittest.TestCase):
                 self.check_cluster(members)
                 after = ids(wiped)
                 self.assertEqual([wiped.name], [name for name in before if after[name] != before[name]])
+
+
+if __name__ == "__main__":
+    # If this is not allowed, meson.build runs the test alone.
+    enter_network()

@@ -35,6 +35,8 @@ def needs_no_storage(test):
 
 # Each test process has its own loopback address, so no other process can take a port before the server listens on it.
 HOST = f"127.{1 + (os.getpid() >> 16) % 254}.{(os.getpid() >> 8) % 256}.{1 + os.getpid() % 254}"
+# Python, curl and gRPC would send their requests for these addresses to the user's proxy.
+os.environ["no_proxy"] = ",".join([HOST, "127.0.0.1", "localhost", urllib.request.getproxies().get("no", "::1")])
 
 
 def free_ports(count):

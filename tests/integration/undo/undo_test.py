@@ -276,7 +276,7 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), before | {b"other": b"v"})
 
     def test_an_etcd_that_reports_the_progress_of_a_watch_too_early_is_refused(self):
-        if not ETCD or version_of(ETCD) >= (3, 4, 31):
+        if version_of(ETCD) >= (3, 4, 31):
             self.skipTest("it needs an etcd before 3.4.31")
         self.server = self.enterContext(Server(ETCD))
         self.assertIn("cannot tell when a watch has all events", self.undo("--prefix=app/", status=1))
