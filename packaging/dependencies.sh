@@ -6,21 +6,17 @@ set -euo pipefail
 library_packages=(
   'libboost-dev|libboost1.81-dev|libboost1.88-dev' libprotobuf-dev libabsl-dev libnghttp2-dev zlib1g-dev libc-ares-dev
   liblmdb-dev libssl-dev libxxhash-dev nlohmann-json3-dev libyaml-dev libcrypt-dev libjemalloc-dev libzstd-dev)
-product_packages=(
-  g++ meson ninja-build python3 'pkgconf|pkg-config' protobuf-compiler "${library_packages[@]}" ccache etcd-client)
-test_packages=(
-  "${product_packages[@]}" doctest-dev libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl
-  python3-grpcio python3-protobuf debhelper systemd valgrind)
-linter_packages=(clang-format-19 shellcheck python3-venv)
+product_packages=(g++ meson ninja-build python3 'pkgconf|pkg-config' protobuf-compiler "${library_packages[@]}")
 clang_packages=(clang-19 lld-19 libclang-rt-19-dev llvm-19)
-hunt_packages=("${product_packages[@]}" "${clang_packages[@]}" doctest-dev libmimalloc-dev)
-deep_packages=("${test_packages[@]}" "${clang_packages[@]}" clang-tidy-19 jq libcurl4-openssl-dev gdb chromium
-  eslint rumur)
-package_packages=("${product_packages[@]}" debhelper git openssl)
-release_packages=("${product_packages[@]}" git openssl)
-bench_packages=("${test_packages[@]}" nghttp2-client)
+hunt_packages=("${clang_packages[@]}" doctest-dev libmimalloc-dev)
+# These are optional. A test that lacks one is skipped.
+test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl python3-grpcio
+  python3-protobuf valgrind)
+deep_packages=("${clang_packages[@]}" clang-tidy-19 debhelper systemd jq libcurl4-openssl-dev gdb
+  chromium eslint rumur python3-venv)
 
 as_root() { if [[ $EUID == 0 ]]; then "$@"; else sudo "$@"; fi; }
+is_root_without_password() { [[ $EUID == 0 ]] || sudo -n true 2>/dev/null; }
 
 missing_packages() {  # PACKAGE...: prints those that are not installed
   local known names spec alternative found
@@ -45,47 +41,61 @@ need_build_tools() {  # PACKAGE...
   ((${#missing[@]} == 0)) || die "please install ${missing[*]}. On Debian, this command uses the packages ${*%%|*}"
 }
 
+apt_install=(install -y --no-install-recommends)
+
+install_packages() {  # PACKAGE...
+  local removed plan
+  say "dev: installing $*"
+  # One source that fails need not keep the others from being used.
+  as_root apt-get update -qq || say "dev: apt-get update has failed"
+  plan=$(apt-get -s "${apt_install[@]}" "$@") || return
+  removed=$(sed -n 's/^Remv \([^ ]*\).*/\1/p' <<<"$plan" | tr '\n' ' ')
+  [[ -z $removed ]] || { say "dev: apt would remove ${removed% } to install $*; nothing was changed"; return 1; }
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get "${apt_install[@]}" "$@"
+}
+
 need_packages() {  # PACKAGE...: installs what is missing; apt is not called when nothing is
+  ! is_docs_test || return 0
   has_apt || { need_build_tools "$@"; return; }
-  local missing removed plan install
+  local missing
   mapfile -t missing < <(missing_packages "$@")
   ((${#missing[@]})) || return 0
-  install=(apt-get install -y --no-install-recommends "${missing[@]}")
-  if [[ $EUID != 0 ]] && ! has sudo; then
-    say "dev: packages are missing and there is neither root nor sudo; please have this run as root:"
-    say "apt-get update && ${install[*]}"
-    exit 1
-  fi
-  say "dev: installing ${missing[*]}"
-  as_root apt-get update -qq
-  plan=$(apt-get -s "${install[@]:1}") || die "apt-get cannot install ${missing[*]}"
-  removed=$(sed -n 's/^Remv \([^ ]*\).*/\1/p' <<<"$plan" | tr '\n' ' ')
-  [[ -z $removed ]] || die "apt would remove ${removed% } to install ${missing[*]}; nothing was changed"
-  as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}"
+  if [[ $EUID == 0 ]] || has sudo && install_packages "${missing[@]}"; then return; fi
+  die "cannot install ${missing[*]}. Please run this as root:
+apt-get update && apt-get ${apt_install[*]} ${missing[*]}"
+}
+
+want_packages() {  # PACKAGE...: optional ones. It asks for no password, and only warns if they cannot be installed
+  if is_docs_test || ! has_apt; then return; fi
+  local missing
+  mapfile -t missing < <(missing_packages "$@")
+  ((${#missing[@]})) || return 0
+  if is_root_without_password && install_packages "${missing[@]}"; then return; fi
+  say "dev: going on without optional packages. To get them, run this as root:
+apt-get update && apt-get ${apt_install[*]} ${missing[*]}"
 }
 
 # The packages of servers are unpacked and never installed, because they would start a service.
 unpack() (  # PACKAGE DIRECTORY
-  mkdir -p "$2"
-  cd "$2"
-  apt-get download -qq "$1" || { as_root apt-get update -qq && apt-get download -qq "$1"; }
+  has_apt && mkdir -p "$2" && cd "$2" || return
+  if ! apt-get download -qq "$1"; then
+    is_root_without_password && as_root apt-get update -qq && apt-get download -qq "$1" || return
+  fi
   dpkg -x "$1"_*.deb .
 )
 
-# Debian's etcd, for comparison.
-need_etcd() {
-  [[ -x build/etcd/usr/bin/etcd ]] && return
-  has_apt || { has etcd || say "dev: the tests that compare with etcd need it on the path"; return; }
-  unpack etcd-server build/etcd
+# Debian's etcd, for comparison. Without it, the tests take the etcd on the path.
+want_etcd() {
+  is_docs_test || [[ -x build/etcd/usr/bin/etcd ]] || unpack etcd-server build/etcd ||
+    say "dev: going on without Debian's etcd. The tests compare with $(command -v etcd || echo no etcd)"
 }
 
-need_prometheus() {
+want_prometheus() {
   local promtool=build/prometheus/usr/bin/promtool
-  [[ -x $promtool ]] && return
-  has_apt || { say "dev: the test of the alert rules needs $promtool"; return; }
-  unpack prometheus build/prometheus
-  # Debian 13 has it in a package of its own.
-  [[ -x $promtool ]] || unpack promtool build/prometheus
+  [[ ! -x $promtool ]] || return 0
+  # Debian 13 has promtool in a package of its own.
+  { unpack prometheus build/prometheus && { [[ -x $promtool ]] || unpack promtool build/prometheus; }; } ||
+    say "dev: going on without Prometheus"
 }
 
 # For programs that Debian lacks. If one is not on the path, micromamba installs it from conda-forge into build/. It is
@@ -104,15 +114,21 @@ bench_etcd() {
     go -C tests/bench/etcd build -o "$newest" go.etcd.io/etcd/server/v3 >build/etcd.log 2>&1 && echo "$newest" && return
     echo "dev: cannot build the newest etcd (log: build/etcd.log), so Debian's is measured" >&2
   fi
-  need_etcd >&2
-  echo build/etcd/usr/bin/etcd
+  want_etcd >&2
+  command -v build/etcd/usr/bin/etcd || command -v etcd || die "there is no etcd to compare with; give ETCD=PATH"
 }
 
-need_test_packages() { need_packages "${test_packages[@]}"; need_etcd; }
-need_deep_packages() { need_packages "${deep_packages[@]}"; need_etcd; need_prometheus; }
-
-# The stages report a linter that is missing.
-want_linters() {
-  local package
-  for package in "${linter_packages[@]}"; do (need_packages "$package") || say "dev: going on without $package"; done
+need_product_packages() {  # [PACKAGE...]: and these
+  need_packages "${product_packages[@]}" "$@"
+  # Only before the first build, or each start would wait for a missing network.
+  [[ -f build/gcc/.configured ]] || want_packages ccache etcd-client
 }
+
+need_test_packages() {  # [PACKAGE...]: and these
+  need_packages "${product_packages[@]}" doctest-dev "$@"
+  want_packages ccache "${test_packages[@]}"
+  want_etcd
+}
+
+# Meson looks for these only when it sets up a directory.
+found_by_meson() { command -v build/etcd/usr/bin/etcd etcd go grpc_cpp_plugin valgrind || true; }

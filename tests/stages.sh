@@ -1,8 +1,9 @@
 # shellcheck shell=bash disable=SC2154  # ./dev has the packages, builds and commands that these functions use.
 # The stages of `./dev verify`, `test` and `systems`: the function stage_NAME for each name in these lists.
+# Each stage builds what it needs, so it can run alone.
 
 verify_stages=(format lint_shell lint_python build_gcc tidy unit)
-test_stages=("${verify_stages[@]}" seeds integration docs)
+test_stages=("${verify_stages[@]}" seeds integration)
 deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
   long_runs mutants production_bug models upgrade chart ecosystem console crash)
 systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet)
@@ -27,6 +28,9 @@ seeds_sanitized=8
 seeds_fresh=60
 seeds_of_three=30
 releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4)
+simulator=src/sim/metastore-sim
+# A higher JOBS starts more compilers, but no more tests. Beyond four, the longest test decides the time of a suite.
+test_jobs=$(smaller "$(smaller "$JOBS" 4)" "$(usable_jobs /)")
 
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", to - from }'; }
 
@@ -40,9 +44,19 @@ check() {  # NAME COMMAND...: one test. A failure ends the stage.
   echo "PASSED $1"
 }
 
-fail_unexpected_skips() {  # LOG
+skip_stage() { echo "SKIPPED $current_stage: $*"; exit 0; }
+
+require() {  # PROGRAM...: skips the stage if one is missing
+  local program
+  for program in "$@"; do has "$program" || skip_stage "it needs $program"; done
+}
+
+# Turns unexpected skips and the warnings of compilers into failures. -Werror would change each command, and so rebuild
+# everything. ccache repeats the warnings of a cached unit.
+apply_rules_of_ci() {  # LOG
   local IFS='|'
-  LC_ALL=C sed -Ei "/: (${allowed_skips[*]})\$/! s/^SKIPPED (.*)/FAILED \\1 (CI does not allow this skip)/" "$1"
+  LC_ALL=C sed -Ei -e "/: (${allowed_skips[*]})\$/! s/^SKIPPED (.*)/FAILED \\1 (CI does not allow this skip)/" \
+    -e 's/^([^ ].*:[0-9]+|cc1plus|clang[^ ]*): warning: .*/FAILED & (CI does not allow warnings)/' "$1"
 }
 
 # Prints the end of a stage's log every 15 seconds, until the standard input ends.
@@ -54,14 +68,14 @@ show_progress() {  # NAME LOG BEGAN
 
 # Runs a stage with its output in build/log/, and prints one line with the time it took.
 stage() {  # NAME
-  local name=$1 log=build/log/$1.log began=$EPOCHREALTIME status verdict=ok
+  local name=$1 current_stage=$1 log=build/log/$1.log began=$EPOCHREALTIME status verdict=ok
   set +e
   # Only the outer shell holds the pipe, so a process that a test leaves behind cannot keep it open.
   { (set -e; "stage_$name") >"$log" 2>&1; exit $?; } | show_progress "$name" "$log" "$began"
   status=${PIPESTATUS[0]}
   set -e
   if ((status != 0 && $(count FAILED "$log") == 0)); then echo "FAILED $name" >>"$log"; fi
-  [[ ${CI:-} != true ]] || fail_unexpected_skips "$log"
+  [[ ${CI:-} != true ]] || apply_rules_of_ci "$log"
   grep -aE '^(PASSED|FAILED|SKIPPED) ' "$log" >>"$results" || true
   if (($(count SKIPPED "$log") > 0 && $(count PASSED "$log") == 0)); then verdict=skipped; fi
   if (($(count FAILED "$log") > 0)); then verdict=FAILED; fi
@@ -73,7 +87,11 @@ run_stages() {  # STAGE...: each has a function stage_NAME
   local began=$EPOCHREALTIME name
   mkdir -p build/log
   : >"$results"
-  for name in "$@"; do stage "$name"; done
+  for name in "$@"; do
+    stage "$name"
+    # Each later stage would only try that build again.
+    ! grep -qxE 'FAILED build_(gcc|all)' "$results" || break
+  done
   printf '%-7s %-18s %8s s\n' '' total "$(seconds_since "$began")"
   grep -aE '^(FAILED|SKIPPED) ' "$results" || true
   printf '%d passed, %d failed, %d skipped\n' "$(count PASSED "$results")" "$(count FAILED "$results")" \
@@ -81,54 +99,79 @@ run_stages() {  # STAGE...: each has a function stage_NAME
   (($(count FAILED "$results") == 0))
 }
 
-tests_in() {  # BUILD SUITE...
-  local build=$1 suite suites=() status=0
-  shift
-  for suite in "$@"; do suites+=(--suite "$suite"); done
-  # A suite that has lost its tests must not pass.
-  if [[ -z $(meson test -C "build/$build" --no-rebuild --list "${suites[@]}" 2>/dev/null) ]]; then
-    echo "no tests in $*"
-    return 1
-  fi
-  TMPDIR=$(test_directory) meson test -C "build/$build" --no-rebuild --print-errorlogs \
-    --setup all --logbase "$1" --num-processes "${processes:-$(($(nproc) + 1))}" "${suites[@]}" |
+build() {  # BUILD [TARGET...]
+  case $1 in
+    gcc) configure_tests ;;
+    arm64) configure_arm64 ;;
+    asan) require clang++-19 && configure asan "${build_asan[@]}" ;;
+    tsan) require clang++-19 && configure tsan "${build_tsan[@]}" ;;
+  esac && compile "$1" -k 0 "${@:2}"
+}
+
+build_for() {  # BUILD NAME...: only what these suites or tests need
+  local lines targets
+  build "$1" build.ninja
+  lines=$(python3 tests/meson_selection.py targets "build/$1" "${@:2}")
+  mapfile -t targets <<<"$lines"
+  [[ -z $lines ]] || build "$1" "${targets[@]}"
+}
+
+tests_in() {  # BUILD NAME...: suites or tests
+  local lines tests status=0
+  build_for "$@"
+  lines=$(python3 tests/meson_selection.py tests "build/$1" "${@:2}")
+  mapfile -t tests <<<"$lines"
+  TMPDIR=$(test_directory) meson test -C "build/$1" --no-rebuild --print-errorlogs --setup all \
+    --logbase "$current_stage" --num-processes "${processes:-$((test_jobs + 1))}" "${tests[@]}" |
     sed -u 's/^/  /' || status=$?
-  python3 tests/meson_results.py "build/$build/meson-logs/$1-all.json"
+  python3 tests/meson_results.py "build/$1/meson-logs/$current_stage-all.json"
   return $status
 }
 
-# In memory, if there is room, because a sync of a disk takes long. `./dev crash` has its data on the disk.
+# Tests run programs from their directories, which a mount with noexec forbids. Docker mounts /dev/shm so.
+can_hold_tests() {  # DIRECTORY
+  local bytes=4000000000 type free
+  [[ -w $1 ]] && read -r type free < <(df --output=fstype,avail -B1 "$1" | tail -n 1) || return
+  # Files in memory count toward the cgroup's limit, beside the tests themselves.
+  [[ $type != tmpfs ]] || free=$(smaller "$free" $(($(usable_bytes /) - test_jobs * job_bytes)))
+  ((free > bytes)) && python3 -c 'import os, sys; sys.exit(os.statvfs(sys.argv[1]).f_flag & os.ST_NOEXEC)' "$1"
+}
+
+# In memory if possible, because a sync of a disk takes long. `./dev crash` has its data on the disk.
 test_directory() {
-  local free
-  free=$(df --output=avail -k /dev/shm 2>/dev/null | tail -n 1)
-  if [[ -w /dev/shm ]] && ((${free:-0} > 4000000)); then echo /dev/shm; else echo "${TMPDIR:-/tmp}"; fi
+  local directory
+  for directory in /dev/shm "${TMPDIR:-/tmp}" /var/tmp; do
+    if can_hold_tests "$directory"; then echo "$directory" && return; fi
+  done
+  mkdir -p build/tmp && echo "$PWD/build/tmp"
 }
 
 # The same seeds must end in the same hashes in every process, from every compiler and at every level of optimisation.
 hashes() {  # DIRECTORY SEEDS OUT [FLAG]
   local table=$3.table
-  "$1/src/sim/metastore-sim" swarm --seeds "$2" --hashes "${@:4}" >"$table" || { cat "$table"; return 1; }
+  "$1/$simulator" swarm --seeds "$2" --jobs "$JOBS" --hashes "${@:4}" >"$table" || { cat "$table"; return 1; }
   grep '^seed=' "$table" >"$3"
 }
 
-report_missing_linter() { echo "SKIPPED $1: it could not be installed"; }
-
 stage_format() {
-  has clang-format-19 || { report_missing_linter clang-format-19; return; }
+  want_packages clang-format-19
+  require clang-format-19
   formatted_sources | xargs clang-format-19 --dry-run --Werror
 }
 
 stage_lint_shell() {
-  has shellcheck || { report_missing_linter shellcheck; return; }
+  want_packages shellcheck
+  require shellcheck
   shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh} \
     tests/systems/{image,in_debian_13,newest_toolchain} tests/systems/guest/* tests/packaging/{chart,kubectl} \
     packaging/debian/{postinst,postrm,prerm} packaging/prepare_directories \
-    packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,root_filesystem}
+    packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,jobs.sh,root_filesystem}
 }
 
 install_python_linters() {
   local stamp=build/lint/.installed
   [[ ! -f $stamp || $(<"$stamp") != "${python_linters[*]}" ]] || return 0
+  want_packages python3-venv
   python3 -m venv --clear build/lint &&
     build/lint/bin/python -m pip install --quiet --disable-pip-version-check "${python_linters[@]}" &&
     printf '%s' "${python_linters[*]}" >"$stamp"
@@ -136,52 +179,48 @@ install_python_linters() {
 
 stage_lint_python() {
   local python=build/lint/bin/python
-  install_python_linters || { report_missing_linter "${python_linters[*]}"; return; }
+  install_python_linters || skip_stage "it needs ${python_linters[*]}, which could not be installed"
   $python -m ruff check --cache-dir build/lint/ruff .
   $python -m mypy --cache-dir build/lint/mypy
 }
 
-compile_suites() {  # BUILD SUITE...: only what their tests need
-  local names targets
-  compile "$1" build.ninja
-  names=$(python3 tests/meson_targets.py "build/$1" "${@:2}")
-  mapfile -t targets <<<"$names"
-  compile "$1" -k 0 "${targets[@]}"
+stage_build_gcc() { build_for gcc tidy unit seeds integration docs; }
+stage_build_all() { build gcc "${all_targets[@]}"; }
+
+stage_clang_tidy() {
+  require clang-tidy-19
+  stage_build_all
+  tests/run.py tests/tidy/clang_tidy.py build/gcc "$JOBS"
 }
 
-stage_build_gcc() {
-  configure gcc "${build_gcc[@]}" -Dpart=all
-  compile_suites gcc tidy unit seeds integration docs
-}
-
-stage_build_all() { configure gcc "${build_gcc[@]}" -Dpart=all && compile gcc -k 0 "${all_targets[@]}"; }
-
-stage_clang_tidy() { tests/run.py tests/tidy/clang_tidy.py build/gcc "${JOBS:-$(nproc)}"; }
 stage_tidy() { tests_in gcc tidy; }
 stage_unit() { tests_in gcc unit; }
-stage_build_asan() { configure asan "${build_asan[@]}" && compile asan -k 0; }
+stage_build_asan() { build asan; }
 stage_unit_asan() { tests_in asan unit; }
-stage_fuzz() { check fuzzing command_fuzz 10; }
+stage_fuzz() { require clang++-19; check fuzzing command_fuzz 10; }
 # Another compiler and another level of optimisation at once.
 stage_equal_hashes() {
+  build gcc $simulator
+  build asan $simulator
   hashes build/gcc "$fixed_seeds" build/log/hashes
   hashes build/asan "$fixed_seeds" build/log/hashes_elsewhere
   check 'equal hashes from two compilers' diff build/log/hashes build/log/hashes_elsewhere
 }
-stage_build_tsan() { configure tsan "${build_tsan[@]}" && compile tsan -k 0; }
+stage_build_tsan() { build tsan; }
 stage_threads() { tests_in tsan threads; }
 
 # It follows from what the product does in the fixed seeds. So a change of behaviour gets new seeds, and a comment or a
 # refactoring keeps its seeds.
 first_seed() {
   local hash
+  build gcc $simulator >&2 || return
   hashes build/gcc "$fixed_seeds" build/log/fixed_hashes >&2 || return
   hash=$(sha256sum <build/log/fixed_hashes)
   printf '%d' $((16#${hash:0:7}))
 }
 
 seeds_in() {  # BUILD FIRST COUNT OPTION...
-  tests/run.py tests/sim/hunt.py "build/$1/src/sim/metastore-sim" --from "$2" --seeds "$3" --no-shrink "${@:4}"
+  tests/run.py tests/sim/hunt.py "build/$1/$simulator" --from "$2" --seeds "$3" --no-shrink "${@:4}"
 }
 
 # Each of these seeds must end in the same hash when it runs again, in the same process and in another one.
@@ -196,6 +235,7 @@ stage_seeds() {
 
 stage_seeds_asan() {
   local first
+  build asan $simulator
   first=$(first_seed)
   seeds_in asan "$first" $seeds_sanitized
 }
@@ -209,6 +249,9 @@ stage_fresh_seeds() {
 
 stage_long_runs() { tests_in gcc deep; }
 stage_production_bug() {
+  require etcdctl gdb
+  build asan $simulator
+  build gcc src/metastore $simulator
   check 'a production bug' tests/run.py tests/mutants/production_bug.py
   check 'the demo, and bugs without an assertion' tests/run.py tests/mutants/silent_bugs.py
 }
@@ -216,18 +259,19 @@ stage_production_bug() {
 stage_mutants() {
   local turn
   turn=$(first_seed)
+  build gcc "${mutant_targets[@]}"
   tests/run.py tests/mutants/mutants.py --rotation "$turn"
 }
 
-stage_models() { tests/run.py tests/model/check_models.py; }
+stage_models() { require rumur; tests/run.py tests/model/check_models.py; }
 
 compile_release() {  # COMMIT TARGET...
   local tree=build/released/$1
   if [[ ! -f $tree/build/build.ninja ]]; then
     mkdir -p "$tree"
     git archive "$1" | tar x -C "$tree"
-    CXX='ccache g++' meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
-      -Dcpp_args="['-ffile-prefix-map=$PWD/$tree/build/=']"
+    meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
+      -Dcpp_args="['-w', '-ffile-prefix-map=$PWD/$tree/build/=']"
   fi
   compile "released/$1/build" "${@:2}"
 }
@@ -236,6 +280,8 @@ compile_release() {  # COMMIT TARGET...
 # so they take turns, as the mutants do. METASTORE_RELEASES=all takes all.
 stage_upgrade() {
   local release tree turn chosen=("${releases[@]}")
+  require etcdctl git
+  build_for gcc 'leader kills' 'large answers'
   turn=$(first_seed)
   [[ ${METASTORE_RELEASES:-} == all ]] || chosen=("${releases[turn % ${#releases[@]}]}")
   for release in "${chosen[@]}"; do
@@ -261,24 +307,26 @@ stage_upgrade() {
 }
 
 # They wait for timeouts and elections most of the time.
-stage_integration() { processes=$((3 * $(nproc))) tests_in gcc integration; }
-stage_slow() { processes=$((3 * $(nproc))) tests_in gcc slow; }
+stage_integration() { processes=$((3 * test_jobs)) tests_in gcc integration docs; }
+stage_slow() { processes=$((3 * test_jobs)) tests_in gcc slow; }
 # Clients and tools that need other toolchains. A missing one is a skip.
 stage_ecosystem() { tests_in gcc ecosystem; }
 stage_chart() {
-  want_program helm kubernetes-helm || { report_missing_linter helm; return; }
+  want_program helm kubernetes-helm || skip_stage 'it needs helm, or micromamba to install it'
   check 'the chart renders and lints' tests/packaging/chart
 }
 stage_console() {
+  tests_in gcc console
+  require /usr/bin/eslint
   # Another build of Node than Debian's does not look there.
   NODE_PATH=/usr/share/nodejs /usr/bin/eslint -f unix -c src/api/console/eslintrc.json src/api/console/page
-  tests_in gcc console
 }
 stage_crash() {
-  compile gcc tests/crash/crash
+  build gcc src/metastore tests/crash/crash
   check kills crash --kills 300
 }
-stage_docs() { tests_in gcc docs; }
+# The suites and tests that the command line names.
+stage_selected() { processes=$((3 * test_jobs)) tests_in gcc "${selected[@]}"; }
 
 stage_debian_13() {
   need_packages debootstrap debian-archive-keyring rsync
@@ -290,11 +338,7 @@ stage_newest_toolchain() {
   check 'newest clang and Boost' tests/systems/in_debian_13 build/debian-13 tests/systems/newest_toolchain
 }
 
-stage_build_arm64() {
-  configure_arm64
-  compile_suites arm64 unit
-}
-
+stage_build_arm64() { build_for arm64 unit; }
 stage_unit_arm64() { tests_in arm64 unit; }
 
 stage_beside_amd64() {
@@ -362,33 +406,55 @@ command_systems() {
   [[ ${1:-} != --list ]] || { printf '%s\n' "${systems_stages[@]}"; return; }
   (($#)) || set -- "${systems_stages[@]}"
   for name in "$@"; do
-    [[ " ${systems_stages[*]} " == *" $name "* ]] || die "systems: unknown stage $name; see ./dev systems --list"
+    is_among "$name" "${systems_stages[@]}" || die "systems: unknown stage $name; see ./dev systems --list"
   done
-  need_packages "${release_packages[@]}"
+  need_product_packages git openssl
   run_stages "$@"
 }
 
 command_verify() {
   [[ ${1:-} != --list ]] || { printf '%s\n' "${verify_stages[@]}"; return; }
   need_test_packages
-  want_linters
   run_stages "${verify_stages[@]}"
 }
 
+is_among() {  # WORD LIST...
+  local one
+  for one in "${@:2}"; do [[ $one != "$1" ]] || return 0; done
+  return 1
+}
+
 command_test() {
-  local stages=("${test_stages[@]}") need=need_test_packages word is_list=${METASTORE_DOCS_TEST:-}
+  local stages=() selected=() word is_deep='' is_list=''
   for word in "$@"; do
     case $word in
-      --deep) stages=("${deep_stages[@]}") need=need_deep_packages ;;
+      --deep) is_deep=yes ;;
       --list) is_list=yes ;;
-      *) die "test: unknown option $word; see ./dev test --help" ;;
+      -*) die "test: unknown option $word; see ./dev test --help" ;;
+      *)
+        if is_among "$word" "${test_stages[@]}"; then stages+=("$word")
+        elif is_among "$word" "${deep_stages[@]}"; then stages+=("$word") is_deep=yes
+        else selected+=("$word"); fi ;;
     esac
   done
+  if ((${#stages[@]} + ${#selected[@]} == 0)); then
+    if [[ -n $is_deep ]]; then stages=("${deep_stages[@]}"); else stages=("${test_stages[@]}"); fi
+  fi
   # The documents are tested by running their commands, and this one would run that test again.
-  [[ -z $is_list ]] || { printf '%s\n' "${stages[@]}"; return; }
-  $need
+  if [[ -n $is_list ]] || is_docs_test; then printf '%s\n' "${stages[@]}" "${selected[@]}" && return; fi
+  need_test_packages
+  if ((${#selected[@]})); then
+    # A wrong name fails before any stage runs.
+    configure_tests
+    compile gcc build.ninja >build/build.log || { cat build/build.log; return 1; }
+    python3 tests/meson_selection.py tests build/gcc "${selected[@]}" >/dev/null
+    stages+=(selected)
+  fi
+  if [[ -n $is_deep ]]; then
+    want_packages "${deep_packages[@]}"
+    want_prometheus
+  fi
   # Some quick tests use it if it is there.
-  [[ ${CI:-} != true ]] || need_packages chromium
-  want_linters
+  [[ ${CI:-} != true ]] || want_packages chromium
   run_stages "${stages[@]}"
 }

@@ -41,6 +41,8 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
           apt-get install -y --no-install-recommends default-jdk-headless maven npm postgresql tzdata
+      # Docker mounts it with noexec, and the tests would then use the slower disk.
+      - run: mount -o remount,exec /dev/shm
       - run: .ci/run
         env:
           METASTORE_ALLOWED_SKIP: no cgroup can be made.*  # Those tests need cgroup v1.

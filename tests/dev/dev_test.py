@@ -41,8 +41,8 @@ class Dev(unittest.TestCase):
             self.stand_in(os.path.join("bin", name), text)
         for name in ("packaging", "src", "tests"):
             os.makedirs(os.path.join(self.folder, name))
-        for name in ("dev", "packaging/dependencies.sh", "tests/stages.sh"):
-            shutil.copy(os.path.join(ROOT, name), os.path.join(self.folder, name))
+        for name in ("dev", "packaging/dependencies.sh", "packaging/jobs.sh", "tests/stages.sh"):
+            self.stand_in(name, (ROOT / name).read_text(encoding="utf-8"))
         self.stand_in("build/etcd/usr/bin/etcd", "#!/usr/bin/env bash\n")
 
     def stand_in(self, name, text):
@@ -59,7 +59,8 @@ class Dev(unittest.TestCase):
         identity = {}
         if as_nobody:
             os.chmod(log, 0o666)
-            os.chmod(self.folder, 0o777)
+            for folder, _, _ in os.walk(self.folder):
+                os.chmod(folder, 0o777)
             if os.geteuid() == 0:
                 identity = {"user": 65534, "group": 65534, "extra_groups": []}
         done = subprocess.run([os.path.join(self.folder, "dev"), *words], capture_output=True, text=True, check=False,
@@ -67,38 +68,43 @@ class Dev(unittest.TestCase):
         with open(log, encoding="utf-8") as file:
             return done.returncode, done.stdout + done.stderr, file.read().splitlines()
 
+    def add_to_stages(self, text):
+        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
+            file.write(text)
+
     def test_apt_is_not_called_when_nothing_is_missing(self):
         status, _, calls = self.dev("fix")
         self.assertEqual((status, calls), (0, ["clang-format-19 -i"]))
 
     @unittest.skipUnless(os.geteuid() == 0, "as root")
     def test_what_is_missing_is_installed_after_apt_was_asked_what_it_would_do(self):
-        status, _, calls = self.dev("fix", MISSING="git curl")
-        install = "install -y --no-install-recommends git curl"
+        status, _, calls = self.dev("fix", MISSING="clang-format-19")
+        install = "install -y --no-install-recommends clang-format-19"
         self.assertEqual(status, 0)
         self.assertEqual(calls[:3], ["apt-get update -qq", f"apt-get -s {install}", f"apt-get {install}"])
 
     @unittest.skipUnless(os.geteuid() == 0, "as root")
     def test_nothing_is_installed_if_a_package_would_be_removed(self):
-        status, output, calls = self.dev("fix", MISSING="git", REMOVED="Remv vim [2:9.0]\n")
+        status, output, calls = self.dev("fix", MISSING="clang-format-19", REMOVED="Remv vim [2:9.0]\n")
         self.assertEqual(status, 1)
-        self.assertIn("apt would remove vim to install git", output)
+        self.assertIn("apt would remove vim to install clang-format-19", output)
         self.assertFalse([call for call in calls if call.startswith("apt-get install")])
 
     def test_either_of_two_packages_will_do(self):
-        self.assertEqual(self.dev("fix", MISSING="libboost-dev")[2], ["clang-format-19 -i"])
+        self.assertIn("meson setup", self.dev("build", MISSING="libboost-dev")[2][0])
 
     def test_without_root_and_sudo_the_line_is_printed(self):
-        status, output, calls = self.dev("fix", as_nobody=True, MISSING="git")
+        status, output, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-19")
         self.assertEqual((status, calls), (1, []))
-        self.assertIn("apt-get update && apt-get install -y --no-install-recommends git\n", output)
+        self.assertIn("apt-get update && apt-get install -y --no-install-recommends clang-format-19\n", output)
 
     def test_without_root_sudo_is_used(self):
         self.stand_in("bin/sudo", LOGGED + 'exec "$@"\n')
-        status, _, calls = self.dev("fix", as_nobody=True, MISSING="git")
+        status, _, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-19")
         self.assertEqual(status, 0)
         self.assertEqual(calls[:2], ["sudo apt-get update -qq", "apt-get update -qq"])
-        self.assertIn("sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends git", calls)
+        self.assertIn("sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
+                      "clang-format-19", calls)
 
     def test_without_dpkg_missing_tools_are_named_and_the_others_used(self):
         os.remove(os.path.join(self.tools, "dpkg-query"))
@@ -114,24 +120,95 @@ class Dev(unittest.TestCase):
         for tool in ("clang-format-19", "python3"):
             os.remove(os.path.join(self.tools, tool))
         self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
-        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
-            file.write("verify_stages=(format lint_shell lint_python unit)\nstage_unit() { check one true; }\n")
+        self.add_to_stages("verify_stages=(format lint_shell lint_python unit)\n"
+                           "stage_unit() { check one true; }\n")
         for ci, expected in ("", (0, "1 passed, 0 failed, 3 skipped")), ("true", (1, "1 passed, 3 failed, 0 skipped")):
             status, output, _ = self.dev("verify", MISSING="clang-format-19", CI=ci)
             self.assertEqual(status, expected[0], output)
             self.assertIn(expected[1], output)
 
     def test_ci_fails_on_a_skip_that_is_not_listed(self):
-        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
-            file.write("verify_stages=(chart unit)\nstage_unit() { echo 'SKIPPED seed 7: a known failure of O8'; }\n")
+        self.add_to_stages("verify_stages=(chart unit)\n"
+                           "stage_unit() { echo 'SKIPPED seed 7: a known failure of O8'; }\n")
         for ci, expected, summary in ("", 0, "0 failed, 2 skipped"), ("true", 1, "1 failed, 1 skipped"):
             status, output, _ = self.dev("verify", CI=ci)
             self.assertEqual(status, expected, output)
             self.assertIn(summary, output)
 
+    def test_without_root_the_server_starts_although_optional_packages_are_missing(self):
+        self.stand_in("build/gcc/src/metastore", LOGGED)
+        self.stand_in("bin/sudo", LOGGED + "exit 1\n")
+        status, output, calls = self.dev("run", as_nobody=True, MISSING="ccache etcd-client")
+        self.assertEqual((status, calls[-1]), (0, "metastore --console"), output)
+        self.assertIn("--no-install-recommends ccache etcd-client\n", output)
+        self.assertEqual(["sudo -n true"], [call for call in calls if call.startswith("sudo")])
+
+    def test_offline_the_tests_run_unless_a_required_package_is_missing(self):
+        shutil.rmtree(os.path.join(self.folder, "build"))
+        self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
+        self.stand_in("bin/etcd", LOGGED)
+        self.add_to_stages("stage_unit() { check one true; }\n")
+        status, output, _ = self.dev("test", "unit", "models", "unit_asan", MISSING="valgrind strace rumur clang-19")
+        self.assertEqual(status, 0, output)
+        for words in f"compare with {self.tools}/etcd", "models: it needs rumur", "1 passed, 0 failed, 2 skipped":
+            self.assertIn(words, output)
+        status, output, _ = self.dev("test", "unit", MISSING="doctest-dev")
+        self.assertEqual(status, 1)
+        self.assertIn("cannot install doctest-dev", output)
+
+    def test_meson_looks_again_when_a_program_was_installed_but_not_for_ci(self):
+        self.dev("build")
+        self.assertNotIn("meson setup", self.dev("build", CI="true")[2][0])
+        self.stand_in("bin/valgrind", LOGGED)
+        self.assertIn("meson setup", self.dev("build")[2][0])
+
+    def test_ci_fails_on_a_warning_of_the_compiler(self):
+        self.stand_in("bin/ninja", LOGGED + "echo '../../src/a.cc:3:7: warning: unused variable [-Wunused-variable]'\n")
+        self.add_to_stages("verify_stages=(build_all)\n")
+        self.assertEqual([0, 1], [self.dev("verify", CI=ci)[0] for ci in ("", "true")])
+
+    def test_the_commands_of_the_documents_install_and_build_nothing(self):
+        for name in "metastore", "sim/metastore-sim":
+            self.stand_in("build/gcc/src/" + name, "#!/usr/bin/env bash\n")
+        for command in "run", "sim", "build", "test":
+            self.assertEqual((0, []), self.dev(command, METASTORE_DOCS_TEST="yes", MISSING="g++ ccache")[::2])
+
+    def test_the_jobs_fit_the_cores_and_the_memory_of_the_host_and_of_each_cgroup_above(self):
+        def jobs_after(files):
+            for name, text in files.items():
+                self.stand_in(name, f"{text}\n")
+            return int(self.dev("test")[1])
+
+        self.add_to_stages("command_test() { usable_jobs .; }\n")
+        os.remove(os.path.join(self.tools, "nproc"))
+        self.stand_in("bin/nproc", "#!/usr/bin/env bash\necho 64\n")
+        top = "sys/fs/cgroup/"
+        self.assertEqual(64, jobs_after({"proc/meminfo": "MemTotal: 900000000 kB\nMemAvailable: 800000000 kB"}))
+        self.assertEqual(10, jobs_after({"proc/meminfo": "MemTotal: 900000000 kB\nMemAvailable: 16000000 kB"}))
+        self.assertEqual(5, jobs_after({"proc/self/cgroup": "0::/a/b", top + "a/b/memory.max": "max",
+                                        top + "a/memory.max": 8 << 30, top + "a/cpu.max": "max 100000"}))
+        self.assertEqual(3, jobs_after({top + "a/cpu.max": "250000 100000"}))
+        self.assertEqual(10, jobs_after({"proc/self/cgroup": "4:memory:/hidden\n3:cpu,cpuacct:/hidden",
+                                         top + "memory/memory.limit_in_bytes": 2**63 - 4096,
+                                         top + "cpu/cpu.cfs_quota_us": -1, top + "cpu/cpu.cfs_period_us": 100000}))
+        self.assertEqual(2, jobs_after({top + "cpu/cpu.cfs_quota_us": 200000}))
+        self.assertEqual(1, jobs_after({top + "memory/memory.limit_in_bytes": 1 << 30}))
+
+    def test_a_given_number_of_jobs_counts(self):
+        self.assertIn(" -j 99 ", self.dev("build", JOBS="99")[2][-1])
+        self.assertEqual((1, []), self.dev("build", JOBS="0")[::2])
+
+    def test_the_tests_avoid_a_directory_in_which_no_program_can_run(self):
+        mount = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs -o "$0" test src && exec "$@"']
+        if subprocess.run([*mount, "exec", "true"], cwd=self.folder, capture_output=True).returncode != 0:
+            self.skipTest("no right to make a mount namespace")
+        self.add_to_stages("usable_bytes() { echo $((64 << 30)); }\ncommand_test() { can_hold_tests src; }\n")
+        for options, can_hold in ("size=8g", True), ("size=8g,noexec", False), ("size=64m", False):
+            status = subprocess.call([*mount, options, "./dev", "test"], cwd=self.folder)
+            self.assertEqual(can_hold, status == 0, options)
+
     def test_a_stage_fails_at_its_first_failing_command(self):
-        with open(os.path.join(self.folder, "tests/stages.sh"), "a", encoding="utf-8") as file:
-            file.write("verify_stages=(unit)\nstage_unit() { check one false; check two true; }\n")
+        self.add_to_stages("verify_stages=(unit)\nstage_unit() { check one false; check two true; }\n")
         status, output, _ = self.dev("verify")
         self.assertEqual(status, 1)
         self.assertIn("0 passed, 1 failed", output)

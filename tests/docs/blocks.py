@@ -4,7 +4,7 @@ Every block fenced as ```sh is executed, in order, in one shell per document, in
 So is every comment from a line `<!-- test` to a line `-->`: it holds the set-up, the sabotage and the checks, which a
 reader must not copy. `./dev run` starts a member on free ports, waits until it serves and leaves it running, as in a
 reader's other terminal. The command that it suggests to type next is executed too. A member started later replaces the
-first one.
+first one. In these blocks, `./dev` installs and builds nothing, because other tests are using build/.
 """
 
 import os
@@ -15,7 +15,9 @@ import subprocess
 import sys
 import tempfile
 
+from tests.host import OPTIONAL_PROGRAMS, require
 from tests.integration.servers import HOST, free_ports
+from tests.options import ETCD
 
 ADDRESS = re.compile(r"127\.0\.0\.1:\d+")
 # Where `./dev run` serves.
@@ -104,6 +106,8 @@ def run(root, document):
     """Runs the blocks of a document and returns the exit status. Their output goes to ours."""
     with open(os.path.join(root, document), encoding="utf-8") as file:
         text = file.read()
+    words = {word for _, source in blocks(text, VISIBLE | HIDDEN) for word in re.split(r"[\s(]", source)}
+    require(*(ETCD if program == "etcd" else program for program in sorted(words & OPTIONAL_PROGRAMS)))
     documented = sorted({DOCUMENTED_ADDRESS, *ADDRESS.findall(text)})
     peers, *free = (f"{HOST}:{port}" for port in free_ports(1 + len(documented)))
     places = dict(zip(documented, free, strict=True))

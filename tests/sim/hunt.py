@@ -107,6 +107,7 @@ def main() -> int:
     settings += ["--profile", options.profile] if options.profile else []
     words = ["--seeds", f"{seeds[0]}..{seeds[-1]}", *settings]
     words += ["--seconds", str(options.seconds)] if options.seconds else []
+    words += ["--jobs", os.environ["JOBS"]] if os.environ.get("JOBS") else []
     words += ["--twice"] if options.twice else []
     print(f"seeds from {seeds[0]} on", *settings, flush=True)
     failures, searched = swarm(options.simulator, words, options.hashes)
