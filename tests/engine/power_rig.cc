@@ -50,13 +50,10 @@ Disk::Disk(Prng prng) : prng_(prng) {
 
 Disk::~Disk() {
   ASSERT(open_.empty());
-  for (const Names* names : {&names_, &durable_names_}) {
-    for (const auto& [name, image] : *names) {
-      if (image->seen >= 0) __real_close(std::exchange(image->seen, -1));
-    }
-  }
   current_ = nullptr;
 }
+
+Disk::Image::~Image() { __real_close(seen); }
 
 bool Disk::begin(Operation operation) {
   if (!powered_) return false;
@@ -180,14 +177,7 @@ void Disk::rebuild(Image& image) {
 
 void Disk::power_on() {
   ASSERT(open_.empty());
-  Names left = prng_.chance(1, 2) ? names_ : durable_names_;
-  for (const Names* names : {&names_, &durable_names_}) {
-    for (const auto& [name, image] : *names) {
-      const bool stays = std::any_of(left.begin(), left.end(), [&](const auto& pair) { return pair.second == image; });
-      if (!stays && image->seen >= 0) __real_close(std::exchange(image->seen, -1));
-    }
-  }
-  names_ = std::move(left);
+  if (!prng_.chance(1, 2)) names_ = durable_names_;
   for (const auto& [name, image] : names_) rebuild(*image);
   durable_names_ = names_;
   powered_ = true;

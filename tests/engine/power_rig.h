@@ -84,6 +84,7 @@ class Disk final : public port::Files {
     std::string bytes;
   };
   struct Image {
+    ~Image();
     int seen = -1;  ///< A memfd with the contents that the process sees.
     std::string durable;
     std::vector<Write> pending;
