@@ -1,6 +1,5 @@
 """Clients for tests: a load that ends at its first failure, a check of what it wrote, and a watch."""
 
-import os
 import subprocess
 
 
@@ -38,8 +37,7 @@ class Watch:
 
     def __init__(self, member):
         command = ["etcdctl", f"--endpoints={member.endpoint}", "watch", "--prefix", "k", "--rev=1"]
-        environment = {**os.environ, "ETCDCTL_API": "3"}
-        self.client = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
+        self.client = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
     def keys(self, count):
         keys = []

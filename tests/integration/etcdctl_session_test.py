@@ -35,10 +35,10 @@ def normalized(text, server, ids):
     for name, number in ids.items():
         # In hexadecimal an id has 15 or 16 digits. Some commands pad it with a zero.
         text = re.sub(f"{number}|0*{number:x}", name, text)
-    text = re.sub(r'"ts":"[^"]*"|"caller":"[^"]*"|"target":"[^"]*"', "", text)
+    text = re.sub(r'"(ts|caller|target|peer)":"[^"]*"', "", text)
     # The width of a table depends on the length of its ids.
     text = re.sub(r"(?m)^[+|].*", lambda row: re.sub(r"([- ])\1+", r"\1", row[0]), text)
-    text = re.sub(r"took = [0-9.]+[mµn]?s", "took = TIME", text)
+    text = re.sub(r"took (= )?[0-9.]+[mµn]?s", "took TIME", text)
     # etcdctl's log lines contain a random request id.
     return re.sub(r"endpoint://client-[0-9a-f-]+", "endpoint://client", text)
 

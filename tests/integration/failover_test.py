@@ -1,7 +1,6 @@
 """Watches that require a leader outlive its death, and the log says what happens in etcd's words.
 Options: [--kills N] [--watches N]"""
 
-import os
 import signal
 import subprocess
 import tempfile
@@ -26,7 +25,7 @@ class Failover(unittest.TestCase):
         output = self.enterContext(tempfile.NamedTemporaryFile("r"))
         with open(output.name, "w", encoding="ascii") as sink:
             client = subprocess.Popen(["etcdctl", f"--endpoints={endpoints}", "watch", "key", "--rev=1"],
-                                      env={**os.environ, "ETCDCTL_API": "3"}, stdout=sink, stderr=sink)
+                                      stdout=sink, stderr=sink)
         self.addCleanup(client.wait)
         self.addCleanup(client.kill)
         return client, output

@@ -36,7 +36,7 @@ class Watch:
         with open(self.path, "w", encoding="ascii") as output:
             self.client = subprocess.Popen(
                 ["etcdctl", f"--endpoints={member.endpoint}", "watch", "", "--prefix", "--rev=1", "-w", "json"],
-                env={**os.environ, "ETCDCTL_API": "3"}, stdout=output)
+                stdout=output)
 
     def revisions(self, last):
         """The revisions of its events. Waits until `last` is among them, or for a timeout."""

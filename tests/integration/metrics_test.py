@@ -72,7 +72,6 @@ class Watching:
 
     def __enter__(self):
         environment = {k: v for k, v in os.environ.items() if not k.startswith("ETCDCTL_")}
-        environment["ETCDCTL_API"] = "3"
         self.process = subprocess.Popen(
             ["etcdctl", f"--endpoints={self.server.endpoint}", "watch", "--prefix", self.prefix],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=environment)

@@ -94,7 +94,7 @@ class Process(unittest.TestCase):
             status = self.status(server)
             alarm = f"memberID:{status['header']['member_id']} alarm:NOSPACE"
             self.assertEqual([alarm], status["errors"])
-            self.assertEqual(alarm, run_etcdctl("alarm", "list").strip())
+            self.assertEqual(alarm.split(), run_etcdctl("alarm", "list").split())
             self.assertEqual((503, '{"health":"false","reason":"ALARM NOSPACE"}\n'),
                              fetch(f"http://{server.endpoint}/health"))
             self.assertEqual(200, fetch(f"http://{server.endpoint}/health?exclude=NOSPACE")[0])
@@ -105,7 +105,7 @@ class Process(unittest.TestCase):
             self.assertIn("Finished defragmenting", run_etcdctl("defrag"))
             self.assertEqual(full["dbSizeInUse"], self.status(server)["dbSize"])
             self.assertIn("database space exceeded", run_etcdctl("put", "small", "1"))
-            self.assertEqual(alarm, run_etcdctl("alarm", "disarm").strip())
+            self.assertEqual(alarm.split(), run_etcdctl("alarm", "disarm").split())
             self.assertEqual("OK\n", run_etcdctl("put", "small", "1"))
             self.assertEqual("", run_etcdctl("alarm", "list"))
 

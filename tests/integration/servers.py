@@ -289,7 +289,6 @@ def etcd_programs(path):
 def etcdctl(endpoint, *arguments, stdin="", seconds=20):
     """Runs Debian's etcdctl and returns (exit status, stdout, stderr)."""
     environment = {k: v for k, v in os.environ.items() if not k.startswith("ETCDCTL_")}
-    environment["ETCDCTL_API"] = "3"
     done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", *arguments], input=stdin, capture_output=True,
                           text=True, timeout=seconds, env=environment, check=False)
     return done.returncode, done.stdout, done.stderr

@@ -2,7 +2,6 @@
 stopped, has open watches, gets the snapshot in small parts, and is killed again while it receives."""
 
 import json
-import os
 import signal
 import subprocess
 import time
@@ -66,7 +65,7 @@ class Snapshots(unittest.TestCase):
         with Cluster(METASTORE, arguments=ARGUMENTS) as cluster:
             leader, away = self.follower(cluster)
             watch = subprocess.Popen(["etcdctl", f"--endpoints={away.endpoint}", "watch", "--prefix", "k", "--rev=1"],
-                                     env={**os.environ, "ETCDCTL_API": "3"}, stdout=subprocess.PIPE, text=True)
+                                     stdout=subprocess.PIPE, text=True)
             # The first event shows that the watch exists.
             self.assertEqual(0, etcdctl(leader.endpoint, "put", "k", "first")[0])
             while watch.stdout.readline() != "first\n":
