@@ -194,7 +194,8 @@ stage_clang_tidy() {
 }
 
 stage_tidy() { tests_in gcc tidy; }
-stage_unit() { tests_in gcc unit; }
+# With the limit of a login shell, a leak of file descriptors fails on every machine.
+stage_unit() { ulimit -Sn 1024 && tests_in gcc unit; }
 stage_build_asan() { build asan; }
 stage_unit_asan() { tests_in asan unit; }
 stage_fuzz() { require clang++-19; check fuzzing command_fuzz 10; }
@@ -270,8 +271,9 @@ compile_release() {  # COMMIT TARGET...
   if [[ ! -f $tree/build/build.ninja ]]; then
     mkdir -p "$tree"
     git archive "$1" | tar x -C "$tree"
+    # With -Og, g++ cannot inline the functions that xxHash asks it to.
     meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
-      -Dcpp_args="['-w', '-ffile-prefix-map=$PWD/$tree/build/=']"
+      -Dcpp_args="['-w', '-DXXH_NO_INLINE_HINTS=1', '-ffile-prefix-map=$PWD/$tree/build/=']"
   fi
   compile "released/$1/build" "${@:2}"
 }
