@@ -43,6 +43,14 @@ TEST_CASE("the limits of a plan reach the gateway") {
   CHECK(Simulation(plan).run().hash != Simulation(other).run().hash);
 }
 
+TEST_CASE("a plan with frequent lease checkpoints lets the leader keep the entries after a snapshot") {
+  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+    const Plan plan = draw_plan(seed, 3);
+    if (plan.mix[static_cast<std::size_t>(Kind::grant)] == 0) continue;
+    CHECK((plan.limits.lease_checkpoint_ms > 16'000 || plan.limits.pinned_bytes_max >= 65'536));
+  }
+}
+
 TEST_CASE("a trace does not change the run") {
   CHECK(Simulation(draw_plan(2), true).run().hash == Simulation(draw_plan(2), false).run().hash);
 }

@@ -310,6 +310,12 @@ void draw_losses_of_leaders(Plan& plan) {
   if (is_possible && deposed.chance(1, 2)) plan.depositions = draw_scaled(deposed, 1, 4);
 }
 
+/// Under steady writes, a member catches up only if the leader may keep the entries after its snapshot
+/// (docs/reference/limitations.md).
+void allow_catching_up(Plan& plan) {
+  plan.limits.pinned_bytes_max = std::max<std::uint64_t>(plan.limits.pinned_bytes_max, 65'536);
+}
+
 /// In some clusters a member that was away mostly needs a snapshot. In some of these, writes continue while it receives
 /// that.
 void draw_short_log(Plan& plan) {
@@ -317,8 +323,7 @@ void draw_short_log(Plan& plan) {
   if (plan.machines() == 1) return;
   plan.writes_on = prng.chance(1, 2);
   plan.limits.log_entries_kept = draw_scaled(prng, 1, plan.writes_on ? 8 : 64);
-  // A member catches up only if the leader may keep the entries after its snapshot (docs/reference/limitations.md).
-  if (plan.writes_on) plan.limits.pinned_bytes_max = std::max<std::uint64_t>(plan.limits.pinned_bytes_max, 65'536);
+  if (plan.writes_on) allow_catching_up(plan);
   const Duration longest = Duration::milliseconds(plan.writes_on ? 20 : 500);
   plan.checkpoint_interval = std::min(plan.checkpoint_interval, draw_scaled(prng, Duration::milliseconds(1), longest));
 }
@@ -469,6 +474,12 @@ void fit_client_window(Plan& plan) {
   plan.client_window_bytes = std::max(plan.client_window_bytes, needed);
 }
 
+/// Some leases of the workload outlive the run. Their checkpoints are writes that go on after the clients have stopped.
+void fit_lease_checkpoints(Plan& plan) {
+  if (plan.machines() == 1 || plan.mix[static_cast<std::size_t>(Kind::grant)] == 0) return;
+  if (plan.limits.lease_checkpoint_ms < Limits().lease_checkpoint_ms) allow_catching_up(plan);
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profile_name) {
@@ -522,6 +533,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_damage(plan);
   draw_repairs(plan);
   fit_client_window(plan);
+  fit_lease_checkpoints(plan);
   return plan;
 }
 
