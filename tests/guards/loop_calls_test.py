@@ -88,10 +88,15 @@ class LoopCalls(unittest.TestCase):
     def test_while_clients_leave_in_the_middle_of_a_response(self):
         with self.guarded() as (member, client):
             client.put_all(["large"], "v" * 1_000_000)
-            for _ in range(10):
-                with socket.create_connection((HOST, member.client_port)) as reader:
-                    reader.sendall(b"GET /keys/large HTTP/1.1\r\nHost: a\r\n\r\n")
-                    self.assertEqual(b"H", reader.recv(1))
+            client.put_all(["medium"], "v" * 50_000)
+            # The socket takes only a part of one value, and the whole other one.
+            for key in b"large", b"medium":
+                with socket.socket() as reader:
+                    reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                    reader.connect((HOST, member.client_port))
+                    reader.sendall(b"GET /keys/%s HTTP/1.1\r\nHost: a\r\n\r\n" % key)
+                    self.assertEqual(b"HTTP/1.1 200", reader.recv(12))
+                    client.put_all(["meanwhile"])
             client.put_all(["last"])
 
     def test_while_it_resolves_and_dials_a_peer(self):
