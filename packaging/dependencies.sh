@@ -78,8 +78,11 @@ apt-get update && apt-get ${apt_install[*]} ${missing[*]}"
 # The packages of servers are unpacked and never installed, because they would start a service.
 unpack() (  # PACKAGE DIRECTORY
   has_apt && mkdir -p "$2" && cd "$2" || return
-  if ! apt-get download -qq "$1"; then
-    is_root_without_password && as_root apt-get update -qq && apt-get download -qq "$1" || return
+  say "dev: downloading $1"
+  # With its retries, apt waits four minutes for a network that does not answer.
+  local apt=(apt-get -qq -o Acquire::Retries=0)
+  if ! "${apt[@]}" download "$1"; then
+    is_root_without_password && as_root "${apt[@]}" update && "${apt[@]}" download "$1" || return
   fi
   dpkg -x "$1"_*.deb .
 )
@@ -87,7 +90,7 @@ unpack() (  # PACKAGE DIRECTORY
 # Debian's etcd, for comparison. Without it, the tests take the etcd on the path.
 want_etcd() {
   is_docs_test || [[ -x build/etcd/usr/bin/etcd ]] || unpack etcd-server build/etcd ||
-    say "dev: going on without Debian's etcd. The tests compare with $(command -v etcd || echo no etcd)"
+    say "dev: going on without Debian's etcd. Comparisons use the etcd on the path, or are skipped"
 }
 
 want_prometheus() {

@@ -21,13 +21,16 @@ cgroup_directories() {  # CONTROLLER ROOT
 }
 
 usable_bytes() {  # ROOT
-  local bytes directory file limit
+  local bytes directory file limit used
   bytes=$(($(awk '$1 == "MemAvailable:" { print $2 }' "$1/proc/meminfo") * 1024))
   while read -r directory; do
     for file in "$directory"/memory.{max,high,limit_in_bytes}; do
       [[ -r $file ]] || continue
       limit=$(<"$file")
-      if [[ $limit != max ]] && ((limit < bytes)); then bytes=$limit; fi
+      [[ $limit != max ]] || continue
+      # The page cache does not count, because the kernel frees it on demand.
+      used=$(grep -sE '^(anon|total_rss) ' "$directory/memory.stat" || echo 0)
+      bytes=$(smaller "$bytes" $((limit - ${used#* })))
     done
   done < <(cgroup_directories memory "$1")
   echo "$bytes"

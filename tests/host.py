@@ -20,7 +20,8 @@ def require(*programs: str) -> None:
     """Skips the test unless the programs exist. Only those that a shell or a wrapper starts need this call."""
     for program in programs:
         if not shutil.which(program):
-            raise unittest.SkipTest(f"it needs {os.path.basename(program)}")
+            name = os.path.basename(program).replace("grpc_client", "gRPC's C++ library and plugin")
+            raise unittest.SkipTest(f"it needs {name}")
 
 
 def skip_without_program(event: str, arguments: tuple[Any, ...]) -> None:

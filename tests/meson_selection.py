@@ -1,9 +1,11 @@
 """Prints the selected tests, or the ninja targets that they need: `meson_selection.py tests|targets BUILD NAME...`.
 
-A name selects a suite, a test, or all variants of a test: `start` selects `start, lmdb` and `start, memory`."""
+A name selects a suite, a test, or all variants of a test: `start` selects `start, lmdb` and `start, memory`.
+The variable STAGES has more names to suggest for a wrong one."""
 
 import difflib
 import json
+import os
 import sys
 from pathlib import Path
 from typing import Any
@@ -23,8 +25,8 @@ def select(tests: list[Test], names: list[str]) -> list[Test]:
     known = sorted({name for test in tests for name in names_of(test)})
     for name in names:
         if name not in known:
-            similar = difflib.get_close_matches(name, known) or [one for one in known if "," not in one]
-            sys.exit(f"dev: no stage, suite or test is named {name!r}. Try {', '.join(map(repr, similar))}")
+            similar = difflib.get_close_matches(name, {*known, *os.environ.get("STAGES", "").split()}, 5, cutoff=0)
+            sys.exit(f"dev: no stage, suite or test is named {name!r}. The closest: {', '.join(map(repr, similar))}")
     return [test for test in tests if not names_of(test).isdisjoint(names)]
 
 

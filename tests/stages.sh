@@ -416,6 +416,7 @@ command_systems() {
 
 command_verify() {
   [[ ${1:-} != --list ]] || { printf '%s\n' "${verify_stages[@]}"; return; }
+  (($# == 0)) || die "verify: unknown argument $1; ./dev test NAME runs single stages and tests"
   need_test_packages
   run_stages "${verify_stages[@]}"
 }
@@ -439,19 +440,24 @@ command_test() {
         else selected+=("$word"); fi ;;
     esac
   done
-  if ((${#stages[@]} + ${#selected[@]} == 0)); then
+  local names=$((${#stages[@]} + ${#selected[@]}))
+  [[ -z $is_list ]] || ((names == 0)) || die "test: --list takes no names"
+  if ((names == 0)); then
     if [[ -n $is_deep ]]; then stages=("${deep_stages[@]}"); else stages=("${test_stages[@]}"); fi
   fi
-  # The documents are tested by running their commands, and this one would run that test again.
-  if [[ -n $is_list ]] || is_docs_test; then printf '%s\n' "${stages[@]}" "${selected[@]}" && return; fi
-  need_test_packages
+  [[ -z $is_list ]] || { printf '%s\n' "${stages[@]}"; return; }
+  # Without a network, each run of a single test would otherwise wait for the optional packages again.
+  if ((names == 0)) || ! has_tests_configured; then need_test_packages; fi
   if ((${#selected[@]})); then
     # A wrong name fails before any stage runs.
     configure_tests
-    compile gcc build.ninja >build/build.log || { cat build/build.log; return 1; }
-    python3 tests/meson_selection.py tests build/gcc "${selected[@]}" >/dev/null
+    compile_quietly gcc build.ninja
+    STAGES="${test_stages[*]} ${deep_stages[*]}" python3 tests/meson_selection.py tests build/gcc "${selected[@]}" \
+      >/dev/null
     stages+=(selected)
   fi
+  # The documents are tested by running their commands, and this one would run that test again.
+  ! is_docs_test || return 0
   if [[ -n $is_deep ]]; then
     want_packages "${deep_packages[@]}"
     want_prometheus

@@ -76,14 +76,14 @@ class Dev(unittest.TestCase):
         status, _, calls = self.dev("fix")
         self.assertEqual((status, calls), (0, ["clang-format-19 -i"]))
 
-    @unittest.skipUnless(os.geteuid() == 0, "as root")
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
     def test_what_is_missing_is_installed_after_apt_was_asked_what_it_would_do(self):
         status, _, calls = self.dev("fix", MISSING="clang-format-19")
         install = "install -y --no-install-recommends clang-format-19"
         self.assertEqual(status, 0)
         self.assertEqual(calls[:3], ["apt-get update -qq", f"apt-get -s {install}", f"apt-get {install}"])
 
-    @unittest.skipUnless(os.geteuid() == 0, "as root")
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
     def test_nothing_is_installed_if_a_package_would_be_removed(self):
         status, output, calls = self.dev("fix", MISSING="clang-format-19", REMOVED="Remv vim [2:9.0]\n")
         self.assertEqual(status, 1)
@@ -146,15 +146,24 @@ class Dev(unittest.TestCase):
     def test_offline_the_tests_run_unless_a_required_package_is_missing(self):
         shutil.rmtree(os.path.join(self.folder, "build"))
         self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
-        self.stand_in("bin/etcd", LOGGED)
         self.add_to_stages("stage_unit() { check one true; }\n")
         status, output, _ = self.dev("test", "unit", "models", "unit_asan", MISSING="valgrind strace rumur clang-19")
         self.assertEqual(status, 0, output)
-        for words in f"compare with {self.tools}/etcd", "models: it needs rumur", "1 passed, 0 failed, 2 skipped":
+        for words in "without Debian's etcd", "models: it needs rumur", "1 passed, 0 failed, 2 skipped":
             self.assertIn(words, output)
-        status, output, _ = self.dev("test", "unit", MISSING="doctest-dev")
+        status, output, _ = self.dev("test", MISSING="doctest-dev")
         self.assertEqual(status, 1)
         self.assertIn("cannot install doctest-dev", output)
+
+    def test_only_the_first_run_of_a_single_test_looks_for_optional_packages(self):
+        self.add_to_stages("stage_unit() { check one true; }\n")
+        self.dev("build")
+        status, output, calls = self.dev("test", "unit", MISSING="valgrind")
+        self.assertEqual((0, [], False), (status, calls, "valgrind" in output))
+
+    def test_a_build_that_has_lost_its_ccache_names_the_remedy(self):
+        self.stand_in("build/gcc/build.ninja", " command = ccache g++ $ARGS\n")
+        self.assertIn("or remove build/gcc", self.dev("build")[1])
 
     def test_meson_looks_again_when_a_program_was_installed_but_not_for_ci(self):
         self.dev("build")
@@ -187,6 +196,7 @@ class Dev(unittest.TestCase):
         self.assertEqual(10, jobs_after({"proc/meminfo": "MemTotal: 900000000 kB\nMemAvailable: 16000000 kB"}))
         self.assertEqual(5, jobs_after({"proc/self/cgroup": "0::/a/b", top + "a/b/memory.max": "max",
                                         top + "a/memory.max": 8 << 30, top + "a/cpu.max": "max 100000"}))
+        self.assertEqual(4, jobs_after({top + "a/memory.stat": f"anon {2 << 30}\nfile {6 << 30}"}))
         self.assertEqual(3, jobs_after({top + "a/cpu.max": "250000 100000"}))
         self.assertEqual(10, jobs_after({"proc/self/cgroup": "4:memory:/hidden\n3:cpu,cpuacct:/hidden",
                                          top + "memory/memory.limit_in_bytes": 2**63 - 4096,

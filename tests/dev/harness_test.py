@@ -56,7 +56,7 @@ class Selection(unittest.TestCase):
         self.assertIn("documents, README.md", self.names("docs"))
 
     def test_a_wrong_name_is_refused_with_a_suggestion(self):
-        with self.assertRaisesRegex(SystemExit, "'replcia'. Try 'replica'"):
+        with self.assertRaisesRegex(SystemExit, "'replcia'. The closest: 'replica'"):
             self.names("raft", "replcia")
 
     def test_only_the_programs_of_the_selected_tests_are_built(self):

@@ -10,11 +10,9 @@ import sys
 import time
 import unittest
 
-import grpc
-
 from tests.integration.http_client import HttpClient, b64, wait_until
 from tests.integration.servers import Cluster, Server
-from tests.integration.transports import SECONDS, Json, methods_of
+from tests.integration.transports import SECONDS, Json, grpc, methods_of
 from tests.options import DESCRIPTORS, METASTORE, OLDER, option
 
 SCALE = option("--scale", 0.1, type=float)
