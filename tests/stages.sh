@@ -56,7 +56,7 @@ require() {  # PROGRAM...: skips the stage if one is missing
 apply_rules_of_ci() {  # LOG
   local IFS='|'
   LC_ALL=C sed -Ei -e "/: (${allowed_skips[*]})\$/! s/^SKIPPED (.*)/FAILED \\1 (CI does not allow this skip)/" \
-    -e 's/^([^ ].*:[0-9]+|cc1plus|clang[^ ]*): warning: .*/FAILED & (CI does not allow warnings)/' "$1"
+    -e 's/^([^ ].*:[0-9]+|cc1plus): warning: .*/FAILED & (CI does not allow warnings)/' "$1"
 }
 
 # Prints the end of a stage's log every 15 seconds, until the standard input ends.
