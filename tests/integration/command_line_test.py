@@ -67,6 +67,11 @@ class Shell(unittest.TestCase):
         return [one for name in PROGRAMS for one in json.loads(self.shell(f"{name} help -w json").stdout)["commands"]]
 
 
+def without_hash_width(text):
+    """Removes the padding of a table's first column. It holds a hash without leading zeros, so its width varies."""
+    return re.sub(r"(?m)^([┌│├└])[─ ]*([\w.]*) *", r"\1\2", text)
+
+
 class Released(Shell):
     def transcript(self, line):
         if line.endswith("&"):
@@ -81,7 +86,7 @@ class Released(Shell):
         for block in re.split(r"(?m)^\$ ", re.sub(r"(?m)^#.*\n|\\\n", "", text))[1:]:
             line, _, wanted = block.partition("\n")
             with self.subTest(line):
-                got = self.transcript(line)
+                wanted, got = map(without_hash_width, (wanted, self.transcript(line)))
                 self.assertEqual("[status" in wanted, "[status" in got, got)
                 self.assertTrue(doctest.OutputChecker().check_output(wanted, got, doctest.ELLIPSIS), got)
 
