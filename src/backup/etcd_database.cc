@@ -192,8 +192,8 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
     });
     if (const StorageStatus status = reader.read(bucket.name, take); !status) return status.error();
   }
-  const auto bump_max = static_cast<std::uint64_t>(revision_max - loader.revision().value());
-  if (bump > bump_max) return StorageError{"--bump-revision can be at most " + std::to_string(bump_max)};
+  if (const std::uint64_t most = bump_max(loader.revision()); bump > most)
+    return StorageError{"--bump-revision can be at most " + std::to_string(most)};
   loader.finish(static_cast<std::int64_t>(bump));
   database.state.values = std::move(values);
   return database;

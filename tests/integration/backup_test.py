@@ -268,7 +268,8 @@ class Backups(unittest.TestCase):
         self.refused("--skip-hash-check", *command, bad)
         self.refused("No such file", *command, self.folder / "none")
         self.refused("not a regular file", *command, self.folder)
-        self.refused("can be at most", *command, file, f"--bump-revision={2**64 - 1}")
+        for bump in 2**64 - 1, 2**62 - 10**9:
+            self.refused("can be at most", *command, file, f"--bump-revision={bump}")
         self.refused("couldn't find local name", *command, file, "--initial-cluster=other=" + ours.peer_url)
         for sentence, *flags in (("exactly one argument", file), ("unknown flag", "--nothing"),
                                  ("invalid argument", "--bump-revision=-1"), ("needs an argument", "--name"),

@@ -23,6 +23,12 @@ std::uint64_t hash_of(LeaseId id, std::int64_t ttl_seconds, std::int64_t remaini
 
 constexpr std::int64_t second = 1'000'000'000;
 
+/// The longest TTL is 285 years, and the clock ends after 292 years of uptime. The last year stays free for rounding.
+Instant deadline_after(Instant now, Duration ttl) {
+  constexpr Instant last = Instant::from_nanoseconds(INT64_MAX - 1) - Duration::seconds(31'536'000);
+  return ttl > Duration() && now > last - ttl ? last : now + ttl;
+}
+
 }  // namespace
 
 Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_seconds, Instant now) {
@@ -35,7 +41,7 @@ Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_seconds, Instant
   ++counts_.granted;
   counts_.ttl_seconds.record(static_cast<std::uint64_t>(std::max<std::int64_t>(ttl_seconds, 0)));
   changed_.insert(id);
-  if (is_primary_) schedule(id, lease, now + Duration::seconds(ttl_seconds));
+  if (is_primary_) schedule(id, lease, deadline_after(now, Duration::seconds(ttl_seconds)));
   return ttl_seconds;
 }
 
@@ -64,7 +70,7 @@ void Lessor::note(const Remaining& remaining, Instant now) {
   lease.is_noting = false;
   if (!is_primary_ || lease.is_handed_out) return;
   // A lease with its whole time starts again from now, or it would be due for a note at once.
-  schedule(remaining.id, lease, remaining.seconds == 0 ? now + lease.left() : lease.deadline);
+  schedule(remaining.id, lease, remaining.seconds == 0 ? deadline_after(now, lease.left()) : lease.deadline);
 }
 
 bool Lessor::restore(LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds) {
@@ -106,7 +112,7 @@ std::optional<BytesView> Lessor::first_key(LeaseId id, BytesView from) const {
 void Lessor::promote(Instant now, Duration grace) {
   demote();
   is_primary_ = true;
-  for (auto& [id, lease] : leases_) schedule(id, *lease, now + lease->left() + grace);
+  for (auto& [id, lease] : leases_) schedule(id, *lease, deadline_after(now + grace, lease->left()));
 }
 
 void Lessor::demote() {
@@ -128,7 +134,7 @@ std::optional<std::int64_t> Lessor::renew(LeaseId id, Instant now) {
   ASSERT(!lease.is_cut_short());
   ++counts_.renewed;
   unschedule(id, lease);
-  schedule(id, lease, now + Duration::seconds(lease.ttl_seconds));
+  schedule(id, lease, deadline_after(now, Duration::seconds(lease.ttl_seconds)));
   return lease.ttl_seconds;
 }
 

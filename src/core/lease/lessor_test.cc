@@ -33,6 +33,18 @@ TEST_CASE("only the primary counts leases down, and it rounds the remaining time
   CHECK(lessor.next_deadline() == Instant::never());
 }
 
+TEST_CASE("a lease with the longest TTL does not expire on a host with years of uptime") {
+  constexpr std::int64_t year = 31'536'000;
+  const Instant now = Instant() + Duration::seconds(20 * year);
+  Lessor lessor;
+  REQUIRE(lessor.grant(LeaseId(1), 9'000'000'000, now).ok());
+  lessor.promote(now, Duration::seconds(1));
+  for (const std::int64_t id : {2, 3}) REQUIRE(lessor.grant(LeaseId(id), 9'000'000'000, now).ok());
+  CHECK(lessor.renew(LeaseId(3), now) == 9'000'000'000);
+  CHECK(lessor.take_expired(now + Duration::seconds(year), 9).empty());
+  CHECK(lessor.time_to_live(LeaseId(2), now)->remaining_seconds > 250 * year);
+}
+
 TEST_CASE("expired leases are returned once, the earliest first, and are no longer renewed") {
   Lessor lessor;
   lessor.promote(start, Duration());
