@@ -4,8 +4,10 @@ prefix = get_option('prefix')
 settings = prefix / get_option('sysconfdir') / 'default/metastore'
 share = prefix / get_option('datadir') / 'metastore'
 unit_paths = {'PROGRAM': prefix / get_option('bindir') / 'metastore', 'SETTINGS': settings, 'SHARE': share}
-configure_file(input: 'metastore.service.in', output: 'metastore.service', configuration: unit_paths,
-  install_dir: prefix / 'lib/systemd/system')
+foreach unit : ['metastore.service', 'metastore-checker.service']
+  configure_file(input: unit + '.in', output: unit, configuration: unit_paths,
+    install_dir: prefix / 'lib/systemd/system')
+endforeach
 configure_file(input: 'etcd.service.in', output: 'etcd.service', configuration: unit_paths, install_dir: share)
 install_data('helm/metastore/alerts.yaml', 'prepare_directories', install_dir: share)
 install_data('sysusers.conf', rename: 'metastore.conf', install_dir: prefix / 'lib/sysusers.d')

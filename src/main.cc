@@ -248,7 +248,8 @@ class Server {
             ? port::StorageError{"--engine=memory records only with --trace-dir"}
             : recorder_.start(
                   *member_, data, configuration_.trace_dir,
-                  configuration_.trace_follows_disk ? std::nullopt : std::optional(configuration_.trace_bytes));
+                  configuration_.trace_follows_disk ? std::nullopt : std::optional(configuration_.trace_bytes),
+                  configuration_.trace_retention);
     if (status) return Done{};
     if (!configuration_.trace_dir.empty()) return "--trace-dir: " + status.error().message();
     logger_.log({{directory_ == nullptr ? LogLevel::info : LogLevel::warn,

@@ -217,6 +217,10 @@ constexpr FlagRow replay[] = {
     {boolean, "dump", "", "", "Print the final state as JSON; all other output goes to standard error."},
     {decimal, "break", "N", "",
      "Stop in the debugger before event N. There, 'call (void) dump_state()' prints the state."},
+    {boolean, "follow", "", "", "Keep checking a running member, and continue after violations and gaps."},
+    {text, "keep-dir", "DIR", "", "With --follow: copy the trace of the first violation into DIR/kept-violation."},
+    {text, "metrics-file", "FILE", "",
+     "With --follow: write metrics for Prometheus' node exporter to this file. A restart continues from it."},
     print, no_oracles, results};
 constexpr FlagRow merge[] = {from_time, to_time, until, print, no_oracles, page, results};
 constexpr FlagRow fork[] = {
@@ -322,9 +326,10 @@ constexpr CommandRow commands[] = {
     {both, "replay", "DIR", "", "Run the trace of a real member again, and check it.",
      "It compares the effects of each turn of the event loop with the recorded ones. Oracles check the responses and "
      "watch events, and name the first violation. DIR is a kept trace, or the data directory or --trace-dir of a "
-     "stopped member. 'metastore-sim merge' takes several traces.\n"
+     "member, running or stopped. 'metastore-sim merge' takes several traces.\n"
      "Exit status: 0 if all is bit-exact and correct, up to --until; 1 for a violation, a difference, damage or a "
-     "failed assertion; 2 if there is nothing to replay.",
+     "failed assertion; 2 if there is nothing to replay. With --follow, it runs until SIGTERM or SIGINT, and then exits "
+     "with 1 if it has found a violation. It exits with 3 when the member's build changes.",
      "PROGRAM replay default.metastore\nPROGRAM replay default.metastore --until 9 --dump", {replay}},
     {simulator, "merge", "DIR...", "", "Write an HTML page that shows the traces of several members.",
      "The traces are aligned by their wall clocks. A clock is corrected if messages would arrive before they were "

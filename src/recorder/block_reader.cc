@@ -30,7 +30,7 @@ constexpr std::string_view retired_numbers[] = {
 /// An input for read_value().
 class BlockReader : public Decoder {
  public:
-  BlockReader(const Block& block, const LogEntries& log, Redaction* redaction, const mvcc::Store* store = nullptr,
+  BlockReader(const Block& block, LogEntries& log, Redaction* redaction, const mvcc::Store* store = nullptr,
               port::RecordSource* disk = nullptr)
       : Decoder(block.fields),
         payloads_(block.payloads),
@@ -223,7 +223,7 @@ class BlockReader : public Decoder {
 
   Decoder payloads_;
   const bool is_anchor_;
-  const LogEntries& log_;
+  LogEntries& log_;
   Redaction* const redaction_;
   const mvcc::Store* const store_;  ///< Has the records of an anchor.
   port::RecordSource* const disk_;
@@ -245,7 +245,7 @@ Config read_config(BlockReader& in) {
 
 /// The records of an anchor must be large or small as they were in its member.
 mvcc::Residence residence_of(const Block& anchor, bool has_disk) {
-  const LogEntries none;
+  LogEntries none;
   BlockReader in(anchor, none, nullptr);
   const Config config = read_config(in);
   // The rows of a redacted trace lack the values that were written after the anchor.
@@ -258,8 +258,7 @@ mvcc::Residence residence_of(const Block& anchor, bool has_disk) {
 
 }  // namespace
 
-Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
-                               std::deque<Turn>& turns) {
+Status<std::string> read_turns(const Block& block, LogEntries& log, Redaction* redaction, std::deque<Turn>& turns) {
   BlockReader in(block, log, redaction);
   while (!in.at_end()) {
     Turn turn = in.turn();
@@ -317,7 +316,7 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
   return Done{};
 }
 
-AnchorLoader::AnchorLoader(const TraceHead& head, const Block& anchor, const LogEntries& log, Redaction* redaction,
+AnchorLoader::AnchorLoader(const TraceHead& head, const Block& anchor, LogEntries& log, Redaction* redaction,
                            port::RecordSource* disk)
     : head_(head),
       anchor_(anchor),
@@ -341,11 +340,16 @@ port::StorageStatus AnchorLoader::row(BytesView key, BytesView value) {
   return port::StorageError{"a row is not a valid record"};
 }
 
-Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
+bool AnchorLoader::finish_records() {
   const mvcc::Store& store = image_.applier->store();
   const bool has_other_values = redaction_ != nullptr && redaction_->is_decided();
-  if (!records_.finish(head_.revision, head_.compacted) || store.encoded_bytes() != head_.store_bytes ||
-      (store.hash() != head_.store_hash && !has_other_values)) {
+  return records_.finish(head_.revision, head_.compacted) && store.encoded_bytes() == head_.store_bytes &&
+         (store.hash() == head_.store_hash || has_other_values);
+}
+
+Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
+  const mvcc::Store& store = image_.applier->store();
+  if (!finish_records()) {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
   BlockReader in(anchor_, log_, redaction_, &store, disk_);

@@ -21,8 +21,7 @@ struct Turn {
 };
 
 /// Appends the turns of the block, up to an error. `redaction` may be null, here and below.
-Status<std::string> read_turns(const Block& block, const LogEntries& log, Redaction* redaction,
-                               std::deque<Turn>& turns);
+Status<std::string> read_turns(const Block& block, LogEntries& log, Redaction* redaction, std::deque<Turn>& turns);
 
 /// The messages of these records. Missing values come from `disk`, unless the store keeps copies. Only then may `disk`
 /// be null. None if it no longer has one of them.
@@ -42,20 +41,22 @@ class AnchorLoader final : public port::RowVisitor {
  public:
   /// `anchor` and `log` must outlive it. With `disk`, the replica has only the values that the member had in memory.
   /// Without it, or if the trace is redacted, it keeps copies of the others.
-  AnchorLoader(const TraceHead& head, const Block& anchor, const LogEntries& log, Redaction* redaction = nullptr,
+  AnchorLoader(const TraceHead& head, const Block& anchor, LogEntries& log, Redaction* redaction = nullptr,
                port::RecordSource* disk = nullptr);
   port::StorageStatus row(BytesView key, BytesView value) override;
   bool wants_more() const override { return !has_all_; }
   bool wants_outlines() const override { return image_.applier->store().values().residence().has_disk; }
   /// How many of the anchor's rows it has taken.
   std::uint64_t rows() const { return rows_; }
+  /// Whether the rows were those of the anchor. Call either this or load().
+  bool finish_records();
   /// Errors: why the anchor cannot be used, as part of a sentence.
   Result<std::unique_ptr<Replica>, std::string> load();
 
  private:
   const TraceHead head_;
   const Block& anchor_;
-  const LogEntries& log_;
+  LogEntries& log_;
   Redaction* const redaction_;
   port::RecordSource* const disk_;
   Image image_;

@@ -49,6 +49,14 @@ std::optional<std::uint64_t> number_in(std::string_view name, std::string_view s
   return name == numbered_name(number, suffix) ? std::optional(number) : std::nullopt;
 }
 
+std::string base_name(FileRange files) { return numbered_name(files.first, "-") + numbered_name(files.last, ".base"); }
+
+std::optional<FileRange> files_of_base(std::string_view name) {
+  const auto first = number_in(name.substr(0, name_digits + 1), "-");
+  const auto last = first ? number_in(name.substr(name_digits + 1), ".base") : std::nullopt;
+  return last ? std::optional(FileRange{*first, *last}) : std::nullopt;
+}
+
 std::string build_text(std::string_view id) {
   constexpr std::pair<std::string_view, std::string_view> releases[] = {{"0092fb013fb518ad", "7a16fd9"},
                                                                         {"2d61de7b51822c85", "f565f3b"},
@@ -70,6 +78,12 @@ Block head_block(const TraceHead& head) {
   return block;
 }
 
+void add_row(Block& rows, BytesView key, BytesView value) {
+  Encoder out(rows.fields);
+  out.bytes(key);
+  out.bytes(value);
+}
+
 port::StorageResult<FileWriter> FileWriter::create(port::Files& files, std::string_view name) {
   auto file = files.open(name, port::OpenMode::create);
   if (!file) return file.error();
@@ -89,7 +103,7 @@ port::StorageStatus FileWriter::append(const Block& block) {
   return before / synced_bytes == size_ / synced_bytes ? Done{} : file_->sync();
 }
 
-port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name, std::uint64_t size_max) {
+port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name) {
   auto file = files.open(name, port::OpenMode::read);
   if (!file) return file.error();
   const auto size = file.value()->size();
@@ -97,7 +111,7 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
   FileReader reader;
   reader.file_ = std::move(file).value();
   reader.name_ = std::move(name);
-  reader.size_ = std::min(size.value(), size_max);
+  reader.size_ = size.value();
   std::string first_line;
   if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
   if (first_line == signature || first_line == former_signature) return reader;
@@ -107,6 +121,14 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
   if (!head || !head.value()) return reader.damage("it is not of the format 'metastore-trace 3' or 2");
   return reader.damage("this build cannot read its format; replay it with " +
                        build_text(Decoder(head.value()->fields).bytes()));
+}
+
+port::StorageResult<bool> FileReader::has_grown() {
+  const auto size = file_->size();
+  if (!size) return size.error();
+  offset_ = block_offset_;
+  const std::uint64_t before = std::exchange(size_, std::max(size.value(), offset_));
+  return size_ != before;
 }
 
 port::StorageStatus FileReader::read(std::string& bytes, std::uint64_t size) {
@@ -144,6 +166,27 @@ port::StorageResult<TraceHead> FileReader::next_head() {
 
 port::StorageError FileReader::damage(std::string_view what, port::StorageError::Kind kind) const {
   return {name_ + " at offset " + std::to_string(block_offset_) + ": " + std::string(what), {}, kind};
+}
+
+port::StorageResult<TraceHead> read_head(port::Files& files, std::uint64_t number) {
+  auto file = FileReader::open(files, numbered_name(number, turns_suffix));
+  return file ? file.value().next_head() : file.error();
+}
+
+port::StorageStatus read_rows(port::Files& files, const std::string& name, port::RowVisitor& visitor) {
+  auto file = FileReader::open(files, name);
+  if (!file) return file.error();
+  while (visitor.wants_more()) {
+    const auto block = file.value().next();
+    if (!block) return block.error();
+    if (!block.value()) return file.value().damage("the file is truncated");
+    if (block.value()->kind == BlockKind::note) break;
+    for (Decoder in(block.value()->fields); !in.at_end();) {
+      const BytesView key = in.bytes();
+      if (const auto status = visitor.row(key, in.bytes()); !status) return status;
+    }
+  }
+  return Done{};
 }
 
 }  // namespace metastore::recorder

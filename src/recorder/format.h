@@ -11,7 +11,7 @@
 #include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/base/tagged.h"
-#include "core/host/port/files.h"
+#include "core/host/port/engine.h"
 #include "storage/paths.h"
 
 namespace metastore::recorder {
@@ -26,6 +26,17 @@ inline constexpr Duration block_age_max = Duration::milliseconds(250);
 /// 16 hexadecimal digits and the suffix.
 std::string numbered_name(std::uint64_t number, std::string_view suffix);
 std::optional<std::uint64_t> number_in(std::string_view name, std::string_view suffix);
+
+/// Numbers of files of turns. Both ends belong to it.
+struct FileRange {
+  std::uint64_t first = 0;
+  std::uint64_t last = UINT64_MAX;
+  bool contains(std::uint64_t number) const { return first <= number && number <= last; }
+  auto operator<=>(const FileRange&) const = default;
+};
+/// The name of the base that has the records for the anchors of these files.
+std::string base_name(FileRange files);
+std::optional<FileRange> files_of_base(std::string_view name);
 
 /// A hash of the core's sources.
 std::string_view build_id();
@@ -71,12 +82,14 @@ struct TraceHead {
 enum class BytesForm : std::uint8_t { whole, payload, size_only };
 
 Block head_block(const TraceHead& head);
+void add_row(Block& rows, BytesView key, BytesView value);
 
 class FileWriter {
  public:
   static port::StorageResult<FileWriter> create(port::Files& files, std::string_view name);
   /// A block that fails is cut off again.
   port::StorageStatus append(const Block& block);
+  port::StorageStatus sync() { return file_->sync(); }
   std::uint64_t size() const { return size_; }
 
  private:
@@ -86,9 +99,9 @@ class FileWriter {
 
 class FileReader {
  public:
-  /// Reads no more than `size_max` bytes of the file.
-  static port::StorageResult<FileReader> open(port::Files& files, std::string name,
-                                              std::uint64_t size_max = UINT64_MAX);
+  static port::StorageResult<FileReader> open(port::Files& files, std::string name);
+  /// After the end or a cut block: whether the file has another size now. If so, next() tries again.
+  port::StorageResult<bool> has_grown();
   /// None at the end of the file. Errors name the file and the offset. A cut block is of the kind `too_early`.
   port::StorageResult<std::optional<Block>> next();
   port::StorageResult<TraceHead> next_head();
@@ -106,6 +119,10 @@ class FileReader {
   std::uint64_t offset_ = 0;
   std::uint64_t block_offset_ = 0;
 };
+
+port::StorageResult<TraceHead> read_head(port::Files& files, std::uint64_t number);
+/// Reads a base or the rows of a kept trace.
+port::StorageStatus read_rows(port::Files& files, const std::string& name, port::RowVisitor& visitor);
 
 }  // namespace metastore::recorder
 

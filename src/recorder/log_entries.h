@@ -10,45 +10,62 @@
 
 #include "core/base/tagged.h"
 #include "core/host/port/files.h"
+#include "storage/wal_record.h"
 
 namespace metastore::recorder {
 
+/// The segments of a trace, rising: the recorder's links, and the log's own files after the last link. It leaves out
+/// those before the one that has `first`.
+port::StorageResult<std::vector<std::string>> segment_files(port::Files& files, LogIndex first = {});
+
 class LogEntries {
  public:
-  /// Reads each segment up to its first damage, and returns the damage that it found. `files` must outlive this.
-  std::vector<std::string> index(port::Files& files, const std::vector<std::string>& segments);
-  /// Errors: part of a sentence that names the entry.
-  Result<Bytes, std::string> find(LogIndex index, Term term) const;
+  LogEntries() = default;
+  /// No entry before `first` will be wanted. `files` must outlive this. A member may be writing them.
+  LogEntries(port::Files& files, LogIndex first) : files_(&files), first_(first) {}
+
+  /// Errors: part of a sentence that names the entry, and the damage of the log.
+  Result<Bytes, std::string> find(LogIndex index, Term term);
 
  private:
+  using Key = std::pair<Term, LogIndex>;
   /// Frames with consecutive entries of one term.
   struct Stretch {
-    std::string segment;
+    std::uint64_t sequence = 0;  ///< Of its segment.
     std::uint64_t offset = 0;
     std::uint32_t crc_before = 0;
     std::uint64_t size = 0;
     LogIndex last = {};
   };
-  using Stretches = std::map<std::pair<Term, LogIndex>, Stretch>;
-  struct Segment {
-    std::string name;
-    std::uint32_t first_crc = 0;
-    std::uint32_t last_crc = 0;
-    std::size_t end = 0;
+  /// How far the log is indexed.
+  struct Position {
+    std::uint64_t sequence = 0;
+    std::uint64_t offset = 0;
+    std::optional<std::uint32_t> crc = {};
+    std::optional<Key> stretch = {};  ///< It can still grow.
   };
   struct Loaded {
     const Stretch* stretch = nullptr;
-    std::map<std::pair<Term, LogIndex>, Bytes> entries = {};
+    std::map<Key, Bytes> entries = {};
   };
 
-  port::StorageResult<Segment> index_segment(const std::string& name);
+  /// Reads on until a segment has the entry. Returns the damage at the end of the log, which may be a write under way.
+  std::string index_up_to(LogIndex index, Term term);
+  port::StorageStatus index_segment();
+  void add(const storage::Frame& frame);
+  std::string name_of(std::uint64_t sequence) const;
   /// Null if none has the entry.
   const Stretch* stretch_of(LogIndex index, Term term) const;
   port::StorageResult<Loaded> load(const Stretch& stretch) const;
 
   port::Files* files_ = nullptr;
-  Stretches stretches_;  ///< By their first entries. No entry is in two of them.
-  mutable std::deque<Loaded> loaded_;
+  LogIndex first_;
+  std::map<std::uint64_t, std::string> segments_;  ///< By their sequence.
+  Position position_;
+  std::string previous_end_;  ///< Of the segment before the position, for errors.
+  std::string damage_;
+  std::map<Key, Stretch> stretches_;  ///< By their first entries. No entry is in two of them.
+  std::deque<Loaded> loaded_;
 };
 
 }  // namespace metastore::recorder

@@ -13,6 +13,19 @@
 
 namespace metastore::recorder {
 
+struct PlaybackMode {
+  enum class Values : std::uint8_t {
+    loaded,
+    on_disk,  ///< Large values stay there as they did in the member, so the store cannot recall them.
+    on_disk_if_live,
+  };
+  Values values = Values::loaded;
+  bool may_be_live = false;  ///< Otherwise the member must be stopped.
+  bool follows = false;      ///< It reads on as the member writes, and skips the files of other builds.
+  WallTime from = {};        ///< It begins at the last usable anchor up to this time, if there is one.
+  Redaction* redaction = nullptr;
+};
+
 class Playback {
  public:
   enum class Found : std::uint8_t {
@@ -23,13 +36,11 @@ class Playback {
     running,  ///< The turns of this replica end here, because its member has not written more yet.
     skipped,  ///< An anchor or the rest of its turns cannot be used, for the reason in text().
     damage,   ///< text() names it.
-    end,
+    waiting,  ///< A follower must ask again later.
+    end,      ///< For a follower: the ring was replaced by another one.
   };
 
-  /// `redaction` may be null.
-  static port::StorageResult<std::unique_ptr<Playback>> open(const std::string& path, Redaction* redaction = nullptr);
-  /// The member may be running. Large values stay on disk as they did in the member, so the store cannot recall them.
-  static port::StorageResult<std::unique_ptr<Playback>> observe(const std::string& path);
+  static port::StorageResult<std::unique_ptr<Playback>> open(const std::string& path, const PlaybackMode& mode = {});
   Found next();
   /// Steps the whole turn.
   Effects step();
@@ -42,8 +53,12 @@ class Playback {
   /// Valid after the first anchor, until next() finds the next one.
   std::unique_ptr<Replica>& replica() { return replica_; }
   const TraceHead& head() const { return head_; }
-  /// For recall_messages(). Null unless the trace is observed.
+  /// For recall_messages(). Null unless values stay on disk.
   port::RecordSource* disk() { return values_ ? &*values_ : nullptr; }
+  const TraceDirectory& directory() const { return directory_; }
+  /// The file that was opened last, even if it is skipped.
+  std::uint64_t number() const { return number_; }
+  const TraceHead& opened_head() const { return opened_head_; }
   const Turn& turn() const { return turn_; }
   /// The number of the turn's first input. Inputs are numbered from 1 through the whole trace.
   std::uint64_t first_event() const { return events_ - turn_.inputs.size() + 1; }
@@ -55,28 +70,33 @@ class Playback {
   std::string progress() const;
 
  private:
-  static port::StorageResult<std::unique_ptr<Playback>> open(const std::string& path, TraceDirectory::User user,
-                                                             Redaction* redaction);
+  using Loaded = Result<std::unique_ptr<Replica>, std::string>;
+
+  bool is_live() const { return directory_.is_live() || mode_.follows; }
+  void seek(WallTime time);
   void find_more();
-  /// Of the file that was opened last.
-  std::string file_name() const { return numbered_name(numbers_[opened_ - 1], turns_suffix); }
+  /// For a follower at the end of what it knows.
+  void find_new_files();
+  std::string file_name() const { return numbered_name(number_, turns_suffix); }
   void skip_rest_of_file();
   void read_block();
   void open_file();
   void load(const TraceHead& head, const Block& anchor);
+  port::StorageResult<Loaded> load_records(const TraceHead& head, const Block& anchor);
   void end_run(Found without_note);
   /// Goes on with the next usable anchor.
   void give_up(Found found, std::string text);
   void fail(const port::StorageError& damage);
 
   TraceDirectory directory_;
-  std::optional<RecordedValues> values_;
-  Redaction* redaction_ = nullptr;
+  PlaybackMode mode_;
   LogEntries log_;
-  std::string log_damage_;  ///< It matters only if an entry is missing.
-  std::vector<std::uint64_t> numbers_;
-  std::uint64_t last_file_bytes_ = UINT64_MAX;  ///< Of a running member, when its log was indexed.
+  std::optional<RecordedValues> values_;
+  std::deque<std::uint64_t> unopened_;
+  std::vector<std::uint64_t> earlier_;  ///< Files before PlaybackMode::from, until an anchor is loaded.
   std::size_t opened_ = 0;
+  std::uint64_t number_ = 0;  ///< Of the file that was opened last. So is the next.
+  TraceHead opened_head_;
   std::optional<FileReader> file_;
   std::optional<std::pair<TraceHead, Block>> unloaded_;  ///< Waits until the caller knows that the last run has ended.
   std::deque<Turn> turns_;
@@ -88,6 +108,8 @@ class Playback {
   Instant now_;
   std::uint64_t events_ = 0;
   std::uint64_t run_turns_ = 0;
+  int load_attempts_ = 0;
+  bool is_turn_out_ = false;  ///< The last result of next() was a turn.
   bool is_running_ = false;
   bool is_skipping_ = false;
   bool ends_with_note_ = false;

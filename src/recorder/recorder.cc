@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/packed_size.h"
-
 namespace metastore::recorder {
 namespace {
 
@@ -17,17 +15,15 @@ constexpr std::uint64_t entry_frame_bytes = 40;
 /// After a failed write, and after a slow one.
 constexpr Duration failure_pause = Duration::seconds(10);
 constexpr Duration overflow_pause = Duration::seconds(1);
-/// Erases fill the ring when there is one for so many bytes of the memory limit. They then take about a 64th of the
-/// memory, and a start that frees their records again takes about three eighths.
-constexpr std::uint64_t memory_bytes_an_erase = 256;
-/// A small record counts as so many bytes, because erases leave the engine's pages partly empty.
-constexpr std::uint64_t erase_weight_min = 320;
+/// A file of a small store ends at about this size, so that a replay can begin close to any time.
+constexpr std::uint64_t small_file_bytes = 128 << 20;
 
 }  // namespace
 
-Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports)
+Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, Duration retention, const RecorderPorts& ports)
     : replica_(replica),
       wanted_bytes_(bytes_max),
+      retention_(retention > Duration() ? std::min(retention, Duration::max()) : Duration::max()),
       bytes_max_(bytes_max),
       ports_(ports),
       ring_(ports.files, ports.data, bytes_max),
@@ -35,12 +31,28 @@ Recorder::Recorder(const Replica& replica, std::uint64_t bytes_max, const Record
   ASSERT(replica.config().erases_wait == replica.config().has_engine);
 }
 
+Recorder::~Recorder() {
+  ports_.loop.cancel(*this);
+  ports_.loop.cancel(expiry_);
+}
+
 port::StorageStatus Recorder::start() {
   if (const auto status = ring_.open(replica_.config().data_id); !status) return status;
-  number_ = ring_.last_number();
-  former_log_end_ = replica_.raft().last_index();
-  oldest_compaction_ = ring_.oldest_compaction();
-  take_anchor(ports_.loop.now());
+  const Instant now = ports_.loop.now();
+  for (const Ring::Held& file : ring_.files()) {
+    using enum Reach::Records;
+    number_ = file.number;
+    // It is not known what the engine has erased since the last base, so the next base tries to serve them all.
+    // Another build's files get none, because 0.6 has left gigabytes of records for them.
+    const bool needs_none = file.head.revision == Revision(1) || file.head.build != build_id();
+    const Reach::Records records = needs_none || ring_.has_base(number_) ? saved
+                                   : number_ < ring_.last_with_base()    ? erased
+                                                                         : in_engine;
+    const std::int64_t age = ports_.loop.wall_now().unix_nanoseconds - file.head.wall_now.unix_nanoseconds;
+    reach_.add({number_, file.head, now - std::max(Duration::nanoseconds(age), Duration()), records, true});
+  }
+  take_anchor(now);
+  ports_.loop.run_soon(expiry_);
   return Done{};
 }
 
@@ -49,13 +61,15 @@ void Recorder::end_turn(Effects& effects) {
   const Instant now = inputs.front().now;
   ++turns_;
   if (is_recording_) record(inputs, effects);
+  count_reach();
   if (!replica_.config().has_engine) return stop_if_full();
-  keep_records(effects);
+  if (effects.checkpoint) is_compacting_ = effects.checkpoint->erases_bytes > 0;
+  bases_.take(effects);
+  follow_snapshots(effects);
   if (!wants_anchor(now)) return;
   if (bytes_max_ == 0) {
-    // An empty ring drops the block, and only looks at the disk.
     resumes_at_ = now + failure_pause;
-    return submit({BlockKind::note}, {});
+    return poll_ring();
   }
   if (replica_.can_be_saved()) return take_anchor(now);
   if (is_recording_ && file_bytes_ > bytes_max_ / 2 + anchor_bytes_) {
@@ -68,70 +82,39 @@ void Recorder::record(std::span<const Input> inputs, const Effects& effects) {
   if (writer_.size() == 0) ports_.loop.run_at(*this, inputs.front().now + block_age_max);
   writer_.add_turn(inputs, effects);
   counts_.events += inputs.size();
-  const Duration passed = inputs.front().now - std::exchange(recorded_until_, inputs.front().now);
-  if (!stretches_.empty()) {
-    stretches_.back().length = stretches_.back().length + passed;
-    counts_.replayable = counts_.replayable + passed;
-  }
   for (const raft::LogWrite& log_write : effects.log_writes) {
     if (!replica_.config().has_engine) break;
     for (const raft::Entry& entry : log_write.append) file_bytes_ += entry.data.size() + entry_frame_bytes;
   }
+  reach_.on_turn(number_, file_bytes_, inputs.front().now - std::exchange(recorded_until_, inputs.front().now));
   if (writer_.block_bytes() >= block_bytes_max) run();
 }
 
-void Recorder::keep_records(Effects& effects) {
-  if (former_log_end_.has_value()) {
-    former_compaction_ = replica_.store().compact_revision();
-    if (replica_.status().applied_index >= *former_log_end_) former_log_end_.reset();
-  }
-  if (effects.checkpoint.has_value()) {
-    const mvcc::Store& store = replica_.store();
-    // The ring shrinks as the erases grow, and that lets old erases go. Its last two files need a quarter of the size.
-    const Revision unneeded = erases_.weight() >= bytes_max_ / 4 * 3  ? store.freed_revision()
-                              : erases_.weight() > bytes_max_ / 8 * 5 ? newest_compaction_
-                                                                      : oldest_compaction_;
-    // After a start, dbSize promises that Defragment gives back what earlier runs have compacted.
-    // It gives back this run's records only under NOSPACE, so that a nightly job does not erase the trace.
-    const bool is_full = replica_.applier().alarms().is_raised(kv::AlarmType::nospace);
-    const bool gives_back = effects.defragment && (is_full || store.freed_bytes() >= storage::reclaimable_bytes_min);
-    const Revision given_back = is_full ? store.freed_revision() : former_compaction_;
-    const std::uint64_t erases_max = replica_.memory().limit_bytes() / memory_bytes_an_erase;
-    erases_.weigh_each_by(std::max(erase_weight_min, bytes_max_ / std::max<std::uint64_t>(erases_max, 1)));
-    erases_.exchange(*effects.checkpoint, store, gives_back ? std::max(unneeded, given_back) : unneeded, gives_back);
-    if (effects.defragment) counts_.space.history_bytes = erases_.record_bytes();
-    if (effects.defragment && erases_.weight() > 0) {
-      ports_.log.log({{LogLevel::info,
-                       "defragment keeps compacted records for the flight recorder",
-                       {{"kept-bytes", counts_.space.history_bytes}, {"trace-size", wanted_bytes_}}}});
-    }
-    // A replay needs only its first anchor.
-    const auto usable =
-        std::ranges::find_if(stretches_, [&](const Stretch& one) { return one.compacted >= erases_.released(); });
-    const std::uint64_t first = usable == stretches_.end() ? number_ + 1 : usable->number;
-    lose(0, first,
-         gives_back ? "Defragment has removed compacted records"
-                    : "a compaction has freed more than the trace can hold; raise --trace-size");
-  }
+void Recorder::count_reach() {
+  counts_.replayable = reach_.replayable();
+  if (std::exchange(is_reachable_, reach_.contains(number_)) && !is_reachable_) counts_.drops += is_recording_;
+}
+
+void Recorder::follow_snapshots(const Effects& effects) {
   for (const ImageStep& step : effects.image_steps) {
     // Not only when it is installed, because the next start may do that.
     if (step.kind == ImageStep::Kind::last_rows)
-      ports_.engine_worker.submit(engine_links_.emplace_back(*this, number_));
+      ports_.checkpointer->jobs().worker.submit(engine_links_.emplace_back(*this, number_));
     if (step.kind != ImageStep::Kind::install) continue;
-    erases_.clear();
-    for (Stretch& stretch : stretches_) stretch.compacted = mvcc::unpinned;
+    bases_.on_replaced();
+    reach_.on_saved({});
+    is_store_replaced_ = true;
   }
 }
 
-void Recorder::lose(std::uint64_t begin, std::uint64_t end, std::string_view reason) {
-  const auto lost =
-      std::erase_if(stretches_, [&](const Stretch& one) { return one.number >= begin && one.number < end; });
-  if (lost == 0) return;
-  counts_.replayable = Duration();
-  for (const Stretch& stretch : stretches_) counts_.replayable = counts_.replayable + stretch.length;
-  if (!stretches_.empty()) return;
-  counts_.drops += is_recording_;
-  ports_.log.log({{LogLevel::warn, "the trace has nothing to replay", {{"reason", std::string(reason)}}}});
+void Recorder::expire() {
+  const Instant now = ports_.loop.now();
+  if (replica_.config().has_engine && bytes_max_ > 0 && wants_anchor(now) && replica_.can_be_saved()) take_anchor(now);
+  if (retention_ == Duration::max()) return;
+  const Instant expires_at = reach_.expires_at();
+  if (now >= expires_at && writes_.empty()) poll_ring();
+  ports_.loop.run_at(expiry_,
+                     std::min(now + retention_ / ring_files, now < expires_at ? expires_at : now + block_age_max));
 }
 
 void Recorder::stop_if_full() {
@@ -145,10 +128,13 @@ void Recorder::stop_if_full() {
 
 bool Recorder::wants_anchor(Instant now) const {
   if (!is_recording_) return writes_.empty() && now >= resumes_at_;
-  const bool holds_too_much =
-      erases_.weight() > bytes_max_ / 8 * 5 && newest_compaction_ < replica_.store().freed_revision();
-  return file_bytes_ >= bytes_max_ / ring_files + anchor_bytes_ || holds_too_much || ring_needs_anchor_ ||
-         newest_compaction_ < erases_.released();
+  const mvcc::Store& store = replica_.store();
+  std::uint64_t full_bytes = std::min(bytes_max_ / ring_files, small_file_bytes + 8 * store.encoded_bytes());
+  // A base is smallest right after a compaction, so a file may end early there.
+  if (is_compacting_) full_bytes /= 2;
+  // A store from a snapshot needs its own base, because its values are not in the log.
+  return file_bytes_ >= full_bytes + anchor_bytes_ || now >= anchored_at_ + retention_ / ring_files ||
+         ring_needs_anchor_ || is_store_replaced_ || !reach_.contains(number_);
 }
 
 void Recorder::take_anchor(Instant now) {
@@ -161,14 +147,16 @@ void Recorder::take_anchor(Instant now) {
   head.now = now;
   head.wall_now = {ports_.loop.wall_now().unix_nanoseconds - (began - now).nanoseconds()};
   Block anchor = writer_.anchor(replica_);
-  ++number_;
-  stretches_.push_back({number_, head.compacted});
-  recorded_until_ = now;
+  if (head.continues) reach_.on_turn(number_, file_bytes_, now - recorded_until_);
+  // An empty store needs no records.
+  const auto records = head.revision > Revision(1) ? Reach::Records::in_engine : Reach::Records::saved;
+  reach_.add({++number_, head, now, records, std::exchange(is_store_replaced_, false)});
+  anchored_at_ = recorded_until_ = now;
   ring_needs_anchor_ = false;
-  newest_compaction_ = head.compacted;
   anchor_bytes_ = anchor.size();
   counts_.anchors_took = counts_.anchors_took + (ports_.loop.now() - began);
   write(std::move(anchor), std::move(head));
+  if (!is_recording_) reach_.on_cut(number_, false);
   file_bytes_ = 0;
 }
 
@@ -206,20 +194,19 @@ void Recorder::submit(Block block, std::optional<TraceHead> head) {
   Write& job = writes_.emplace_back(*this, std::move(block));
   job.head = std::move(head);
   job.number = number_;
-  job.erases_bytes = erases_.weight();
+  job.wanted = {reach_.first_loadable(), reach_.first_retained(ports_.loop.now()), reach_.last_loadable()};
   if (has_worker_) ports_.worker.submit(job);
 }
 
 void Recorder::Write::run() {
   Ring& ring = owner.ring_;
   if (head.has_value()) written = ring.begin_file(number, *head);
-  if (written) written = ring.append(block);
-  kept_up = ring.keep_up(!block.payloads.empty(), erases_bytes);
+  if (written && block.size() > 0) written = ring.append(block);
+  kept_up = ring.keep_up(!block.payloads.empty(), wanted);
   bytes_max = ring.bytes_max();
   ring_bytes = ring.own_bytes();
   needs_anchor = ring.needs_anchor();
-  oldest_compaction = ring.oldest_compaction();
-  oldest_number = ring.oldest_number().value_or(number + 1);
+  oldest_number = ring.files().empty() ? number + 1 : ring.files().front().number;
   has_run = true;
 }
 
@@ -227,12 +214,20 @@ void Recorder::on_written() {
   const Write& job = writes_.front();
   if (!job.written) drop(job.written.error().message(), failure_pause);
   warn(job.kept_up);
-  oldest_compaction_ = job.oldest_compaction;
   ring_needs_anchor_ = job.needs_anchor && job.number == number_;
-  counts_.space.ring_bytes = job.ring_bytes;
   resize(job.bytes_max);
-  if (!job.written && job.head) lose(job.number, job.number + 1, job.written.error().message());
-  lose(0, job.oldest_number, "the ring has no room");
+  const bool had_any = reach_.first_loadable() != UINT64_MAX;
+  if (!job.written) reach_.on_cut(job.number, !job.head);
+  reach_.on_removed_before(job.oldest_number);
+  if (had_any && reach_.first_loadable() == UINT64_MAX) {
+    const std::string reason = !job.written                              ? job.written.error().message()
+                               : job.wanted.first_retained == UINT64_MAX ? "--trace-retention has passed"
+                                                                         : "the ring has no room";
+    ports_.log.log({{LogLevel::warn, "the trace has nothing to replay", {{"reason", reason}}}});
+  }
+  count_reach();
+  if (is_recording_ && !is_reachable_) ports_.loop.run_soon(expiry_);
+  bases_.on_ring(job.ring_bytes, bytes_max_);
   unwritten_bytes_ -= job.block.size();
   writes_.pop_front();
 }

@@ -8,29 +8,17 @@
 
 #include <deque>
 
-#include "core/host/port/executors.h"
-#include "core/host/port/loop.h"
+#include "recorder/bases.h"
 #include "recorder/block_writer.h"
-#include "recorder/ring.h"
-#include "recorder/waiting_erases.h"
 
 namespace metastore::recorder {
-
-struct RecorderPorts {
-  port::Loop& loop;
-  port::Files& files;  ///< The trace's directory.
-  port::Files& data;   ///< Empty if the member has no engine.
-  port::Worker& worker;
-  port::Worker& engine_worker;
-  port::Logger& log;
-};
 
 /// Must outlive the last jobs of both workers: destroy them first.
 class Recorder final : public port::Recorder, private port::Task {
  public:
-  /// Requires: the replica's configuration has erases_wait, or no engine.
-  Recorder(const Replica& replica, std::uint64_t bytes_max, const RecorderPorts& ports);
-  ~Recorder() override { ports_.loop.cancel(*this); }
+  /// Requires: the replica's configuration has erases_wait, or no engine. A `retention` of 0 has no limit.
+  Recorder(const Replica& replica, std::uint64_t bytes_max, Duration retention, const RecorderPorts& ports);
+  ~Recorder() override;
 
   /// Opens the ring and takes the first anchor. Call it before the first turn.
   port::StorageStatus start();
@@ -41,7 +29,7 @@ class Recorder final : public port::Recorder, private port::Task {
   /// Writes everything now, even in the middle of a turn. Requires: the worker was destroyed.
   void finish(std::string_view note, bool is_state_readable);
   const port::RecorderCounts& counts() const override { return counts_; }
-  std::uint64_t held_bytes() const override { return unwritten_bytes_ + writer_.block_bytes() + erases_.held_bytes(); }
+  std::uint64_t held_bytes() const override { return unwritten_bytes_ + writer_.block_bytes() + bases_.held_bytes(); }
 
  private:
   struct Write final : port::Job {
@@ -52,11 +40,10 @@ class Recorder final : public port::Recorder, private port::Task {
     const Block block;
     std::optional<TraceHead> head;  ///< The block is the anchor of the file `number`.
     std::uint64_t number = 0;
-    std::uint64_t erases_bytes = 0;
+    Ring::Wanted wanted;
     bool has_run = false;
     port::StorageStatus written = Done{};
     port::StorageStatus kept_up = Done{};
-    Revision oldest_compaction;
     std::uint64_t oldest_number = 0;
     std::uint64_t bytes_max = 0;
     std::uint64_t ring_bytes = 0;
@@ -72,24 +59,26 @@ class Recorder final : public port::Recorder, private port::Task {
     port::StorageStatus status = Done{};
   };
 
-  /// A file of this run that can be replayed.
-  struct Stretch {
-    std::uint64_t number = 0;
-    Revision compacted;  ///< Its anchor needs what later compactions free.
-    Duration length = {};
+  /// Takes due anchors and applies the retention, because an idle member may have no turns.
+  struct Expiry final : port::Task {
+    explicit Expiry(Recorder& owner_) : owner(owner_) {}
+    void run() override { owner.expire(); }
+    Recorder& owner;
   };
 
   /// Ends the block.
   void run() override;
   void record(std::span<const Input> inputs, const Effects& effects);
-  void keep_records(Effects& effects);
-  /// The files from `begin` to before `end` can no longer be replayed. Warns if none is left.
-  void lose(std::uint64_t begin, std::uint64_t end, std::string_view reason);
+  void follow_snapshots(const Effects& effects);
+  void count_reach();
+  void expire();
   void stop_if_full();
   bool wants_anchor(Instant now) const;
   void take_anchor(Instant now);
   void write(Block block, std::optional<TraceHead> head = {});
   void submit(Block block, std::optional<TraceHead> head);
+  /// Lets the ring look at the disk and at the retention.
+  void poll_ring() { submit({}, {}); }
   void on_written();
   void resize(std::uint64_t bytes_max);
   void drop(std::string reason, Duration pause);
@@ -97,14 +86,16 @@ class Recorder final : public port::Recorder, private port::Task {
 
   const Replica& replica_;
   const std::uint64_t wanted_bytes_;
-  std::uint64_t bytes_max_;  ///< For the ring and the waiting erases together, as the disk allows. 0: stopped.
+  const Duration retention_;
+  std::uint64_t bytes_max_;  ///< As the disk allows. 0: stopped.
   const RecorderPorts ports_;
   Ring ring_;  ///< After start(), only the worker uses it.
   BlockWriter writer_;
-  WaitingErases erases_;
+  Reach reach_{retention_};
+  Bases bases_{replica_, ports_, ring_, reach_, bytes_max_};
+  Expiry expiry_{*this};
   std::deque<Write> writes_;
   std::deque<EngineLink> engine_links_;
-  std::deque<Stretch> stretches_;
   Instant recorded_until_;
   std::span<const Input> inputs_;  ///< Empty between turns.
   std::uint64_t turns_ = 0;
@@ -112,12 +103,10 @@ class Recorder final : public port::Recorder, private port::Task {
   std::uint64_t file_bytes_ = 0;  ///< Its turns and their log entries.
   std::uint64_t anchor_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
-  Revision oldest_compaction_;  ///< At the oldest anchor.
-  Revision newest_compaction_;
-  /// The end of the log at the start, until it is applied.
-  std::optional<LogIndex> former_log_end_;
-  /// The last compaction of earlier runs.
-  Revision former_compaction_ = mvcc::never_compacted;
+  Instant anchored_at_;
+  bool is_compacting_ = false;      ///< The last checkpoint had erases.
+  bool is_reachable_ = true;        ///< A replay can get to the newest turn.
+  bool is_store_replaced_ = false;  ///< Since the last anchor.
   bool is_recording_ = false;
   bool ring_needs_anchor_ = false;
   bool has_shrunk_ = false;  ///< That was logged.

@@ -51,7 +51,7 @@ struct Recorded final : testing::Driver, port::Logger {
   sim::WorkerSim worker{world, Prng(1, "worker"), {Duration::seconds(20), Duration::seconds(20)}};
   storage::MemoryFiles files;
   std::vector<std::string> logged;
-  Recorder recorder{replica, 512 << 20, {loop, files, files, worker, worker, *this}};
+  Recorder recorder{replica, 512 << 20, {}, {loop, files, files, worker, nullptr, *this}};
 };
 
 /// The number of blocks before the end or the first damage, and whether there was damage.
@@ -85,21 +85,21 @@ TEST_CASE("the ring takes half of what the disk can spare, and nothing of a disk
   files.disk_bytes = 300'000;
   Ring ring(files, files, 1'000'000, 100'000);
   std::uint64_t number = 0;
-  const auto files_after = [&](int count, std::uint64_t erases_bytes) {
+  const auto files_after = [&](int count, std::uint64_t first_loadable) {
     for (int i = 0; i < count; ++i) {
       REQUIRE(ring.begin_file(++number, {}).ok());
       REQUIRE(ring.append({BlockKind::anchor, std::string(9'900, 'a')}).ok());
-      REQUIRE(ring.keep_up(false, erases_bytes).ok());
+      REQUIRE(ring.keep_up(false, {first_loadable}).ok());
     }
     return files.contents.size();
   };
   CHECK(files_after(30, 0) == 10);
-  CHECK(files_after(1, 50'000) == 5);
+  CHECK(files_after(1, 27) == 5);
   // A replaced engine's file counts too, and leaves with the anchors that need it.
   files.contents[storage::path_in(storage::engine_directory, numbered_name(number, engine_link_suffix))].resize(
       150'000);
   CHECK(files_after(0, 0) == 6);
-  REQUIRE(ring.keep_up(false, 0).ok());
+  REQUIRE(ring.keep_up(false, {}).ok());
   CHECK(ring.needs_anchor());
   CHECK(files_after(1, 0) == 1);
   files.disk_bytes = 110'000;
@@ -146,6 +146,49 @@ TEST_CASE("the default size is a twentieth of the disk, from 512 MiB to 8 GiB") 
   CHECK(default_ring_bytes(1'000'000'000'000) == std::uint64_t{8} << 30);
 }
 
+TEST_CASE("a base is due after a start, after a gap, after four stores of log, and three times in a ring") {
+  const auto due_files = [](std::uint64_t ring_bytes) {
+    Reach reach(Duration::max());
+    std::vector<std::uint64_t> numbers;
+    for (std::int64_t i = 1; i <= 12; ++i) {
+      const auto number = static_cast<std::uint64_t>(i);
+      reach.add({number, {.continues = i != 1 && i != 7, .compacted = Revision(i), .store_bytes = 100}});
+      reach.on_turn(number, 100, Duration::seconds(1));
+      CHECK_FALSE(reach.due(Revision(i), ring_bytes));
+      if (const auto due = reach.due(Revision(i + 1), ring_bytes))
+        reach.on_saved({due->first->number, numbers.emplace_back(due->last->number)});
+      reach.on_erased(Revision(i + 1));
+    }
+    CHECK(reach.replayable() == Duration::seconds(12));
+    reach.on_removed_before(2);
+    CHECK(reach.first_loadable() == numbers[1]);
+    CHECK(reach.replayable() == Duration::seconds(13 - static_cast<std::int64_t>(numbers[1])));
+    return numbers;
+  };
+  CHECK(due_files(10'000) == std::vector<std::uint64_t>{1, 5, 7, 11});
+  CHECK(due_files(600) == std::vector<std::uint64_t>{1, 3, 5, 7, 9, 11});
+}
+
+TEST_CASE("a base counts toward the ring, leaves with its last anchor, and is removed if it is incomplete") {
+  storage::MemoryFiles files;
+  Ring ring(files, files, 100'000);
+  for (const std::uint64_t number : {1U, 2U, 3U, 4U}) REQUIRE(ring.begin_file(number, {}).ok());
+  const Block rows{BlockKind::rows, std::string(30'000, 'r')};
+  REQUIRE(ring.append_to_base({1, 2}, rows, true).ok());
+  REQUIRE(ring.append_to_base({3, 3}, rows, false).ok());
+  CHECK(ring.own_bytes() > 60'000);
+  CHECK(ring.append_to_base({3, 3}, rows, true).error().cause == base_too_large);
+  CHECK(files.contents.size() == 5);
+  REQUIRE(ring.append_to_base({3, 3}, rows, false).ok());
+  Ring restarted(files, files, 100'000);
+  REQUIRE(restarted.open({}).ok());
+  REQUIRE(restarted.keep_up(false, {2}).ok());
+  CHECK(files.exists(base_name({1, 2})));
+  REQUIRE(restarted.keep_up(false, {3}).ok());
+  CHECK(files.contents.size() == 2);
+  CHECK(restarted.own_bytes() < 1'000);
+}
+
 TEST_CASE("waiting erases take a few bytes each, and return in their order and in slices") {
   RowWriter writer;
   for (std::int64_t i = 0; i < 50'000; ++i)
@@ -153,18 +196,16 @@ TEST_CASE("waiting erases take a few bytes each, and return in their order and i
   const Bytes rows = writer.take();
   const mvcc::Store store;
   WaitingErases erases;
-  erases.weigh_each_by(2);
-  Checkpoint first{{}, rows, rows.size()};
-  erases.exchange(first, store, Revision(-2));
-  CHECK(first.rows.empty());
-  CHECK(erases.weight() == 100'000);
+  Checkpoint checkpoint{{}, rows, rows.size()};
+  erases.take(checkpoint, store);
+  CHECK(checkpoint.rows.empty());
+  CHECK(erases.count() == 50'000);
   CHECK(erases.held_bytes() < rows.size() / 4);
   std::string returned;
-  while (erases.weight() > 0) {
-    Checkpoint later;
-    erases.exchange(later, store, store.freed_revision());
-    CHECK(later.erases_bytes < rows.size() / 2);
-    returned += later.rows.view();
+  while (erases.count() > 0) {
+    const Bytes slice = erases.pop();
+    CHECK(slice.size() < rows.size() / 2);
+    returned += slice.view();
   }
   CHECK((returned == rows.view()));
   CHECK(erases.held_bytes() == 0);
@@ -177,20 +218,22 @@ TEST_CASE("an entry is found by its index and term, also after it was replaced o
   const std::pair<std::uint64_t, std::uint64_t> written[] = {{3, 1}, {4, 1}, {2, 2}, {3, 2}, {2, 1}, {3, 1},
                                                              {4, 1}, {5, 1}, {6, 1}, {7, 1}, {8, 1}, {9, 1}};
   storage::MemoryFiles files;
+  const std::string segment = storage::file_name({});
+  LogEntries log(files, {});
   storage::FrameBuffer frames(0);
   for (const auto& [index, term] : written) {
     const raft::Entry entry{.term = Term(term), .index = LogIndex(index), .data = data(index, term)};
     frames.add(entry);
-    for (const BytesView part : frames.parts()) files.contents["log"] += part;
+    for (const BytesView part : frames.parts()) files.contents[segment] += part;
     frames.clear();
+    // It follows a log that grows.
+    CHECK(log.find(LogIndex(index), Term(term)).ok());
   }
-  LogEntries log;
-  CHECK(log.index(files, {"log"}).empty());
   for (const auto& [index, term] : written) CHECK((log.find(LogIndex(index), Term(term)).value() == data(index, term)));
   CHECK(log.find(LogIndex(4), Term(2)).error() == "the log lacks entry 4 of term 2");
-  LogEntries damaged;
-  files.contents["log"][500'000] = 'x';
-  CHECK(damaged.index(files, {"log"}).size() == 1);
+  LogEntries damaged(files, {});
+  files.contents[segment][500'000] = 'x';
+  CHECK(damaged.find(LogIndex(9), Term(1)).error().find("is damaged at offset") != std::string::npos);
 }
 
 TEST_CASE("a flipped bit is found in every byte of a file") {
@@ -211,7 +254,8 @@ TEST_CASE("an anchor of another build is loaded by the names of its fields") {
   const auto loaded = [&](std::string_view names, std::string_view other) {
     Block anchor = BlockWriter().anchor(member.replica);
     anchor.fields.replace(anchor.fields.find(names), names.size(), other);
-    return AnchorLoader(head_of(member.replica), anchor, {}).load();
+    LogEntries log;
+    return AnchorLoader(head_of(member.replica), anchor, log).load();
   };
   CHECK(loaded("member, cluster", "cluster, member").value()->config().member == MemberId(9));
   CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");
@@ -226,7 +270,8 @@ TEST_CASE("a trace has only the size of a backup's pages, and their digest does 
   const Block block = writer.take_turns();
   CHECK(block.size() < 100);
   std::deque<Turn> turns;
-  REQUIRE(read_turns(block, {}, nullptr, turns).ok());
+  LogEntries log;
+  REQUIRE(read_turns(block, log, nullptr, turns).ok());
   const auto& read = get_as<BackupRead>(turns.at(0).inputs.at(0).event);
   CHECK(read == BackupRead{RequestId(1), Bytes::copy_of(std::string(pages.size(), '\0')), 7, Bytes::copy_of("sum")});
   CHECK(digest_of(sending(read.pages)) == turns[0].digest);

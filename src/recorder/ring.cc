@@ -5,6 +5,8 @@
 namespace metastore::recorder {
 namespace {
 
+constexpr std::string_view new_base_name = "base.partial";
+
 std::string segment_path(const storage::Segment& segment) {
   return storage::path_in(storage::wal_directory, storage::file_name(segment));
 }
@@ -29,15 +31,26 @@ port::StorageStatus Ring::open(DataId data_id) {
   for (const std::string& name : names.value()) {
     const auto number = number_in(name, turns_suffix);
     if (!number) continue;
-    auto reader = FileReader::open(files_, name);
-    const port::StorageResult<TraceHead> head = reader ? reader.value().next_head() : reader.error();
+    const port::StorageResult<TraceHead> head = read_head(files_, *number);
     const bool is_useful = bytes_max_ > 0 && head && head.value().data_id == data_id;
-    if (is_useful) held_.push_back({*number, head.value().first_entry, head.value().compacted});
+    if (is_useful) held_.push_back({*number, head.value()});
     const auto status = is_useful ? measure(files_, name, held_.back().bytes, bytes_) : files_.remove(name);
     if (!status) return status;
   }
+  if (const auto status = find_bases(names.value()); !status) return status;
   if (const auto status = find_links(); !status) return status;
   return remove_links();
+}
+
+port::StorageStatus Ring::find_bases(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    const auto files = files_of_base(name);
+    if (!files && name != new_base_name) continue;
+    const bool is_useful = files && std::ranges::count(held_, files->last, &Held::number) > 0;
+    const auto status = is_useful ? measure(files_, name, bases_[*files], bytes_) : files_.remove(name);
+    if (!status) return status;
+  }
+  return Done{};
 }
 
 port::StorageStatus Ring::find_links() {
@@ -58,7 +71,7 @@ port::StorageStatus Ring::begin_file(std::uint64_t number, const TraceHead& head
   auto writer = FileWriter::create(files_, numbered_name(number, turns_suffix));
   if (!writer) return writer.error();
   writer_ = std::move(writer).value();
-  held_.push_back({number, head.first_entry, head.compacted});
+  held_.push_back({number, head});
   return append(head_block(head));
 }
 
@@ -85,24 +98,70 @@ port::StorageStatus Ring::append(const Block& block) {
   return removed ? status : removed;
 }
 
-port::StorageStatus Ring::keep_up(bool has_log_grown, std::uint64_t erases_bytes) {
+port::StorageStatus Ring::append_to_base(FileRange files, const Block& rows, bool is_last) {
+  const port::StorageStatus status = write_base(files, rows, is_last);
+  const port::StorageStatus removed = status ? Done{} : discard_base();
+  return removed ? status : removed;
+}
+
+port::StorageStatus Ring::write_base(FileRange files, const Block& rows, bool is_last) {
+  if (held_.empty() || held_.front().number > files.last) return port::StorageError{"the ring has wrapped meanwhile"};
+  if (!new_base_) {
+    auto writer = FileWriter::create(files_, new_base_name);
+    if (!writer) return writer.error();
+    new_base_ = std::move(writer).value();
+  }
+  const std::uint64_t before = new_base_->size();
+  port::StorageStatus status = fit_to_disk();
+  if (status && before + rows.size() > base_bytes_max(bytes_max_))
+    return port::StorageError{std::string(base_too_large)};
+  if (status) status = check_room(rows);
+  if (status) status = new_base_->append(rows);
+  if (status && is_last) status = new_base_->append({BlockKind::note});
+  bytes_ += new_base_->size() - before;
+  if (!status || !is_last) return status;
+  // The erases that follow are durable, so the base must be.
+  status = new_base_->sync();
+  if (status) status = files_.rename(new_base_name, base_name(files));
+  if (!status) return status;
+  bases_[files] = std::exchange(new_base_, std::nullopt)->size();
+  return files_.sync_directory("");
+}
+
+port::StorageStatus Ring::discard_base() {
+  if (new_base_) bytes_ -= std::exchange(new_base_, std::nullopt)->size();
+  return files_.exists(new_base_name) ? files_.remove(new_base_name) : Done{};
+}
+
+port::StorageStatus Ring::remove_oldest() {
+  const std::uint64_t number = held_.front().number;
+  bytes_ -= held_.front().bytes;
+  held_.pop_front();
+  if (held_.empty()) writer_.reset();
+  if (const auto status = files_.remove(numbered_name(number, turns_suffix)); !status) return status;
+  while (!bases_.empty() && bases_.begin()->first.last <= number) {
+    const auto base = bases_.extract(bases_.begin());
+    bytes_ -= base.mapped();
+    if (const auto status = files_.remove(base_name(base.key())); !status) return status;
+  }
+  const port::StorageStatus status = remove_links();
+  return status ? measure_engine_links() : status;
+}
+
+port::StorageStatus Ring::keep_up(bool has_log_grown, Wanted wanted) {
   port::StorageStatus first = has_log_grown ? link_segments() : Done{};
   // Whatever fails here, the ring must still shrink.
   for (const port::StorageStatus& status : {measure_engine_links(), fit_to_disk()}) {
     if (first) first = status;
   }
-  // The newest anchor is usable only once its checkpoint is durable, so the one before it stays if it can.
-  const auto files_kept = [this]() -> std::size_t { return bytes_max_ == 0 ? 0 : needs_anchor() ? 1 : 2; };
-  while (bytes_ + erases_bytes > bytes_max_ && held_.size() > files_kept()) {
-    const std::string name = numbered_name(held_.front().number, turns_suffix);
-    bytes_ -= held_.front().bytes;
-    held_.pop_front();
-    if (held_.empty()) writer_.reset();
-    if (const auto status = files_.remove(name); !status) return status;
-    if (const auto status = remove_links(); !status) return status;
-    if (const auto status = measure_engine_links(); !status) return status;
+  while (!held_.empty()) {
+    const std::uint64_t oldest = held_.front().number;
+    // The newest anchor is usable only once its checkpoint is durable, so the one before it stays if it can.
+    const bool stays = needs_anchor() ? held_.size() == 1 : held_.size() <= 2 || oldest == wanted.last_loadable;
+    const bool is_excess = bytes_max_ == 0 || ((bytes_ > bytes_max_ || oldest < wanted.first_loadable) && !stays);
+    if (!is_excess && oldest >= wanted.first_retained) return first;
+    if (const auto status = remove_oldest(); !status) return status;
   }
-  if (bytes_max_ > 0) return first;
   next_segment_ = 0;
   return first ? remove_links() : first;
 }
@@ -167,7 +226,7 @@ port::StorageStatus Ring::link_segments() {
 port::StorageStatus Ring::remove_links() {
   const auto is_first_needed = [this] {
     return std::ranges::any_of(held_, [this](const Held& file) {
-      return links_.size() == 1 || file.first_entry <= std::next(links_.begin())->second.segment.first_index;
+      return links_.size() == 1 || file.head.first_entry <= std::next(links_.begin())->second.segment.first_index;
     });
   };
   while (!links_.empty() && !is_first_needed()) {
@@ -179,6 +238,7 @@ port::StorageStatus Ring::remove_links() {
   if (!names) return names.error();
   for (const std::string& name : names.value()) {
     const auto number = number_in(name, engine_link_suffix);
+    if (number) last_engine_link_ = *number;
     if (!number || (!held_.empty() && *number >= held_.front().number)) continue;
     if (const auto status = data_.remove(storage::path_in(storage::engine_directory, name)); !status) return status;
   }

@@ -62,22 +62,6 @@ StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>&
   return Done{};
 }
 
-StorageStatus read_rows_file(port::Files& files, const std::string& name, port::RowVisitor& visitor) {
-  auto file = FileReader::open(files, name);
-  if (!file) return file.error();
-  while (visitor.wants_more()) {
-    const auto block = file.value().next();
-    if (!block) return block.error();
-    if (!block.value()) return file.value().damage("the file is truncated");
-    if (block.value()->kind == BlockKind::note) break;
-    for (Decoder in(block.value()->fields); !in.at_end();) {
-      const BytesView key = in.bytes();
-      if (const auto status = visitor.row(key, in.bytes()); !status) return status;
-    }
-  }
-  return Done{};
-}
-
 }  // namespace
 
 StorageStatus write_sources(PosixFiles& ring, const PosixFiles* data) {
@@ -96,9 +80,7 @@ StorageStatus write_sources(PosixFiles& ring, const PosixFiles* data) {
 }
 
 StorageStatus RowsFile::row(BytesView key, BytesView value) {
-  Encoder out(block_.fields);
-  out.bytes(key);
-  out.bytes(value);
+  add_row(block_, key, value);
   return block_.size() < rows_block_bytes ? Done{} : file_.append(std::exchange(block_, {BlockKind::rows}));
 }
 
@@ -138,7 +120,7 @@ StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) 
   if (is_tool && ::access(within.c_str(), F_OK) == 0) path = within;
   TraceDirectory trace;
   trace.user_ = user;
-  trace.is_live_ = is_tool && PosixFiles::is_locked(path + "/lock");
+  trace.is_live_ = is_tool && PosixFiles::is_held(path + "/lock");
   if (user == User::tool && trace.is_live_) {
     return StorageError{"a member is writing " + path, "stop it, or send it SIGUSR1 to get a copy"};
   }
@@ -166,26 +148,22 @@ StorageResult<std::vector<std::uint64_t>> TraceDirectory::numbers() const {
   return found;
 }
 
-StorageResult<std::vector<std::string>> TraceDirectory::segment_files() const {
-  auto names = log_->list("");
-  if (!names) return names;
-  const auto with = [&names](const std::string& suffix) {
-    std::vector<std::string> found = names.value();
-    std::erase_if(found, [&suffix](const std::string& name) { return !name.ends_with(suffix); });
-    return found;
-  };
-  // Segments after the last link count too: the member may have died first, or its file system has no links.
-  std::vector<std::string> found = with(".wal" + std::string(log_link_suffix));
-  for (const std::string& name : with(".wal")) {
-    if (found.empty() || name > found.back()) found.push_back(name);
+TraceHead TraceDirectory::newest_head() const {
+  const auto all = numbers();
+  for (std::size_t i = all ? all.value().size() : 0; i-- > 0;) {
+    if (const auto head = read_head(*files_, all.value()[i])) return head.value();
   }
-  return found;
+  return {};
 }
 
-std::vector<std::string> TraceDirectory::read_log(LogEntries& entries) const {
-  const auto names = segment_files();
-  if (!names) return {names.error().message()};
-  return entries.index(*log_, names.value());
+StorageResult<std::vector<FileRange>> TraceDirectory::bases() const {
+  const auto names = files_->list("");
+  if (!names) return names.error();
+  std::vector<FileRange> found;
+  for (const std::string& name : names.value()) {
+    if (const auto files = files_of_base(name)) found.push_back(*files);
+  }
+  return found;
 }
 
 StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files() const {
@@ -206,23 +184,35 @@ StorageStatus TraceDirectory::read_records(std::uint64_t number, port::RowVisito
   if (!names) return names.error();
   const auto found = names.value().lower_bound(number);
   if (found == names.value().end()) return StorageError{"the records are missing in " + engine_->full_path("")};
-  if (found->second.ends_with(rows_suffix)) return read_rows_file(*engine_, found->second, visitor);
+  if (found->second.ends_with(rows_suffix)) return read_rows(*engine_, found->second, visitor);
   const std::string path = engine_->full_path(found->second);
   if (user_ == User::observer) return engine_reader_->read(path, visitor);
   if (const auto checked = user_ == User::member ? Done{} : storage::check_in_child(path); !checked) return checked;
   return storage::read_table(path, Table::records, visitor);
 }
 
-StorageStatus TraceDirectory::copy_turns(PosixFiles& to) const {
+StorageStatus TraceDirectory::copy_turns(PosixFiles& to, FileRange wanted) const {
   const auto turns = numbers();
-  if (!turns) return turns.error();
+  const auto all_bases = bases();
+  if (!turns || !all_bases) return turns ? all_bases.error() : turns.error();
   std::vector<std::string> names;
-  for (const std::uint64_t number : turns.value()) names.push_back(numbered_name(number, turns_suffix));
-  const auto segments = segment_files();
-  if (!segments) return segments.error();
-  const bool may_link = user_ != User::tool;
+  for (const FileRange& files : all_bases.value()) {
+    if (files.last >= wanted.first && files.first - 1 <= wanted.last) names.push_back(base_name(files));
+  }
+  LogIndex first_entry(UINT64_MAX);
+  for (const std::uint64_t number : turns.value()) {
+    if (!wanted.contains(number)) continue;
+    names.push_back(numbered_name(number, turns_suffix));
+    // The replay of the copy reports a damaged head.
+    const auto head = read_head(*files_, number);
+    first_entry = std::min(first_entry, head ? head.value().first_entry : LogIndex());
+  }
+  const bool may_link = user_ == User::member || user_ == User::failing_member;
   const StorageStatus status = copy_files(*files_, names, to, may_link);
-  return status ? copy_files(*log_, segments.value(), to, may_link) : status;
+  if (!status) return status;
+  // The log comes last, so that it has all entries of the copied turns.
+  const auto segments = segment_files(*log_, first_entry);
+  return segments ? copy_files(*log_, segments.value(), to, may_link) : segments.error();
 }
 
 StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {

@@ -57,26 +57,27 @@ class TraceDirectory {
   static port::StorageResult<TraceDirectory> open(std::string path, User user = User::tool);
 
   port::Files& files() const { return *files_; }
+  port::Files& log_files() const { return *log_; }
   storage::PosixFiles& engine_files() const { return *engine_; }
   EngineReader& engine_reader() const { return *engine_reader_; }
   /// Whether a member was writing it when an observer opened it.
   bool is_live() const { return is_live_; }
   /// Of the files of turns, rising.
   port::StorageResult<std::vector<std::uint64_t>> numbers() const;
-  /// Reads each segment up to its first damage. Returns the damage that it found.
-  std::vector<std::string> read_log(LogEntries& entries) const;
-  /// The names of the files of records, by the last number that each serves.
+  /// The newest one that can be read, or an empty one. A replay reports the others.
+  TraceHead newest_head() const;
+  /// Rising.
+  port::StorageResult<std::vector<FileRange>> bases() const;
+  /// The names of the engine's files or their copies, by the last number that each serves.
   port::StorageResult<std::map<std::uint64_t, std::string>> record_files() const;
-  /// The records for the anchor of the file `number`.
+  /// The records that those files have for the anchor of the file `number`.
   port::StorageStatus read_records(std::uint64_t number, port::RowVisitor& visitor) const;
 
   /// Both together make a copy. They may run on two threads. The engine must not be written twice meanwhile.
-  port::StorageStatus copy_turns(storage::PosixFiles& to) const;
+  port::StorageStatus copy_turns(storage::PosixFiles& to, FileRange wanted = {}) const;
   port::StorageStatus copy_records(storage::PosixFiles& to) const;
 
  private:
-  port::StorageResult<std::vector<std::string>> segment_files() const;
-
   User user_ = User::tool;
   bool is_live_ = false;
   std::unique_ptr<EngineReader> engine_reader_ = std::make_unique<EngineReader>();

@@ -12,13 +12,15 @@ constexpr std::uint64_t batch_erases_max = 8'192;
 
 }  // namespace
 
-void WaitingErases::take(BytesView erases, const mvcc::Store& store) {
+void WaitingErases::take(Checkpoint& checkpoint, const mvcc::Store& store) {
+  const Bytes all = checkpoint.rows;
+  checkpoint.rows = all.slice(0, all.size() - std::exchange(checkpoint.erases_bytes, 0));
+  const BytesView erases = all.view().substr(checkpoint.rows.size());
   std::uint64_t count = 0;
   for (RowReader rows(erases); rows.next();) ++count;
   if (count == 0) return;
   const std::uint64_t freed = store.freed_bytes() - std::exchange(freed_bytes_, store.freed_bytes());
   const std::uint64_t bytes_each = (freed + count - 1) / count;
-  const std::uint64_t weight_each = std::max(bytes_each, weight_each_);
   for (RowReader rows(erases); count > 0;) {
     const std::uint64_t size = std::min(count, batch_erases_max);
     std::string revisions;
@@ -30,44 +32,26 @@ void WaitingErases::take(BytesView erases, const mvcc::Store& store) {
       out.i64(revision.sub);
     }
     // The copy has no spare capacity.
-    batches_.push_back({store.freed_revision(), revisions, size * weight_each, size * bytes_each});
+    batches_.push_back({store.freed_revision(), revisions, size * bytes_each});
     held_bytes_ += revisions.size();
-    weight_ += size * weight_each;
+    record_bytes_ += size * bytes_each;
+    count_ += size;
     count -= size;
   }
 }
 
-std::uint64_t WaitingErases::record_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const Batch& batch : batches_) bytes += batch.record_bytes;
-  return bytes;
-}
-
-void WaitingErases::exchange(Checkpoint& checkpoint, const mvcc::Store& store, Revision unneeded, bool is_urgent) {
-  const Bytes others = checkpoint.rows.slice(0, checkpoint.rows.size() - checkpoint.erases_bytes);
-  take(checkpoint.rows.view().substr(others.size()), store);
-  // More leave than come, but not all at once, so that no checkpoint takes long.
-  const std::uint64_t bytes_max = is_urgent ? UINT64_MAX : checkpoint.erases_bytes + (1 << 18);
-  // Adding erases copies the other rows, and those of a large delete may not fit into memory twice.
-  const bool can_add = is_urgent || others.size() < checkpoint.erases_bytes + (8 << 20);
+Bytes WaitingErases::pop() {
+  const Batch& first = batches_.front();
   RowWriter rows;
-  for (; can_add && !batches_.empty(); batches_.pop_front()) {
-    const Batch& first = batches_.front();
-    if (first.compacted > unneeded || rows.size() > bytes_max) break;
-    std::int64_t main = 0;
-    for (Decoder in(first.revisions); !in.at_end();) {
-      main += in.i64();
-      rows.erase(Table::records, NumberKey(mvcc::RevisionPair{Revision(main), in.i64()}).view());
-    }
-    held_bytes_ -= first.revisions.size();
-    weight_ -= first.weight;
-    released_ = first.compacted;
+  std::int64_t main = 0;
+  for (Decoder in(first.revisions); !in.at_end(); --count_) {
+    main += in.i64();
+    rows.erase(Table::records, NumberKey(mvcc::RevisionPair{Revision(main), in.i64()}).view());
   }
-  const Bytes erases = rows.take();
-  checkpoint.erases_bytes = erases.size();
-  checkpoint.rows = erases.empty() ? others : Bytes::build(others.size() + erases.size(), [&](char* out) {
-    copy_bytes(copy_bytes(out, others.view()), erases.view());
-  });
+  held_bytes_ -= first.revisions.size();
+  record_bytes_ -= first.record_bytes;
+  batches_.pop_front();
+  return rows.take();
 }
 
 }  // namespace metastore::recorder

@@ -50,7 +50,7 @@ port::StorageResult<std::uint64_t> default_size(const storage::PosixFiles& ring,
 }  // namespace
 
 port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFiles* directory, std::string path,
-                                          std::optional<std::uint64_t> size) {
+                                          std::optional<std::uint64_t> size, Duration retention) {
   port::Files& data = directory != nullptr ? *directory : static_cast<port::Files&>(no_data_);
   if (path.empty()) path = directory->full_path(storage::default_trace_directory);
   std::error_code error;
@@ -71,9 +71,10 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   }
   if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
   worker_ = std::make_unique<net::WorkerAsio>(loop_, recorder_thread);
-  engine_worker_ = directory != nullptr ? &member.engine_worker() : worker_.get();
+  engine_worker_ = directory != nullptr ? &member.checkpointer()->jobs().worker : worker_.get();
   recorder_ = std::make_unique<recorder::Recorder>(
-      member.replica(), bytes_max, recorder::RecorderPorts{loop_, *files_, data, *worker_, *engine_worker_, log_});
+      member.replica(), bytes_max, retention,
+      recorder::RecorderPorts{loop_, *files_, data, *worker_, member.checkpointer(), log_});
   if (const auto status = recorder_->start(); !status) return status;
   member_ = &member;
   member.record_with(*this);

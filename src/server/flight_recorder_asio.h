@@ -28,7 +28,7 @@ class FlightRecorder final : private port::Recorder {
   /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `data` is null with
   /// --engine=memory. Otherwise `path` may be empty. Without a size, it follows the disk.
   port::StorageStatus start(LocalMember& member, storage::PosixFiles* data, std::string path,
-                            std::optional<std::uint64_t> size);
+                            std::optional<std::uint64_t> size, Duration retention);
   /// Call it after the loop has stopped.
   void stop(bool has_failed);
 

@@ -262,7 +262,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                                                   *ports_.storage->bulk_fetch_worker, host_, config.limits.fetch_bytes);
     for (const auto& worker : ports_.storage->more_bulk_fetch_workers) fetcher_->add_bulk_lane(*worker);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
-                                                            host_, config.limits, ports_.loop, ports_.logger);
+                                                            host_, config.limits, ports_.loop);
     const std::optional<Image>& image = recovery.recovered.image;
     scrub_ = std::make_unique<storage::Scrub>(storage::ScrubPorts{checkpointer_->jobs(), ports_.storage->files,
                                                                   *log_store_, ports_.loop, ports_.logger, retirement_},
@@ -410,7 +410,11 @@ void LocalMember::measure(Instant now, std::vector<Input>& inputs) {
   // Idle clients give the gateway no turn.
   if (memory().excess_of_clients() > 0) gateway_.run_soon();
   if (!meter_) return;
-  report(Use::gaps, replica().store().gap_bytes());
+  // The store's charge is an estimate. If it is much too low, the rest must not count as untracked.
+  const mvcc::Store& store = replica().store();
+  const std::uint64_t charged = store.resident_bytes() + store.values().cached_bytes() + store.values().lent_bytes();
+  report(Use::gaps,
+         std::max(store.gap_bytes(), left_of(store.memory().total(), charged + memory().limit_bytes() / 16)));
   meter_->measure(now, memory(), gateway_.budget().socket_bytes, inputs);
   if (const port::StorageStatus room = meter_->check_room(replica()); !room) host_.storage_failed(room.error());
 }

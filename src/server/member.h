@@ -90,9 +90,10 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
 
   const Replica& replica() const { return host_.replica(); }
   bool has_left_damaged() const { return retirement_.has_left_damaged(); }
-  /// Requires, for both: the member has storage. Recording begins before the loop runs.
+  /// Recording begins before the loop runs.
   void record_with(port::Recorder& recorder) { host_.record_with(recorder); }
-  port::Worker& engine_worker() { return *ports_.storage->engine_worker; }
+  /// Null if nothing is stored.
+  storage::Checkpointer* checkpointer() { return checkpointer_.get(); }
   const api::Gateway& gateway() const { return gateway_; }
   const LimitLog& limit_log() const { return limit_log_; }
   /// Null if there is no archive.

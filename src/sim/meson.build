@@ -58,16 +58,17 @@ if part != 'threads'
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'faults/member_moves.cc', 'faults/read_during_install.cc', 'faults/repairs.cc', 'faults/rescues.cc',
-    'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc',
+    'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc',
     'run/final_phase.cc', 'run/liveness_checks.cc', 'run/scenario.cc', 'run/simulation.cc',
-    'tools/recovery_table.cc', 'tools/simpler_run.cc', 'tools/swarm_table.cc',
+    'tools/recovery_table.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
     override_options: 'unity_size=42')
   # The oracles of recordings.
   sim_replay_lib = static_library('sim_replay',
     'oracles/kv/recorded_cluster.cc', 'oracles/kv/recorded_replies.cc', 'oracles/lease/countdown.cc',
     'oracles/models/expected_state.cc', 'oracles/suite/recording_oracles.cc', 'oracles/watch/recorded_watches.cc',
-    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, cold_dep])
+    'oracles/calls/recorded_quotas.cc', 'oracles/models/quota_model.cc',
+    include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, seeds_dep])
   sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
     dependencies: [sim_oracles_dep, member_dep, recorder_dep])
   sim_program_lib = static_library('sim_program',
@@ -75,17 +76,19 @@ if part != 'threads'
     'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/explain_posix.cc', 'tools/fork_posix.cc',
     'tools/merge_posix.cc', 'tools/replay_posix.cc', 'tools/replayer_posix.cc', 'tools/report_posix.cc',
     'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
-    'tools/scenes_posix.cc', 'tools/shrink_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
+    'tools/scenes_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
     'tools/swarm_posix.cc', 'tools/text_file_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
-    'tools/failure_posix.cc', 'main.cc',
+    'tools/checker_figures.cc', 'tools/follow_posix.cc',
+    'shrink/shrink_posix.cc', 'shrink/traces_posix.cc', 'shrink/trials_posix.cc', 'main.cc',
     link_with: [times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   sim_shrink_lib = static_library('sim_shrink',
     'shrink/anonymize.cc', 'shrink/draft.cc', 'shrink/excerpt.cc', 'shrink/reductions.cc', 'shrink/resolver.cc',
-    'shrink/rules.cc', 'shrink/set_up.cc', 'shrink/shrink_trace_posix.cc', 'shrink/transcriber.cc',
-    dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
+    'shrink/set_up.cc', 'shrink/shrinker.cc', 'shrink/transcriber.cc',
+    dependencies: [sim_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib],
     link_with: [sim_program_lib, sim_shrink_lib], dependencies: [sim_dep, playback_dep], install: true)
 endif
 # These tests need sim_dep.
-sim_member_test_sources = files('cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',
+sim_member_test_sources = files('shrink/shrink_test.cc',
+  'cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',
   'oracles/suite/recording_oracles_test.cc', 'tools/text_file_posix.cc')

@@ -9,9 +9,9 @@
 namespace metastore::storage {
 
 Checkpointer::Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox,
-                           const Limits& limits, port::Loop& loop, port::Logger& log)
+                           const Limits& limits, port::Loop& loop)
     : jobs_{std::move(engine), worker, inbox},
-      upkeep_(jobs_, limits, loop, log),
+      upkeep_(jobs_, limits, loop),
       staging_(*this, 12 * limits.snapshot_window_bytes) {}
 
 void Checkpointer::write(Checkpoint checkpoint) {
@@ -22,7 +22,8 @@ void Checkpointer::write(Checkpoint checkpoint) {
   checkpoint_ =
       Checkpoint{checkpoint.applied_index, checkpoint.rows.slice(0, bytes), 0, std::move(checkpoint.messages)};
   jobs_.worker.submit(*this);
-  upkeep_.on_checkpoint(checkpoint_->size_bytes(), checkpoint.rows.view().substr(bytes));
+  upkeep_.on_checkpoint(checkpoint_->size_bytes());
+  upkeep_.erase(checkpoint.rows.view().substr(bytes));
 }
 
 void Checkpointer::stage(std::vector<ImageStep> steps) {

@@ -25,10 +25,10 @@ namespace metastore::storage {
 class Checkpointer final : public port::CheckpointExecutor, private port::Job {
  public:
   Checkpointer(std::unique_ptr<port::Engine> engine, port::Worker& worker, port::Inbox& inbox, const Limits& limits,
-               port::Loop& loop, port::Logger& log);
+               port::Loop& loop);
 
   void write(Checkpoint checkpoint) override;
-  void defragment(const port::TraceSpace& trace) override { upkeep_.defragment(trace); }
+  void defragment() override { upkeep_.defragment(0); }
   void stage(std::vector<ImageStep> steps) override;
   /// For other work on the engine.
   EngineJobs& jobs() { return jobs_; }

@@ -33,9 +33,8 @@ class ManualWorker final : public port::Worker {
   std::deque<port::Job*> worked_;  ///< Jobs whose done() was not called yet.
 };
 
-class RecordingInbox final : public port::Inbox, public port::Logger {
+class RecordingInbox final : public port::Inbox {
  public:
-  void log(const std::vector<LogLine>&) override {}
   void post(Event event) override {
     if (const auto* checkpoint = get_if<CheckpointWritten>(&event)) {
       written.push_back(checkpoint->applied_index.value());
@@ -91,7 +90,7 @@ TEST_CASE("a checkpoint is answered when it is durable, and a failure is reporte
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
   checkpointer.write({LogIndex(5), Bytes()});
   CHECK(durable.empty());
   worker.run();
@@ -112,16 +111,16 @@ TEST_CASE("a defragmentation reports success or why nothing was done, and a stor
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
   for (int i = 0; i < 3; ++i) {
-    checkpointer.defragment({});
+    checkpointer.defragment();
     worker.run();
     worker.done();
   }
   CHECK(inbox.defragmented == std::vector<std::string>{"", "no room"});
   CHECK(inbox.failures == std::vector<std::string>{"the disk is gone"});
   // No further job begins, and nothing is reported twice.
-  checkpointer.defragment({});
+  checkpointer.defragment();
   checkpointer.write({LogIndex(5), Bytes()});
   CHECK(inbox.written.empty());
 }
@@ -130,9 +129,9 @@ TEST_CASE("jobs behind a failed one do not begin") {
   std::vector<std::uint64_t> durable;
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop, inbox);
+  Checkpointer checkpointer(std::make_unique<FakeEngine>(durable), worker, inbox, Limits(), inbox.loop);
   checkpointer.write({LogIndex(13), Bytes()});
-  checkpointer.defragment({});
+  checkpointer.defragment();
   checkpointer.stage({{ImageStep::Kind::drop, 1, 0, {}}});
   // The worker does not wait until the loop has processed the failure.
   for (int jobs = 0; jobs < 3; ++jobs) worker.run();
@@ -151,7 +150,7 @@ TEST_CASE("erases follow their checkpoint in slices, and end when a snapshot rep
   ManualWorker worker;
   RecordingInbox inbox;
   const Limits limits{.upkeep_slice_bytes = 1'000, .upkeep_rest_us = 0};
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop, inbox);
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop);
   const auto work = [&] {
     worker.run();
     worker.done();
@@ -184,7 +183,7 @@ TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's r
   disk.tables[Table::state]["former"] = "v";
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop, inbox);
+  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop);
   const auto work = [&] {
     worker.run();
     worker.done();

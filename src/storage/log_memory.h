@@ -16,7 +16,7 @@ class LogMemory final : public port::LogExecutor, public port::CheckpointExecuto
   /// Requires: `writes` is not empty.
   void write(std::vector<raft::LogWrite> writes) override { inbox_.post(LogWritten{writes.back().id}); }
   void write(Checkpoint checkpoint) override { inbox_.post(CheckpointWritten{checkpoint.applied_index}); }
-  void defragment(const port::TraceSpace&) override { inbox_.post(Defragmented{}); }
+  void defragment() override { inbox_.post(Defragmented{}); }
   void stage(std::vector<ImageStep> steps) override {
     for (const ImageStep& step : steps) {
       if (step.kind == ImageStep::Kind::install) {

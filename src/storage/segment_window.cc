@@ -5,14 +5,20 @@
 
 namespace metastore::storage {
 
-port::StorageResult<SegmentWindow> SegmentWindow::open(port::Files& files, std::string_view path, bool salvages,
-                                                       std::uint64_t size_max) {
+port::StorageResult<SegmentWindow> SegmentWindow::open_growing(port::Files& files, std::string_view path) {
   port::StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::read);
   if (!file) return file.error();
   file.value()->drop_cached_pages();
   const port::StorageResult<std::uint64_t> size = file.value()->size();
   if (!size) return size.error();
-  SegmentWindow window(std::move(file).value(), std::min(size.value(), size_max), salvages);
+  return SegmentWindow(std::move(file).value(), size.value(), false);
+}
+
+port::StorageResult<SegmentWindow> SegmentWindow::open(port::Files& files, std::string_view path, bool salvages,
+                                                       std::uint64_t size_max) {
+  port::StorageResult<SegmentWindow> whole = open_growing(files, path);
+  if (!whole) return whole;
+  SegmentWindow window(std::move(whole.value().file_), std::min(whole.value().size_, size_max), salvages);
   for (std::size_t last = BytesView::npos; last == BytesView::npos && window.written_end_ > 0 && window.status_;) {
     const std::uint64_t begin = (window.written_end_ - 1) / window_bytes * window_bytes;
     last = window.view(begin, window_bytes).find_last_not_of('\0');

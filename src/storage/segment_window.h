@@ -26,6 +26,8 @@ class SegmentWindow {
   /// The file counts as ending at `size_max`.
   static port::StorageResult<SegmentWindow> open(port::Files& files, std::string_view path, bool salvages = false,
                                                  std::uint64_t size_max = UINT64_MAX);
+  /// For a reader that follows a writer. It does not search for the written end, so its last frame may look damaged.
+  static port::StorageResult<SegmentWindow> open_growing(port::Files& files, std::string_view path);
 
   const port::StorageStatus& status() const { return status_; }
   std::uint64_t size() const { return size_; }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/memory.h"
-
 namespace metastore::storage {
 
 namespace {
@@ -14,17 +12,20 @@ constexpr Duration busy_time = Duration::milliseconds(1'500);
 
 }  // namespace
 
-void Upkeep::on_checkpoint(std::uint64_t bytes, BytesView erases) {
+void Upkeep::on_checkpoint(std::uint64_t bytes) {
   busy_until_ = loop_.now() + busy_time;
   checkpointed_bytes_ = erases_done_ == erases_taken_ ? bytes : checkpointed_bytes_ + bytes;
+}
+
+void Upkeep::erase(BytesView erases) {
   erases_ += erases;
   erases_taken_ += erases.size();
   if (held_until_ && erases_taken_ > *held_until_) held_until_.reset();
   run();
 }
 
-void Upkeep::defragment(const port::TraceSpace& trace) {
-  trace_ = trace;
+void Upkeep::defragment(std::uint64_t yielded_bytes) {
+  yielded_bytes_ = yielded_bytes;
   defragments_at_ = erases_taken_;
   release();
 }
@@ -59,7 +60,7 @@ void Upkeep::run() {
   // little.
   slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
   slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
-  slice_.trace = trace_;
+  slice_.yielded_bytes = yielded_bytes_;
   erased_before_ = slice_.erased;
   is_working_ = true;
   jobs_.worker.submit(slice_);
@@ -77,25 +78,10 @@ port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
     if (!more) return more.error();
     erased += more.value();
   }
-  return defragments ? defragment(engine) : Done{};
-}
-
-port::StorageStatus Upkeep::Slice::defragment(port::Engine& engine) {
-  if (!is_copying && trace.history_bytes > 0) {
-    // The exact figure takes a pass over all records, so a file that is mostly history is not measured.
-    port::StorageResult<std::uint64_t> unused = left_of(engine.file_bytes(), trace.history_bytes);
-    if (unused.value() >= trace.history_bytes) unused = engine.unused_bytes();
-    if (!unused) return unused.error();
-    if (unused.value() < trace.history_bytes) {
-      unfreed_bytes = unused.value();
-      defragmented.emplace();
-      return Done{};
-    }
-  }
-  auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes, trace.ring_bytes);
+  if (!defragments) return Done{};
+  auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes, yielded_bytes);
   if (!result) return result.error();
   defragmented = std::move(result).value();
-  is_copying = !defragmented;
   return Done{};
 }
 
@@ -107,11 +93,6 @@ void Upkeep::on_done() {
   if (slice_.erased == slice_.erases.size()) {
     std::string().swap(slice_.erases);
     slice_.erased = 0;
-  }
-  if (const auto unfreed = std::exchange(slice_.unfreed_bytes, std::nullopt)) {
-    log_.log({{LogLevel::info,
-               "defragment skips the copy, which would free less than the flight recorder keeps",
-               {{"frees-at-most-bytes", *unfreed}, {"history-bytes", trace_.history_bytes}}}});
   }
   if (slice_.defragmented) {
     defragments_at_.reset();

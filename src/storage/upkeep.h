@@ -16,15 +16,17 @@ namespace metastore::storage {
 /// Must outlive the worker's last job.
 class Upkeep final : private port::Task {
  public:
-  Upkeep(EngineJobs& jobs, const Limits& limits, port::Loop& loop, port::Logger& log)
-      : jobs_(jobs), limits_(limits), loop_(loop), log_(log) {}
+  Upkeep(EngineJobs& jobs, const Limits& limits, port::Loop& loop) : jobs_(jobs), limits_(limits), loop_(loop) {}
   ~Upkeep() { loop_.cancel(*this); }
 
-  /// A checkpoint with so many bytes was submitted. Its erases are executed after it.
-  void on_checkpoint(std::uint64_t bytes, BytesView erases);
-  /// Begins when all erases so far are executed. Answered by Defragmented. It succeeds without a copy if the copy
-  /// would free less than the recorder's history that it carries.
-  void defragment(const port::TraceSpace& trace);
+  /// A checkpoint with so many bytes was submitted.
+  void on_checkpoint(std::uint64_t bytes);
+  /// Requires: the checkpoint of their compaction was submitted.
+  void erase(BytesView erases);
+  /// The size of the erases that are not executed yet.
+  std::uint64_t waiting_bytes() const { return erases_taken_ - erases_done_; }
+  /// Begins when all erases so far are executed. Answered by Defragmented. `yielded_bytes`: see port::Engine.
+  void defragment(std::uint64_t yielded_bytes);
   /// A snapshot is about to replace the rows. The erases end.
   void on_replacing();
   /// For a reader of the rows: no erase begins until release(). A defragmentation or a snapshot ends the hold too, and
@@ -40,16 +42,13 @@ class Upkeep final : private port::Task {
     void run() override;
     void done() override { owner.on_done(); }
     port::StorageStatus work(port::Engine& engine);
-    port::StorageStatus defragment(port::Engine& engine);
 
     Upkeep& owner;
     std::string erases;
     std::size_t erased = 0;  ///< The size of those that are executed.
     std::uint64_t erased_bytes_max = 0;
     bool defragments = false;
-    port::TraceSpace trace;
-    bool is_copying = false;
-    std::optional<std::uint64_t> unfreed_bytes;  ///< The copy was skipped, and would have freed at most so much.
+    std::uint64_t yielded_bytes = 0;
     std::optional<std::string> defragmented;
     port::StorageStatus status = Done{};
   };
@@ -61,7 +60,6 @@ class Upkeep final : private port::Task {
   EngineJobs& jobs_;
   const Limits limits_;
   port::Loop& loop_;
-  port::Logger& log_;
   Slice slice_{*this};
   bool is_working_ = false;         ///< The worker has the slice.
   bool is_replaced_ = false;        ///< Since the slice began.
@@ -72,7 +70,7 @@ class Upkeep final : private port::Task {
   std::optional<std::uint64_t> defragments_at_;  ///< A value of erases_done_.
   std::optional<std::uint64_t> held_until_;      ///< A value of erases_taken_.
   std::uint64_t checkpointed_bytes_ = 0;         ///< Since the last slice began.
-  port::TraceSpace trace_;
+  std::uint64_t yielded_bytes_ = 0;
   Instant busy_until_;
   Instant rests_until_;
 };

@@ -46,7 +46,7 @@ class Redactor {
 
  private:
   StorageStatus pass(const std::string& from) {
-    const auto opened = recorder::Playback::open(from, &redaction_);
+    const auto opened = recorder::Playback::open(from, {.redaction = &redaction_});
     if (!opened) return opened.error();
     recorder::Playback& playback = *opened.value();
     std::string shown;

@@ -3,9 +3,9 @@ the median of the rounds. Prints a table and writes it as JSON. Where one member
 (floor_server.cc) takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT
-                [kubernetes | apiserver | field | store | recovery | growth | recorder | archive]
+                [kubernetes | apiserver | field | store | recovery | growth | age | recorder | archive]
                 [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
-                [--against=NAME]
+                [--against=NAME] [--days=N]
 
 With --against, ETCD is another build of ours. Then rows have no targets, and those that got worse are marked.
 
@@ -28,6 +28,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from tests.bench.age_rows import add_age_rows
 from tests.bench.apiserver_rows import ApiserverRows
 from tests.bench.archive_rows import ARCHIVE_SIDES, ArchiveRows
 from tests.bench.calibration import requests_for
@@ -58,7 +59,7 @@ BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time l
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
-         "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows,
+         "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows, "age": add_age_rows,
          "recovery": lambda bench: ClusterRows(bench).recovery(), "archive": lambda bench: ArchiveRows(bench).run()}
 
 

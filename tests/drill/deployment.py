@@ -166,7 +166,7 @@ class Deployment(Cluster):
             return False
 
     def launch(self, member: Server) -> None:
-        self.cleanup.callback(member.start(wait=False).kill)
+        self.cleanup.push(member.start(wait=False))
 
     def start(self, *members: Server) -> None:
         for member in members:

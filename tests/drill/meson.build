@@ -1,2 +1,3 @@
 # A sample of ./dev drill. It mostly waits, so it starts first and runs beside the other tests.
-test('drill', python_test, args: [files('drill.py'), metastore, '--sample'], suite: 'slow', timeout: 180, priority: 1)
+test('drill', python_test, args: [files('drill.py'), metastore, '--sample'], suite: 'slow', timeout: 300, priority: 1,
+  env: {'METASTORE_TEST_CHECKER': metastore_sim.full_path()}, depends: metastore_sim)

@@ -81,7 +81,9 @@ test('command line', python_test, args: files('command_line_test.py'), kwargs: q
   depends: [metastore, metastore_sim])
 test('traces', python_test, args: files('trace_test.py'), kwargs: slow,
   depends: [metastore, metastore_sim, load_client])
-test('shrink', python_test, args: files('shrink_test.py'), kwargs: quick, depends: [metastore, metastore_sim])
+test('age', python_test, args: files('age_test.py'), kwargs: slow, depends: [metastore, metastore_sim, load_client])
+test('follow', python_test, args: files('follow_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
+test('shrink, traces', python_test, args: files('shrink_test.py'), kwargs: quick, depends: [metastore, metastore_sim])
 test('explain', python_test, args: files('explain_test.py'), kwargs: quick, priority: 1,
   depends: [metastore, metastore_sim, load_client])
 test('values on disk', python_test, args: files('values_test.py'), kwargs: quick, depends: [metastore, metastore_sim])

@@ -84,24 +84,14 @@ class Defragment(unittest.TestCase):
         self.assertFalse(self.copy.exists())
         self.http.put_all(["after"])
 
-    def test_it_does_not_copy_the_history_of_the_recorder_for_nothing(self):
-        # In the second case, most of the file is in use.
-        for keys in (["k"] * 8, ["k", "k", *range(6)]):
-            self.start()
-            self.write(keys)
-            self.assertFalse(self.is_copied())
-            status = self.http.call("maintenance/status")
-            self.assertEqual(status["dbSize"], status["dbSizeInUse"])
-            wait_until(lambda: "defragment skips the copy" in self.member.log())
-
-    def test_it_copies_a_little_history_to_free_more(self):
+    def test_it_leaves_no_history_of_the_recorder_in_the_file(self):
         self.start()
         self.write(["k"] * 8)
         self.member.terminate()
         self.member.start()
         self.write(["k"])
         self.assertTrue(self.is_copied())
-        self.assertLess(self.file.stat().st_size, 3 * MIB)
+        self.assertLess(self.file.stat().st_size, 2 * MIB)
 
 
 class Log(unittest.TestCase):

@@ -18,6 +18,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from tests.integration.checker import Checker
+
 READY_SECONDS = 30
 # Both engines behave the same, so tests that need no storage run on both.
 ENGINE = os.environ.get("METASTORE_TEST_ENGINE", "lmdb")
@@ -86,6 +88,7 @@ class Server:
         self.client_scheme = self.peer_scheme = "http"
         self.initial_cluster = f"{name}={self.peer_url}"
         self.process: Any = None
+        self.checker: Checker | None = None
 
     @property
     def endpoint(self):
@@ -111,6 +114,12 @@ class Server:
             # In a session of its own, Linux's autogroups would cancel its nice value and its scheduling policy.
             self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             env=environment, cwd=self.directory, process_group=0)
+        # With this variable, the simulator that it names checks each of our members until the end of its `with` block.
+        simulator = os.environ.get("METASTORE_TEST_CHECKER")
+        if simulator and self.checker is None and os.path.basename(self.binary) == "metastore":
+            os.makedirs(self.data_directory, 0o700, exist_ok=True)
+            self.checker = Checker(simulator, os.path.abspath(self.data_directory), self.directory)
+            atexit.register(self.checker.__exit__)
         if wait:
             self.wait_ready()
         return self
@@ -183,6 +192,9 @@ class Server:
 
     def __exit__(self, *_):
         self.kill()
+        checker, self.checker = self.checker, None
+        if checker:
+            print(f"{self.name}: {checker.finish()}", flush=True)
         if self.owns_directory:
             shutil.rmtree(self.directory, ignore_errors=True)
 
@@ -251,8 +263,10 @@ class Cluster:
         return self
 
     def __exit__(self, *_):
-        for member in self.members:
-            member.__exit__()
+        with contextlib.ExitStack() as exits:
+            for member in self.members:
+                member.kill()
+                exits.push(member)
 
 
 @contextlib.contextmanager

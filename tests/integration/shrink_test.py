@@ -1,12 +1,10 @@
 """`metastore-sim shrink TRACE` on a correct build. tests/mutants/silent_bugs.py has traces with bugs."""
 
 import contextlib
-import re
 import subprocess
 import unittest
 from pathlib import Path
 
-from tests import ROOT
 from tests.integration.servers import Cluster
 from tests.mutants.random_load import Load
 from tests.options import METASTORE, SIMULATOR
@@ -27,18 +25,16 @@ class Shrink(unittest.TestCase):
             recorded.terminate()
             load.connect(recorded.start().endpoint)
             load.run(400)
-            recorded.terminate()
+            load.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1)
+            load.run(20)
+            for member in cluster.members:
+                member.terminate()
             scenario = Path(recorded.directory, "shrunk.txt")
-            self.assertRegex(self.refusal(recorded.data_directory, "-o", scenario),
-                             r"it passes too: its \d+ actions make (\d{3}) of \1 recorded revisions")
+            for members in [recorded], cluster.members:
+                self.assertRegex(self.refusal(*(member.data_directory for member in members), "-o", scenario),
+                                 r"it passes too: its \d+ actions make (\d{3}) of \1 recorded revisions")
             self.assertFalse(scenario.exists())
 
     def test_bad_operands_are_named(self):
         self.assertRegex(self.refusal("no-such-trace"), r"\n.*no-such-trace")
         self.assertIn("either a run or traces", self.refusal("trace", "--seed", "1"))
-
-    def test_the_oracles_have_each_phrase_that_tells_their_rules_apart(self):
-        table, = re.findall(r"(?s)rule_phrases\[\] = \{(.*?)\};", (ROOT / "src/sim/shrink/rules.cc").read_text())
-        oracles = "".join(path.read_text() for path in (ROOT / "src/sim/oracles").rglob("*.cc")
-                          if not path.stem.endswith("_test"))
-        self.assertEqual([phrase for phrase in re.findall(r'"(.+?)"', table) if phrase not in oracles], [])

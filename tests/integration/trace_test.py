@@ -104,7 +104,7 @@ class OneMember(unittest.TestCase):
         server = self.start()
         self.http.put_all(["k"], "one")
         ctl(server, "put", "k", "two")
-        self.assertIn("SIGUSR1", replay(server.data_directory, status=2))
+        self.assertIn("BIT-EXACT", replay(server.data_directory))
         saved = self.save()
         shutil.rmtree(server.data_directory)
         printed = replay(saved, "--print")
@@ -128,13 +128,13 @@ class OneMember(unittest.TestCase):
                 server.terminate()
                 server.start()
             self.load(300)
-            # Compacted records count toward the size too. Most of it must be left to the log.
-            self.http.put_all([f"new/{number}"], "v" * 200_000)
+            self.http.put_all([f"new/{number % 2}"], "v" * 200_000)
             self.compact()
         server.terminate()
         files, links = (sorted(self.folder.glob(name + "/*.trace")) for name in ("ring", "wal"))
+        bases = list(self.folder.glob("ring/*.base"))
         self.assertGreater(int(files[0].stem, 16), 1)
-        self.assertLessEqual(sum(path.stat().st_size for path in files + links), size)
+        self.assertLessEqual(sum(path.stat().st_size for path in [*files, *links, *bases]), size)
         self.assertFalse(links[0].with_suffix("").exists())
         self.assertEqual({path.stat().st_mode & 0o777 for path in files}, {0o600})
         output = replay(self.folder / "ring")
@@ -142,7 +142,7 @@ class OneMember(unittest.TestCase):
         self.assertEqual(output.count("anchor of m1"), 2)
         server.arguments.append("--trace-size=0")
         server.start().terminate()
-        self.assertEqual(list(self.folder.rglob("*.trace")), [])
+        self.assertEqual([*self.folder.rglob("*.trace"), *self.folder.rglob("*.base")], [])
 
     def test_the_default_size_follows_the_disk(self):
         server = self.start()
@@ -205,26 +205,28 @@ class OneMember(unittest.TestCase):
         self.assertNotIn("skipped", output)
         self.assertEqual(output.count("anchor of m1"), 2)
 
-    def test_defragment_frees_the_records_of_the_trace_only_under_nospace(self):
-        server = self.start("--trace-size=536870912")
-        file = Path(server.data_directory, "member/db/data.mdb")
-        for _ in range(8):
-            self.http.put_all(["k"], "v" * 1_000_000)
-        ctl(server, "del", "k")
-        # Its checkpoint writes the records to the file.
-        ctl(server, "defrag")
-        self.compact()
-        ctl(server, "defrag")
-        self.assertGreater(file.stat().st_size, 8_000_000)
-        self.http.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1)
-        ctl(server, "defrag")
-        self.assertLess(file.stat().st_size, 1_000_000)
-        ctl(server, "alarm", "disarm")
-        self.http.put_all(["after"])
-        server.terminate()
-        kept, = re.findall(r"keeps compacted records.*kept-bytes\D+(\d+).*trace-size\D+536870912", server.log())
-        self.assertAlmostEqual(8_000_000, int(kept), delta=10_000)
-        self.assertIn("after", keys_in(server.data_directory))
+    def test_defragment_frees_the_records_and_copies_a_base_first_except_under_nospace(self):
+        for is_full in False, True:
+            server = self.start("--trace-size=536870912")
+            for key in "abcdefgh":
+                self.http.put_all([key], "v" * 1_000_000)
+            # Its checkpoint writes the records to the file.
+            ctl(server, "defrag")
+            server.terminate()
+            server.start()
+            ctl(server, "del", "a", "c")
+            self.compact()
+            if is_full:
+                self.http.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1)
+            self.assertEqual(list(ring_of(server).glob("*.base")), [])
+            ctl(server, "defrag")
+            self.assertLess(Path(server.data_directory, "member/db/data.mdb").stat().st_size, 7_000_000)
+            ctl(server, "alarm", "disarm")
+            self.http.put_all(["after"])
+            server.terminate()
+            self.assertEqual("loses reach" in server.log(), is_full)
+            self.assertEqual("skipped" in replay(server.data_directory), is_full)
+            self.assertIn("after", keys_in(server.data_directory))
 
     def test_a_signal_and_an_alarm_keep_the_trace_of_a_running_member(self):
         server = self.start()
@@ -332,6 +334,10 @@ class OneMember(unittest.TestCase):
             self.http.put_all(["k"], "v" * 400_000)
         # Records that no checkpoint has need no room.
         ctl(server, "defrag")
+        # Only the first anchor, with its empty store, needs no base.
+        server.terminate()
+        shutil.rmtree(ring_of(server))
+        server.start()
         self.assertGreater(metric(self, server, "replayable_seconds"), 0)
         self.assertNotIn("nothing to replay", server.log())
         for _ in range(20):

@@ -8,6 +8,8 @@ import subprocess
 import sys
 import textwrap
 
+from tests.integration.checker import Checker
+from tests.integration.http_client import wait_until
 from tests.integration.servers import Server, etcdctl
 from tests.mutants.mutants import SEEDS, failures
 from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
@@ -92,17 +94,19 @@ def main() -> None:
     heading("4. Run the scenario without the bug. It passes, so it is a regression test.")
     simulate("run --plan shrunk.txt", r"^PASS .*", status=0, mutant="")
 
-    heading("5. Meet the same bug on a real member. Its watcher misses a delete.")
+    heading("5. Meet the same bug on a real member, with the checker beside it. A watcher misses a delete.")
     with Server(str(SHARED / "metastore"), ["--trace-dir=trace"], directory=str(FOLDER),
                 environment={"METASTORE_MUTANT": LOST_EVENT}) as member:
-        lose_an_event(member)
+        show("$ metastore replay --follow trace --keep-dir . &")
+        with Checker(SHARED / "metastore-sim", "trace", FOLDER, turned_on(LOST_EVENT)) as checker:
+            lose_an_event(member)
+            heading("6. While the member runs on, the same oracle names the lost event. The checker keeps the trace.")
+            wait_until(lambda: "the copy reproduces it" in checker.log(), seconds=60)
+            show(checker.log())
         member.terminate()
 
-    heading("6. Replay the trace that the member recorded. The same oracle names the lost event.")
-    simulate("replay trace", r"^violation .*\n.* misses the delete of key pods/a (.*\n)+VIOLATED .*", status=1)
-
     heading("7. Shrink the trace to a regression test. It has none of the real keys, so it is safe to post.")
-    simulate("shrink trace -o bug.txt", r"^SHRUNK .*", status=0)
+    simulate("shrink kept-violation -o bug.txt", r"^SHRUNK .*", status=0)
     show((FOLDER / "bug.txt").read_text())
 
     heading("8. The test fails with the bug, and passes without it.")

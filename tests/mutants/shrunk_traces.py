@@ -6,13 +6,14 @@ import contextlib
 import http.client
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
 from pathlib import Path
 
 from tests.integration.servers import Cluster, Server
-from tests.mutants.random_load import SECRET, Load
+from tests.mutants.random_load import SECRET, Load, prefix
 from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
 from tests.mutants.switches import turned_on
 from tests.mutants.variants import ROOT, all_variants
@@ -20,6 +21,8 @@ from tests.mutants.variants import ROOT, all_variants
 # This list was fixed before the shrinker was written. The first six need history, a restart or a stalled watcher.
 MUTANTS = ["MV4", "MV10", "WA7", "LE12", "WA10", "WA30", "MV7", "MV9", "MV12", "TX15", "OWN1", "OWN3", "WA16", "WA17",
            "LE2", "LE6", "OWN23", "AU5-nested", "AU5-lease", "AU6"]
+# So was this one, before the shrinker took several traces. They need a SIGKILL, an election or a snapshot.
+IN_A_CLUSTER = ["AU2", "ST2", "ST21", "LE16", "AU12", "WA1-told"]
 ON_A_FOLLOWER = "MV10-compacted-revision-read"
 ACTIONS_MAX = 30
 SHARE_MIN = 0.75
@@ -78,6 +81,50 @@ def record_follower(mutant: str, folder: Path, seed: int = 1) -> None:
         save(follower, folder)
 
 
+def record_cluster(mutant: str, folder: Path, seed: int = 1) -> None:
+    """A follower with watchers is suspended until it needs a snapshot. Then the leader is killed, and returns."""
+    load = Load(seed)
+    cluster = Cluster(str(SHARED / "metastore"), arguments=[
+        "--bcrypt-cost=4", "--snapshot-count=50", "--snapshot-catchup-entries=20",
+        "--limits=append_window_bytes_max=4096"])
+    for member in cluster.members:
+        member.environment = {"METASTORE_MUTANT": mutant}
+
+    def work_at(member: Server, role: str) -> None:
+        load.connect(member.endpoint)
+        load.run(150)
+        load.call("auth/role/add", name=f"{SECRET}-{role}")
+        # A checkpoint follows.
+        time.sleep(1.2)
+
+    with cluster, contextlib.closing(load):
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        # The mutant may crash a member, or keep it from starting.
+        with contextlib.suppress(OSError, http.client.HTTPException, AssertionError):
+            load.connect(follower.endpoint)
+            load.enable_auth()
+            work_at(follower, "first")
+            with load.open_watch({"create_request": prefix(f"/{SECRET}/")}):
+                load.put()
+                follower.signal(signal.SIGSTOP)
+                work_at(leader, "second")
+                work_at(leader, "third")
+                follower.signal(signal.SIGCONT)
+                work_at(follower, "fourth")
+            load.call("lease/grant", TTL=5)
+            leader.kill()
+            work_at(follower, "fifth")
+            leader.start(wait=False).wait_ready(seconds=5)
+            work_at(leader, "sixth")
+            # Short leases expire.
+            time.sleep(2)
+        folder.mkdir()
+        for member in cluster.members:
+            member.kill()
+            save(member, folder / member.name)
+
+
 def save(member: Server, folder: Path) -> None:
     subprocess.run([member.binary, "trace", "save", folder, "--data-dir", member.data_directory], check=True,
                    stdout=subprocess.DEVNULL)
@@ -91,7 +138,7 @@ def simulate(mutant: str, *words: str | Path) -> subprocess.CompletedProcess[str
 def shrink(mutant: str, trace: Path) -> str:
     """Returns a line that begins with "ok" if the trace has become a short regression test."""
     scenario = trace.with_suffix(".txt")
-    done = simulate(mutant, "shrink", trace, "-o", scenario, "--jobs", "1")
+    done = simulate(mutant, "shrink", *(sorted(trace.glob("m?")) or [trace]), "-o", scenario, "--jobs", "1")
     trace.with_suffix(".log").write_text(done.stdout)
     result = done.stdout.splitlines()[-1]
     if done.returncode != 0:
@@ -108,7 +155,7 @@ def shrink(mutant: str, trace: Path) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("mutants", nargs="*", default=MUTANTS, help="the first words of their names")
+    parser.add_argument("mutants", nargs="*", default=MUTANTS + IN_A_CLUSTER, help="the first words of their names")
     parser.add_argument("--seed", type=int, default=1, help="of the load")
     arguments = parser.parse_args()
     names = [one.name for word in arguments.mutants for one in all_variants() if f"{one.name}-".startswith(f"{word}-")]
@@ -118,7 +165,9 @@ def main() -> None:
     folder.mkdir()
     shrunk = 0
     for name in names:
-        (record_follower if name == ON_A_FOLLOWER else record)(name, folder / name, arguments.seed)
+        is_in_cluster = any(name.startswith(f"{word}-") for word in IN_A_CLUSTER)
+        recorder = record_cluster if is_in_cluster else record_follower if name == ON_A_FOLLOWER else record
+        recorder(name, folder / name, arguments.seed)
         result = shrink(name, folder / name)
         print(f"{name}: {result}", flush=True)
         shrunk += result.startswith("ok")

@@ -12,6 +12,7 @@ from pathlib import Path
 from unittest import mock
 
 from tests import RUN
+from tests.integration.checker import Checker
 from tests.integration.http_client import wait_until
 from tests.integration.servers import Cluster, Server, etcdctl
 from tests.integration.switchboard import Switchboard
@@ -69,6 +70,10 @@ class SilentBugs(unittest.TestCase):
         run(ROOT / "dev", "demo", status=0)
         self.assertIn("FAIL O5", (demo.FOLDER / "run.html").read_text())
         self.check_lost_event(demo.FOLDER / "trace")
+        # A restart of the checker counts the violation only once.
+        with Checker(SHARED / "metastore-sim", "trace", demo.FOLDER) as checker:
+            checker.finish()
+        self.assertEqual(checker.metric('violations_total{oracle="watch/no-missed-event"'), 1)
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
     def test_a_lost_event_with_the_memory_engine(self) -> None:

@@ -12,9 +12,10 @@ from pathlib import Path
 
 from tests import ROOT
 from tests.integration.authority import Authority
+from tests.integration.checker import Checker
 from tests.integration.http_client import HttpClient, wait_until
 from tests.integration.servers import HOST, Cluster, free_ports
-from tests.options import METASTORE
+from tests.options import METASTORE, SIMULATOR
 
 RULES = Path(ROOT, "packaging/helm/metastore/alerts.yaml")
 ALERTS = re.findall(r"- alert: MetaStore(\w+)", RULES.read_text())
@@ -42,6 +43,10 @@ CASES = [
     ("CertificateExpiring", {"metastore_certificate_expiry_timestamp_seconds": f"{14 * 86_400 + 300}x9 9000000"},
      [6], [4, 10]),
     ("CertificateExpiring", {"metastore_certificate_expiry_timestamp_seconds": "60x9"}, [5], []),
+    ("GuaranteeViolated", {'metastore_checker_violations_total,oracle="kv/members-agree"': "0 1 0"}, [1], [0, 2]),
+    ("CheckerStopped", {"metastore_checker_updated_timestamp_seconds": "0+60x9 540x19 1800"}, [20], [9, 19, 30]),
+    ("CheckerStopped", {"metastore_checker_lag_seconds": "1x9 700x9 0"}, [15], [14, 20]),
+    ("CheckerStopped", {"metastore_checker_skipped_seconds_total": "5x9 5+60x19 1145x19"}, [25], [9, 45]),
 ]
 
 
@@ -81,6 +86,9 @@ class Rules(unittest.TestCase):
         flags = ["--archive-dir=archive", "--prefix-quotas=/*/=25%", *authority.flags("peer", "--peer-")]
         with Cluster(METASTORE, 1, flags, peer_scheme="https") as cluster:
             page = HttpClient(self, cluster.members[0].endpoint).request("GET", "/metrics")[1].decode()
+            checker = Checker(SIMULATOR, cluster.members[0].data_directory, cluster.members[0].directory)
+            checker.finish()
+            page += checker.metrics_path.read_text()
         read = set(re.findall(r"\b(?:metastore|process|etcd)_\w+", RULES.read_text()))
         self.assertEqual(set(), read - set(re.findall(r"^\w+", page, re.MULTILINE)))
 

@@ -6,5 +6,5 @@ test('kubernetes', python_test, args: [files('kubernetes_test.py'), current_etcd
 test('helm', python_test, args: files('helm_test.py'), depends: [metastore, metastore_sim],
   suite: 'ecosystem', timeout: 1800)
 test('pod commands', python_test, args: files('pod_test.py'), depends: metastore, suite: 'integration', timeout: 60)
-test('alert rules', python_test, args: [files('alerts_test.py'), 'Rules'], depends: metastore, suite: 'slow',
-  timeout: 60)
+test('alert rules', python_test, args: [files('alerts_test.py'), 'Rules'], depends: [metastore, metastore_sim],
+  suite: 'slow', timeout: 60)

@@ -56,6 +56,7 @@ class Packaging(unittest.TestCase):
         unit = self.read("usr/lib/systemd/system/metastore.service")
         program = os.path.join(self.place, re.search(r"^ExecStart=/(.*)$", unit, re.MULTILINE)[1])
         self.verify("metastore.service", unit)
+        self.verify("metastore-checker.service", self.read("usr/lib/systemd/system/metastore-checker.service"))
 
         state = os.path.join(self.place, "state")
         os.mkdir(state)
@@ -127,7 +128,8 @@ class Packaging(unittest.TestCase):
 
     def test_the_unit_in_place_of_etcd_reads_the_settings_of_etcd_and_serves_its_data(self):
         self.install()
-        self.assertEqual(["metastore.service"], os.listdir(os.path.join(self.place, "usr/lib/systemd/system")))
+        self.assertEqual(["metastore-checker.service", "metastore.service"],
+                         sorted(os.listdir(os.path.join(self.place, "usr/lib/systemd/system"))))
         unit = self.read("usr/share/metastore/etcd.service")
         self.verify("etcd.service", unit)
         debian = os.path.join(ROOT, "build/etcd")
@@ -185,6 +187,7 @@ class Packaging(unittest.TestCase):
         self.assertIn("Version: 2.0\n", run(*dpkg, "--status", "metastore"))
         self.assertTrue(os.path.lexists(
             os.path.join(root, "etc/systemd/system/multi-user.target.wants/metastore.service")))
+        self.assertEqual([], list(Path(root, "etc").rglob("metastore-checker.service")))
         run(*dpkg, "--remove", "metastore")
         self.assertFalse(os.path.exists(os.path.join(root, "usr/bin/metastore")))
         self.assertEqual("ETCD_NAME=mine\n", self.read("root/etc/default/metastore"))

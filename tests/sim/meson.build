@@ -3,8 +3,8 @@
 runs = executable('runs_test', oracle_test_sources, sim_member_test_sources,
   'access_test.cc', 'determinism_test.cc', 'power_loss_test.cc', 'reference_test.cc', 'scenarios_test.cc',
   'snapshot_crash_test.cc', 'swap_test.cc', 'verdicts_test.cc',
-  dependencies: [sim_dep, script_dep, doctest_dep], override_options: 'unity_size=48')
-foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_oracles', 'scenarios',
+  link_with: sim_shrink_lib, dependencies: [sim_dep, script_dep, doctest_dep], override_options: 'unity_size=48')
+foreach name : ['access', 'determinism', 'message_faults', 'power_loss', 'recording_oracles', 'scenarios', 'shrink',
   'snapshot_crash', 'swap', 'verdicts']
   test(name, runs, args: '--source-file=*/@0@_test.cc'.format(name), suite: 'unit', timeout: 300)
 endforeach

@@ -75,3 +75,20 @@ groups:
             The {{ $labels.kind }} certificate of {{ $labels.instance }} for {{ $labels.use }} traffic has less than
             14 days left.
           runbook_url: docs/operating/incidents.md#a-certificate-expires
+      - alert: MetaStoreGuaranteeViolated
+        expr: metastore_checker_violations_total{job!=""} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The checker on {{ $labels.instance }} has found a violation of {{ $labels.oracle }}."
+          runbook_url: docs/operating/incidents.md#a-guarantee-was-violated
+      - alert: MetaStoreCheckerStopped
+        expr: >-
+          time() - metastore_checker_updated_timestamp_seconds{job!=""} > 300
+          or metastore_checker_lag_seconds{job!=""} > 600
+          or rate(metastore_checker_skipped_seconds_total{job!=""}[10m]) > 0.5
+          or metastore_checker_checked_timestamp_seconds{job!=""} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The checker on {{ $labels.instance }} has stopped, lags, or skips most of the trace."
+          runbook_url: docs/operating/incidents.md#the-checker-has-stopped

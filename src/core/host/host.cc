@@ -101,7 +101,7 @@ void Host::execute(Effects effects) {
   if (effects.checkpoint) executors_->checkpoints.write(std::move(*effects.checkpoint));
   if (!effects.backup_steps.empty()) executors_->backups.take(std::move(effects.backup_steps));
   if (!effects.image_steps.empty()) executors_->checkpoints.stage(std::move(effects.image_steps));
-  if (effects.defragment) executors_->checkpoints.defragment(recorded().space);
+  if (effects.defragment) executors_->checkpoints.defragment();
   if (effects.peers) executors_->peers.set_peers(std::move(*effects.peers));
   if (!effects.messages.empty()) executors_->peers.send(std::move(effects.messages));
   if (effects.serve) {

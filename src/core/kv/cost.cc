@@ -49,6 +49,10 @@ std::uint64_t resident_bytes(const Applier& applier, bool has_engine) {
          (has_engine ? 0 : values.cached_bytes());
 }
 
+bool is_filled_by_leases(const Applier& applier) {
+  return applier.lessor().size() * resident_bytes_a_lease > resident_bytes(applier, true) / 4;
+}
+
 std::uint64_t size_in_use(const Applier& applier) {
   return applier.store().encoded_bytes() + applier.lessor().size() * lease_bytes;
 }

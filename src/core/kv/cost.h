@@ -28,6 +28,8 @@ std::uint64_t size_in_use(const Applier& applier);
 /// What of the state cannot leave memory.
 std::uint64_t resident_bytes(const Applier& applier, bool has_engine);
 inline constexpr std::uint64_t resident_bytes_a_lease = 192;
+/// Whether leases take more than a quarter of that.
+bool is_filled_by_leases(const Applier& applier);
 
 }  // namespace metastore::kv
 

@@ -98,8 +98,8 @@ void Arena::free_single(char* block, std::size_t size) {
 
 Arena::Slab* Arena::take_slab() {
   ++slabs_in_use_;
-  if (regions_.empty() || regions_.front().live == region_slabs)
-    regions_.push_front({static_cast<char*>(::operator new(region_slabs * slab_bytes, std::align_val_t(slab_bytes)))});
+  if (regions_.empty() || regions_.front().live == region_slabs_)
+    regions_.push_front({static_cast<char*>(::operator new(region_slabs_ * slab_bytes, std::align_val_t(slab_bytes)))});
   const auto region = regions_.begin();
   void* memory = region->empty;
   if (region->empty != nullptr) {
@@ -108,7 +108,7 @@ Arena::Slab* Arena::take_slab() {
   } else {
     memory = region->memory + region->touched++ * slab_bytes;
   }
-  if (++region->live == region_slabs) regions_.splice(regions_.end(), regions_, region);
+  if (++region->live == region_slabs_) regions_.splice(regions_.end(), regions_, region);
   return new (memory) Slab{.region = region, .unused = first_block};
 }
 
@@ -116,7 +116,7 @@ void Arena::free_slab(Slab* slab) {
   --slabs_in_use_;
   const auto region = slab->region;
   slab->next = std::exchange(region->empty, slab);
-  if (region->live-- == region_slabs) regions_.splice(regions_.begin(), regions_, region);
+  if (region->live-- == region_slabs_) regions_.splice(regions_.begin(), regions_, region);
   if (region->live > 0) return;
   gap_bytes_ -= region->touched * slab_bytes;
   ::operator delete(region->memory, std::align_val_t(slab_bytes));

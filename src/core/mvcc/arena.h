@@ -14,12 +14,13 @@ namespace metastore::mvcc {
 
 class Arena {
  public:
-  Arena() = default;
+  /// A region is one allocation; untouched slabs use no physical memory.
+  explicit Arena(std::size_t region_slabs = 64) : region_slabs_(region_slabs) {}
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
   ~Arena();
 
-  /// Allocates `size` unaligned bytes. Requires: size > 0.
+  /// Allocates `size` bytes at a multiple of 16. Requires: size > 0.
   char* allocate(std::size_t size);
   /// Requires: `size` is the size that was allocated.
   void free(char* block, std::size_t size);
@@ -29,14 +30,12 @@ class Arena {
   /// Bytes of the slabs in use and of the single blocks. Empty slabs do not count.
   std::size_t held_bytes() const { return slabs_in_use_ * slab_bytes + single_bytes_; }
   /// Bytes of all regions, with their empty slabs.
-  std::size_t region_bytes() const { return regions_.size() * region_slabs * slab_bytes; }
+  std::size_t region_bytes() const { return regions_.size() * region_slabs_ * slab_bytes; }
   /// Bytes of the freed blocks and of the empty slabs. They stay in memory until their whole region is empty.
   std::size_t gap_bytes() const { return gap_bytes_; }
 
  private:
   static constexpr std::size_t slab_bytes = 64 * 1024;
-  /// A region is one allocation; untouched slabs use no physical memory.
-  static constexpr std::size_t region_slabs = 64;
   static constexpr std::size_t fine_step = 16;  ///< The distance between size classes up to fine_max.
   /// Above it, up to block_max, the distance is an eighth of a power of two.
   static constexpr std::size_t fine_max = 1024;
@@ -82,6 +81,7 @@ class Arena {
   void link(std::size_t size_class, Slab* slab);
   void unlink(std::size_t size_class, Slab* slab);
 
+  const std::size_t region_slabs_;
   std::list<Region> regions_;  ///< The full ones come last.
   std::array<Slab*, class_count> with_room_{};
   Single* singles_ = nullptr;
@@ -89,6 +89,20 @@ class Arena {
   std::size_t used_bytes_ = 0;
   std::size_t single_bytes_ = 0;
   std::size_t gap_bytes_ = 0;
+};
+
+/// For the nodes of a container. The arena must outlive it.
+template <typename T>
+struct ArenaAllocator {
+  using value_type = T;
+  explicit ArenaAllocator(Arena& arena_) : arena(&arena_) {}
+  template <typename Other>
+  explicit ArenaAllocator(const ArenaAllocator<Other>& other) : arena(other.arena) {}
+  T* allocate(std::size_t count) { return static_cast<T*>(static_cast<void*>(arena->allocate(count * sizeof(T)))); }
+  void deallocate(void* block, std::size_t count) { arena->free(static_cast<char*>(block), count * sizeof(T)); }
+  bool operator==(const ArenaAllocator&) const = default;
+
+  Arena* arena;
 };
 
 }  // namespace metastore::mvcc

@@ -207,8 +207,8 @@ std::uint64_t Store::hash_if_compacted_at(Revision compacted) const {
 }
 
 MemoryUse Store::memory() const {
-  return {arena_.held_bytes() + values_.cached_bytes() + values_.lent_bytes(), index_.memory_bytes(),
-          history_.size() * sizeof(Event)};
+  return {arena_.held_bytes() + values_.cached_bytes() + values_.lent_bytes(),
+          index_.memory_bytes() + values_.index_bytes(), history_.size() * sizeof(Event)};
 }
 
 void Store::discard() {

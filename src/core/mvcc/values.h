@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/base/fields.h"
 #include "core/base/limits.h"
+#include "core/mvcc/arena.h"
 #include "core/mvcc/holds.h"
 #include "core/mvcc/record.h"
 
@@ -55,6 +56,7 @@ class Values {
   std::uint64_t cached_bytes() const { return cached_bytes_; }
   std::uint64_t lent_bytes() const { return lent_bytes_; }
   std::uint64_t missing_bytes() const { return missing_bytes_; }
+  std::uint64_t index_bytes() const { return nodes_.used_bytes(); }
   bool has_missing() const { return missing_bytes_ > 0; }
 
   /// Whether the oldest cached record lies at or before `revision`.
@@ -85,14 +87,17 @@ class Values {
     Record record;
     Bytes message;  ///< Empty while it is missing.
   };
-  using Records = absl::btree_map<RevisionPair, Large>;
+  using Records = absl::btree_map<RevisionPair, Large, std::less<RevisionPair>,
+                                  ArenaAllocator<std::pair<const RevisionPair, Large>>>;
 
   void drop(Records::value_type& large);
   /// An anchor's store begins with all values cached.
   void on_loaded();
 
   const Residence residence_;
-  Records records_;
+  /// The heap would put these long-lived nodes among cached values of their size. Then eviction would free no page.
+  Arena nodes_{1};
+  Records records_{std::less<RevisionPair>(), Records::allocator_type(nodes_)};
   RevisionPair watermark_;
   absl::btree_set<RevisionPair> lent_;
   absl::btree_map<RevisionPair, Bytes> copies_;
@@ -100,7 +105,7 @@ class Values {
   std::uint64_t lent_bytes_ = 0;
   std::uint64_t missing_bytes_ = 0;
 
-  // Rebuilt: records_, copies_, cached_bytes_, lent_bytes_, missing_bytes_.
+  // Rebuilt: nodes_, records_, copies_, cached_bytes_, lent_bytes_, missing_bytes_.
   METASTORE_FIELDS(watermark_, lent_);
 };
 

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/kv/authorization.h"
+#include "core/kv/cost.h"
 #include "core/mvcc/prefixes.h"
 #include "server/metrics/metrics.h"
 #include "server/metrics/metrics_page.h"
@@ -148,6 +149,7 @@ class AccountingWriter {
     json_.number("proposals_pending", replica_.proposals_pending());
     json_.number("memory_limit_bytes", replica_.memory().limit_bytes());
     json_.flag("is_memory_full", replica_.is_memory_full() || replica_.memory().is_crowded());
+    json_.flag("is_filled_by_leases", kv::is_filled_by_leases(replica_.applier()));
     json_.object("memory_bytes", [&] {
       for (std::size_t use = 0; use < use_names.size(); ++use)
         json_.number(use_names[use], replica_.memory().charged(static_cast<Use>(use)));

@@ -455,6 +455,8 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
                                  check_absent(flags, cli::Absence::refused)}) {
     if (!verdict) return verdict.error();
   }
+  if (flags.trace_retention != Duration() && flags.trace_retention < Duration::seconds(1))
+    return std::string("--trace-retention must be at least 1s, or 0 for no limit");
   if (flags.trace_size > 0 && flags.trace_size < 65'536)
     return std::string("--trace-size counts bytes: give 0, or at least 65536");
   if (flags.name.empty()) return std::string("--name must not be empty");
@@ -469,6 +471,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
       .trace_dir = flags.trace_dir,
       .trace_bytes = flags.trace_size,
       .trace_follows_disk = !flags.given.contains("trace-size"),
+      .trace_retention = flags.trace_retention,
       .keeps_state = flags.engine == "lmdb",
       .reuses_port = flags.socket_reuse_port,
       .locks_memory = flags.memory_mlock,

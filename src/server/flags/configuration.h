@@ -34,6 +34,7 @@ struct Configuration {
   std::string trace_dir;  ///< Empty: the trace is in data_dir.
   std::uint64_t trace_bytes = 0;
   bool trace_follows_disk = false;  ///< --trace-size was not given.
+  Duration trace_retention;         ///< 0: no limit.
   std::vector<Url> listen_peer_urls;
   std::vector<Url> listen_client_urls;
   std::vector<Url> listen_client_http_urls;

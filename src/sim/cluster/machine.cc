@@ -101,7 +101,8 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
   if (disks_.is_outdated())
     around_.oracles.fail({Oracle::no_stale_copy, around_.world.now(), "a member starts again on an outdated copy"});
   for (const Event& event : origin != nullptr ? origin->owed : std::vector<Event>()) member_->inbox().post(event);
-  if (around_.plan.tuning.trace_bytes > 0 && !idle_storage_) start_recorder(boot_name);
+  if (around_.plan.tuning.trace_bytes > 0 && !idle_storage_)
+    trace_.start(*member_, *loop_, workers_.create("trace " + boot_name), *this);
   // Peers would close the connection of a new member at a message of the former one.
   if (std::exchange(subject_.id, id()) != id()) message_faults_.drop_late();
   subject_.is_on_own_disk = disks_.is_on_own_disk();
@@ -127,15 +128,6 @@ void Machine::on_boot_refused(const server::BootError& error, std::string_view d
         disk_oracle_.on_refused(around_.world.now(), error.message(), damaged_path, disks_.is_working()));
   }
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "refuses to boot: " + error.message());
-}
-
-void Machine::start_recorder(const std::string& boot_name) {
-  recorder_worker_ = workers_.create("trace " + boot_name);
-  recorder_ = std::make_unique<recorder::Recorder>(
-      member_->replica(), around_.plan.tuning.trace_bytes,
-      recorder::RecorderPorts{*loop_, trace_files_, trace_files_, *recorder_worker_, workers_.engine(), *this});
-  ASSERT(recorder_->start().ok());
-  member_->record_with(*recorder_);
 }
 
 void Machine::set_peer_url(const std::string& url) {
@@ -290,8 +282,7 @@ void Machine::clear() {
   around_.oracles.on_crash(id());
   member_.reset();
   archive_.on_down(around_.plan.tuning.archives && around_.network.is_dark(number_));
-  recorder_worker_.reset();
-  recorder_.reset();
+  trace_.stop();
   loop_.reset();
   if (was_paused) around_.network.thaw(number_);
   run_ = {};
@@ -333,6 +324,7 @@ void Machine::on_effects(const Effects& effects) {
   if (around_.plan.ends_with_corruption && Disks::has_corrupt_row(replica())) subject_.is_corrupt = true;
   member_oracles_.on_turn(status, effects);
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
+  trace_.on_effects(effects);
   disks_.on_turn(replica(), status, effects);
   // A removed member may die while it marks its directory, before it is asked to stop.
   if (effects.leave) around_.history.set(History::Spell::stopping, number_, true, around_.world.now());
@@ -357,6 +349,11 @@ void Machine::log(const std::vector<LogLine>& lines) {
     if (may_evict && !is_down() && subject_.has_small_budget()) transport_.expect_breaks();
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
+    if (line.message == recorder::base_copied) {
+      std::string wrong = trace_.check_base(get_as<std::string>(line.fields[0].value), replica().config().incarnation);
+      if (!wrong.empty())
+        around_.oracles.fail({Oracle::replays_exactly, around_.world.now(), std::move(wrong), "base"});
+    }
     ++facts_[std::string(line.message)];
     if (around_.trace.is_wanted()) around_.trace.add(around_.world.now(), name_, explain::line_text(line));
   }
@@ -392,6 +389,11 @@ void Machine::count(Counts& counts) const {
   counts.add("mark: boots from a checkpoint", disks_.engines().counts().reopened);
 
   counts.add("judged: O11 scrubs of whole files", logged("the scrub found no damage"));
+  if (around_.plan.tuning.trace_bytes > 0) {
+    counts.add("judged: bases of traces", logged(recorder::base_copied));
+    counts.add("fault: traces that lose reach", logged("the trace loses reach, because a base was not copied") +
+                                                    logged("the trace has nothing to replay"));
+  }
   if (around_.plan.tuning.archives) {
     counts.add("fault: an archive fails", logged("the archive fails; trying again and again"));
     counts.add("fault: files of an archive vanish", archive_.vanished_files());

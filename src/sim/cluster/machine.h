@@ -14,12 +14,12 @@
 
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
-#include "recorder/recorder.h"
 #include "server/member.h"
 #include "sim/cluster/disks.h"
 #include "sim/cluster/launcher.h"
 #include "sim/cluster/message_faults.h"
 #include "sim/cluster/surroundings.h"
+#include "sim/cluster/trace_disk.h"
 #include "sim/cluster/workers.h"
 #include "sim/oracles/archive/archive_disk.h"
 #include "sim/oracles/storage/disks.h"
@@ -37,7 +37,6 @@
 #include "sim/world/network_sim.h"
 #include "sim/world/trace_log.h"
 #include "sim/world/world.h"
-#include "storage/files_memory.h"
 
 namespace metastore::sim {
 
@@ -209,7 +208,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void log(const std::vector<LogLine>& lines) override;
 
   void clear();
-  void start_recorder(const std::string& boot_name);
 
   Surroundings around_;
   ClientTransport& transport_;
@@ -230,10 +228,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   std::unique_ptr<server::LocalMember> member_;
   Workers workers_{around_.plan, around_.world};
   std::optional<server::StoragePorts> idle_storage_;  ///< Owns the workers if the member stores nothing.
-  /// The trace is never read. The recorder runs because it changes what the engine holds at a restart.
-  storage::MemoryFiles trace_files_;
-  std::unique_ptr<recorder::Recorder> recorder_;
-  std::unique_ptr<WorkerSim> recorder_worker_;
+  TraceDisk trace_{around_.plan, name_};
   std::optional<Instant> paused_at_;
   Calling<&Machine::resume> resuming_{*this};
   Timer resumption_;

@@ -275,6 +275,7 @@ std::string describe(const Request& request) {
                [](const Leases&) { return std::string("list leases"); },
                [](const HashKv& asked) { return "hash of revision " + std::to_string(asked.revision); },
                [](const Alarm& alarm) {
+                 if (alarm.raises) return "raise an alarm of member " + std::to_string(alarm.disarmed);
                  return alarm.disarmed == 0 ? "list alarms" : "disarm member " + std::to_string(alarm.disarmed);
                },
                [](const Defragment&) { return std::string("defragment"); },

@@ -122,6 +122,9 @@ struct HashKv {
 /// Lists the members that have run out of space, or clears the alarm of one of them.
 struct Alarm {
   std::uint64_t disarmed = 0;  ///< The id of the member whose alarm is cleared; 0 only lists.
+  /// Only in a sequential scenario: the alarm is raised instead, and it is CORRUPT.
+  bool raises = false;
+  bool is_corrupt = false;
 };
 
 /// Rewrites the member's database file without unused space.

@@ -10,8 +10,16 @@
 
 namespace metastore::sim {
 
+/// What is wrong, as the end of a sentence. Without a rule, nothing is.
+struct Breach {
+  std::string rule;
+  std::string text;
+  explicit operator bool() const { return !rule.empty(); }
+};
+
 struct Finding {
   Oracle oracle;
+  std::string rule;  ///< See Violation::rule.
   std::string text;
   RequestId call = {};  ///< The request or stream that it concerns; 0 for none.
   std::int64_t watch_id = -1;

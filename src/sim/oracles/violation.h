@@ -14,6 +14,8 @@ struct Violation {
   Oracle oracle;
   Instant at;
   std::string message;
+  /// Tells the rules of one oracle apart, so that `shrink` does not drift to another bug. May be empty.
+  std::string rule = {};
 };
 
 /// "term 7".

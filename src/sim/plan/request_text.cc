@@ -219,7 +219,9 @@ std::string request_text(const Request& request) {
                  [](const HashKv& asked) { return "hash_kv" + number_text("revision", asked.revision); },
                  [](const Alarm& alarm) {
                    return alarm.disarmed == 0 ? "alarms"
-                                              : "disarm " + std::to_string(static_cast<std::int64_t>(alarm.disarmed));
+                                              : std::string(alarm.raises ? "raise" : "disarm") +
+                                                    (alarm.is_corrupt ? "_corrupt " : " ") +
+                                                    std::to_string(static_cast<std::int64_t>(alarm.disarmed));
                  },
                  [](const Defragment&) { return std::string("defragment"); },
                  [](const HashState&) { return std::string("hash_state"); }},
@@ -254,7 +256,9 @@ std::optional<Request> parse_request(WordReader& words) {
   if (verb == "leases") request = Leases{};
   if (verb == "hash_kv") request = HashKv{words.take_number("revision", 0)};
   if (verb == "alarms") request = Alarm{};
-  if (verb == "disarm") request = Alarm{static_cast<std::uint64_t>(take_id(words, is_wrong))};
+  if (verb == "disarm" || verb == "raise" || verb == "disarm_corrupt" || verb == "raise_corrupt")
+    request = Alarm{static_cast<std::uint64_t>(take_id(words, is_wrong)), verb.starts_with("raise"),
+                    verb.ends_with("corrupt")};
   if (verb == "defragment") request = Defragment{};
   if (verb == "hash_state") request = HashState{};
   if (!words.is_empty() || words.is_wrong() || is_wrong) return std::nullopt;

@@ -33,6 +33,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("compaction_check_interval", "between two comparisons of compaction hashes; 0: none",
         tuning.compaction_check_interval);
   field("trace_bytes", "`--trace-size`; 0: no flight recorder", tuning.trace_bytes);
+  field("trace_retention", "`--trace-retention`", tuning.trace_retention);
+  field("trace_fault_percent", "compactions at which the trace's disk fails or stalls", tuning.trace_fault_percent);
   field("archives", "`--archive-dir`, on a disk with faults of its own", tuning.archives);
   field("judges_recordings", "the oracles of a replay check each member too", tuning.checks_recordings);
   field("is_unhealthy_in_defragment", "a member is unhealthy during Defragment", tuning.is_unhealthy_in_defragment);

@@ -29,6 +29,8 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.has_eager_progress = prng.chance(3, 4);
   tuning.archives = prng.chance(1, 5);
   if (prng.chance(1, 8)) tuning.downgraded_boot = tuning.older_boots + 2 + prng.below(2);
+  if (tuning.trace_bytes > 0 && prng.chance(1, 4)) tuning.trace_retention = interval();
+  if (tuning.trace_bytes > 0 && prng.chance(1, 2)) tuning.trace_fault_percent = prng.below(50);
   return tuning;
 }
 

@@ -17,7 +17,9 @@ struct Tuning {
   bool checks_at_start = false;
   Duration check_interval;
   Duration compaction_check_interval;
-  std::uint64_t trace_bytes = 0;   ///< --trace-size.
+  std::uint64_t trace_bytes = 0;  ///< --trace-size.
+  Duration trace_retention = {};
+  std::uint64_t trace_fault_percent = 0;
   bool archives = false;           ///< --archive-dir
   bool checks_recordings = false;  ///< Each member is also checked as a replay of its recording is.
   bool is_unhealthy_in_defragment = false;

@@ -120,7 +120,11 @@ void Simulation::perform(const ActionKind& action) {
 }
 
 bool Simulation::can_perform(const ActionKind& action) const {
-  if (holds_alternative<CallAuth>(action) && !plan_.is_sequential) return false;
+  const auto* asked = get_if<Ask>(&action);
+  const auto* alarm = asked != nullptr ? get_if<Alarm>(&asked->request) : nullptr;
+  const bool needs_sequence =
+      holds_alternative<CallAuth>(action) || (alarm != nullptr && (alarm->raises || alarm->is_corrupt));
+  if (needs_sequence && !plan_.is_sequential) return false;
   const auto is_one_of = [](std::uint64_t number, const auto& list) { return number > 0 && number <= list.size(); };
   return visit(Overloaded{[&](const CutLinks& cut) {
                             return std::all_of(cut.links.begin(), cut.links.end(), [&](const auto& link) {
@@ -170,6 +174,7 @@ void Simulation::play_next() {
   }
   // Actions that one event executed are executed in one event again.
   while (!actions_ahead_.empty() && actions_ahead_.front().at <= world_.now()) {
+    if (before_each_ != nullptr) before_each_->run();
     const Action action = std::move(actions_ahead_.front());
     actions_ahead_.pop_front();
     perform(action.kind);

@@ -67,7 +67,7 @@ class Simulation {
   /// can_perform(action).
   void perform(const ActionKind& action);
   /// Performs actions at their times. Requires: they are ordered by time.
-  /// In a sequential scenario, an action that takes longer delays all later ones. There, `before_each` may change
+  /// In a sequential scenario, an action that takes longer delays all later ones. `before_each` may change
   /// next_action().
   void play(std::vector<Action> actions, port::Task* before_each = nullptr);
   Action& next_action() { return actions_ahead_.front(); }

@@ -1,6 +1,35 @@
 #include "sim/shrink/draft.h"
 
+#include "sim/run/scenario.h"
+
 namespace metastore::sim {
+
+Draft Draft::of(Plan plan, std::vector<Action> actions) {
+  Draft draft{.seed = std::exchange(plan.seed, story_plan().seed),
+              .is_sequential = std::exchange(plan.is_sequential, false)};
+  draft.settings = sim::settings(plan);
+  for (Action& action : actions) draft.steps.push_back({std::move(action)});
+  return draft;
+}
+
+std::optional<Plan> Draft::plan() const {
+  Plan plan = story_plan();
+  plan.seed = seed;
+  plan.is_sequential = is_sequential;
+  std::string lines;
+  for (const std::string& line : settings) lines += line + "\n";
+  return read_plan(lines, plan).empty() ? std::optional(plan) : std::nullopt;
+}
+
+std::vector<Action> Draft::actions() const {
+  std::vector<Action> all;
+  for (const DraftStep& step : steps) all.push_back(step.action);
+  return all;
+}
+
+std::size_t Draft::faults() const {
+  return static_cast<std::size_t>(std::ranges::count_if(steps, is_fault, &DraftStep::action));
+}
 
 void ActionFields::add(KeyRange& range) {
   ranges.push_back(range);

@@ -1,7 +1,8 @@
-// A draft is a trace on its way to a scenario: the actions of a sequential scenario, which still name the recorded
-// revisions. Any step can be removed, because a run translates the revisions and comparisons of the remaining steps.
+// A draft is a failure on its way to a scenario: settings and actions, which still name the revisions of the original
+// run. Any step can be removed, because a run translates the revisions and comparisons of the remaining steps.
 //
-//   trace -> transcriber.h -> excerpt.h -> reductions.h -> anonymize.h -> resolver.h -> scenario
+//   seed or scenario ---------------------+-> shrinker.h -> (anonymize.h) -> resolver.h -> scenario
+//   traces -> transcriber.h -> excerpt.h -'
 #ifndef METASTORE_SIM_SHRINK_DRAFT_H_
 #define METASTORE_SIM_SHRINK_DRAFT_H_
 
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "sim/plan/action.h"
+#include "sim/plan/plan.h"
 
 namespace metastore::sim {
 
@@ -20,7 +22,7 @@ struct DraftStep {
   };
 
   Action action;
-  std::int64_t revision = 0;  ///< The recorded revision before the step.
+  std::int64_t revision = 0;  ///< The recorded revision before the step. With 0, nothing is translated.
   bool makes_revision = false;
   bool is_expiry = false;   ///< It revokes a lease that expired in the recording.
   bool is_suspect = false;  ///< It belongs to the call or the turn that failed.
@@ -32,7 +34,15 @@ struct DraftStep {
 struct Draft {
   std::vector<std::string> settings;  ///< A later line overrides an earlier one.
   std::vector<DraftStep> steps;       ///< Neither their times nor their revisions fall.
-  std::uint64_t members = 1;          ///< The recorded member is member 1.
+  std::uint64_t seed = 1;             ///< For the noise of disks and networks.
+  bool is_sequential = false;
+
+  static Draft of(Plan plan, std::vector<Action> actions);
+  /// None if the settings contradict each other.
+  std::optional<Plan> plan() const;
+  std::vector<Action> actions() const;
+  std::size_t faults() const;
+  std::size_t events() const { return steps.size() - faults(); }
 };
 
 /// Points to the parts of an action, also in nested transactions.

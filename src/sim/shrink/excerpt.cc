@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/shrink/reductions.h"
+
 namespace metastore::sim {
 namespace {
 
@@ -39,7 +41,9 @@ class Selection {
       return !excerpt_.is_narrow && !closed_.contains(*fields.watcher);
     }
     if (const auto* call = get_if<CallAuth>(&kind))
-      return call->method != kv::Method::authenticate || tokens_.contains(call->caller.token);
+      return call->method != kv::Method::authenticate || tokens_.contains(call->caller.token) ||
+             (is_recent && !excerpt_.is_narrow);
+    if (request_as<Alarm>(step) != nullptr) return true;
     if (!holds_alternative<Ask>(kind) && !holds_alternative<Renew>(kind)) return true;
     if (const Grant* grant = request_as<Grant>(step); grant != nullptr && leases_.contains(grant->id)) return true;
     if (request_as<Compact>(step) != nullptr) return is_recent || compactions_.empty();
@@ -70,10 +74,6 @@ class Selection {
   std::set<std::uint64_t> tokens_;
 };
 
-bool needs_peers(const ActionKind& kind) {
-  return holds_alternative<MoveLeader>(kind) || holds_alternative<CutLinks>(kind) || holds_alternative<Mend>(kind);
-}
-
 }  // namespace
 
 void Excerpt::cut(Draft& draft) const {
@@ -81,23 +81,21 @@ void Excerpt::cut(Draft& draft) const {
   std::vector<DraftStep> kept;
   for (std::size_t i = draft.steps.size(); i-- > 0;) {
     DraftStep& step = draft.steps[i];
-    if ((!is_cluster && needs_peers(step.action.kind)) || (lets_leases_expire && step.is_expiry)) continue;
-    if (!selection.keeps(step)) continue;
-    if (std::uint64_t* member = ActionFields(step.action.kind).member; member != nullptr && !is_cluster) *member = 1;
+    if ((lets_leases_expire && step.is_expiry) || !selection.keeps(step)) continue;
     if (Grant* grant = request_as<Grant>(step); grant != nullptr && !lets_leases_expire)
       grant->ttl_seconds = std::max(grant->ttl_seconds, lasting_ttl_seconds);
     kept.push_back(std::move(step));
   }
   std::ranges::reverse(kept);
   draft.steps = std::move(kept);
-  if (!is_cluster) draft.members = 1;
+  if (!is_cluster) keep_members(draft, 1);
   if (!has_low_limits) return;
   for (const std::string_view limit : lowered_limits) draft.settings.push_back("limit " + std::string(limit) + "=2");
 }
 
 std::string Excerpt::text() const {
   return (requests == SIZE_MAX ? "all" : "the last " + std::to_string(requests)) +
-         (is_narrow ? " writes to the failing keys" : " requests") + (is_cluster ? ", three members" : "") +
+         (is_narrow ? " writes to the failing keys" : " requests") + (is_cluster ? ", a cluster" : "") +
          (has_low_limits ? ", low limits" : "") + (lets_leases_expire ? ", leases that expire" : "");
 }
 
@@ -106,7 +104,7 @@ std::vector<Excerpt> excerpts_of(const Draft& draft) {
   for (std::size_t count = 256; excerpts.empty() || excerpts.back().requests != SIZE_MAX; count *= 8) {
     const std::size_t requests = count < draft.steps.size() ? count : SIZE_MAX;
     for (const bool is_cluster : {false, true}) {
-      if (is_cluster && draft.members == 1) continue;
+      if (is_cluster && draft.plan()->members == 1) continue;
       for (const bool is_narrow : {true, false}) {
         for (const bool has_low_limits : {true, false})
           excerpts.push_back({requests, is_narrow, is_cluster, has_low_limits});

@@ -22,7 +22,7 @@ struct Excerpt {
   bool is_narrow = false;           ///< Only the failing call and the writes to its keys count.
   bool is_cluster = false;
   bool has_low_limits = false;
-  /// Otherwise they are revoked where the trace says, because it lacks the keep-alives that other members got.
+  /// Otherwise they are revoked where the trace says, because a scenario has another pace, and may lack keep-alives.
   bool lets_leases_expire = false;
 
   void cut(Draft& draft) const;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/plan/drawn_limits.h"
 #include "sim/plan/words.h"
-#include "sim/tools/simpler_run.h"
 
 namespace metastore::sim {
 namespace {
@@ -25,19 +25,6 @@ void change_pauses(Draft& draft, std::size_t begin, std::size_t end, Duration (*
 
 }  // namespace
 
-void remove_steps(Draft& draft, std::size_t begin, std::size_t end) {
-  draft.steps.erase(item_at(draft.steps, begin), item_at(draft.steps, end));
-}
-
-void remove_requests(Draft& draft, std::size_t begin, std::size_t end) {
-  const auto is_plain = [](DraftStep& step) {
-    return holds_alternative<Ask>(step.action.kind) && !step.is_suspect && request_as<Grant>(step) == nullptr &&
-           request_as<Compact>(step) == nullptr;
-  };
-  const auto last = item_at(draft.steps, end);
-  draft.steps.erase(std::remove_if(item_at(draft.steps, begin), last, is_plain), last);
-}
-
 void remove_pauses(Draft& draft, std::size_t begin, std::size_t end) {
   change_pauses(draft, begin, end, [](Duration) { return Duration(); });
 }
@@ -49,6 +36,57 @@ void round_pauses(Draft& draft, std::size_t begin, std::size_t end) {
 
 void remove_settings(Draft& draft, std::size_t begin, std::size_t end) {
   draft.settings.erase(item_at(draft.settings, begin), item_at(draft.settings, end));
+}
+
+void keep_members(Draft& draft, std::uint64_t left) {
+  std::erase_if(draft.settings,
+                [](const std::string& line) { return line.starts_with("members=") || line.starts_with("newcomers="); });
+  if (left > 1) draft.settings.push_back("members=" + std::to_string(left));
+  const auto is_impossible = [left](auto& kind) {
+    if constexpr (requires { kind.member; }) kind.member = (kind.member - 1) % left + 1;
+    if constexpr (requires { kind.links; }) {
+      std::erase_if(kind.links, [left](const auto& link) { return link.first > left || link.second > left; });
+      return kind.links.empty();
+    }
+    if constexpr (requires { kind.target; }) return kind.target > left;
+    return false;
+  };
+  std::erase_if(draft.steps, [&](DraftStep& step) { return visit(is_impossible, step.action.kind); });
+}
+
+void remove_noise(Draft& draft) {
+  constexpr std::string_view kept[] = {"members", "newcomers",  "clients",    "watchers",
+                                       "keepers", "contenders", "successions"};
+  std::erase_if(draft.settings,
+                [&](std::string_view line) { return std::ranges::count(kept, line.substr(0, line.find('='))) == 0; });
+}
+
+std::optional<std::string> tightened(const std::string& setting) {
+  const std::string name = setting.substr(0, setting.find('='));
+  const auto value = parse_count(setting.substr(name.size() + 1));
+  // No seed draws a lower value, because the cluster could not work with it.
+  const std::uint64_t low = lowest_drawn(name.substr(name.find(' ') + 1));
+  if (name.starts_with("limit ") && value > low) return name + "=" + std::to_string(std::max(low, *value / 2));
+  return name.ends_with("_permille") && value && *value < 500 ? std::optional(name + "=500") : std::nullopt;
+}
+
+std::optional<Request> unfolded(const Request& request, bool is_success) {
+  const auto* txn = get_if<Txn>(&request);
+  if (txn == nullptr) return std::nullopt;
+  const std::vector<TxnOp>& branch = is_success ? txn->success : txn->failure;
+  if (branch.size() == 1) {
+    return visit(
+        [](const auto& action) -> Request {
+          if constexpr (requires { action.front(); }) {
+            return action.front();
+          } else {
+            return action;
+          }
+        },
+        branch.front());
+  }
+  if (txn->comparisons.empty()) return std::nullopt;
+  return Txn{.comparisons = {}, .success = branch, .failure = {}};
 }
 
 std::vector<ActionKind> simpler_actions(ActionKind action) {

@@ -4,8 +4,6 @@
 #include <span>
 #include <tuple>
 
-#include "sim/tools/simpler_run.h"
-
 namespace metastore::sim {
 namespace {
 
@@ -34,14 +32,6 @@ void restore_order(const mvcc::Store& store, Comparison& comparison, int order) 
 
 }  // namespace
 
-Plan plan_of(const Draft& draft) {
-  std::optional<Plan> plan = ShrinkableRun{.settings = draft.settings, .seed = 1}.plan();
-  ASSERT(plan.has_value());
-  plan->members = draft.members;
-  plan->is_sequential = true;
-  return *plan;
-}
-
 int order_at(const mvcc::Store& store, Revision revision, const Comparison& comparison) {
   const Comparison actual = with_actual_operand(store, revision, comparison);
   const std::strong_ordering order = comparison.target == CompareTarget::value ? actual.value <=> comparison.value
@@ -49,11 +39,9 @@ int order_at(const mvcc::Store& store, Revision revision, const Comparison& comp
   return order < 0 ? -1 : order > 0 ? 1 : 0;
 }
 
-Resolver::Resolver(const Draft& draft, Simulation& simulation) : draft_(draft), simulation_(simulation) {
-  std::vector<Action> actions;
-  for (std::uint64_t member = 1; member <= draft.members; ++member) actions.push_back({Instant(), Boot{member}});
-  for (const DraftStep& step : draft.steps) actions.push_back(step.action);
-  simulation.play(std::move(actions), this);
+Resolver::Resolver(const Draft& draft, Simulation& simulation, Echo echo)
+    : draft_(draft), simulation_(simulation), echo_(std::move(echo)) {
+  simulation.play(draft.actions(), this);
   simulation.conclude();
 }
 
@@ -70,21 +58,22 @@ const mvcc::Store* Resolver::store() const {
 std::int64_t Resolver::translate(std::int64_t recorded, const DraftStep& step) const {
   if (recorded <= 0 || recorded > INT64_MAX / 2) return recorded;
   if (recorded >= step.revision) return revisions_.back() + (recorded - step.revision);
-  const std::span<const DraftStep> done(draft_.steps.data(), revisions_.size() - 1);
-  const auto later = std::ranges::upper_bound(done, recorded, {}, &DraftStep::revision_after);
-  return revisions_[static_cast<std::size_t>(later - done.begin())];
+  const auto next = std::ranges::lower_bound(draft_.steps, recorded, {}, &DraftStep::revision);
+  const auto i = static_cast<std::size_t>(next - draft_.steps.begin());
+  if (i == 0 || next->revision == recorded) return revisions_[i];
+  return std::min(revisions_[i], revisions_[i - 1] + (recorded - draft_.steps[i - 1].revision));
 }
 
 void Resolver::run() {
-  if (boots_left_ > 0) {
-    --boots_left_;
-    return;
-  }
   const DraftStep& step = draft_.steps[revisions_.size()];
   const mvcc::Store* const newest = store();
   const std::int64_t former = revisions_.empty() ? 1 : revisions_.back();
-  revisions_.push_back(newest != nullptr ? newest->current_revision().value() : former);
-  if (newest == nullptr) return;
+  revisions_.push_back(newest != nullptr ? std::max(former, newest->current_revision().value()) : former);
+  if (step.revision > 0) translate(step, newest);
+  if (echo_) echo_(simulation_.next_action(), revisions_.back());
+}
+
+void Resolver::translate(const DraftStep& step, const mvcc::Store* newest) {
   const ActionFields fields(simulation_.next_action().kind);
   const auto identity = [](const Comparison& one) { return std::tie(one.keys, one.target, one.number, one.value); };
   std::vector<std::pair<Comparison*, int>> orders;
@@ -95,6 +84,7 @@ void Resolver::run() {
   }
   for (std::int64_t* last : fields.last_revisions) *last = translate(*last, step);
   for (std::int64_t* first : fields.first_revisions) *first = *first > 0 ? translate(*first - 1, step) + 1 : *first;
+  if (newest == nullptr) return;
   for (const auto& [comparison, order] : orders) restore_order(*newest, *comparison, order);
 }
 

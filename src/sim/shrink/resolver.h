@@ -4,6 +4,7 @@
 #ifndef METASTORE_SIM_SHRINK_RESOLVER_H_
 #define METASTORE_SIM_SHRINK_RESOLVER_H_
 
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -12,25 +13,27 @@
 
 namespace metastore::sim {
 
-Plan plan_of(const Draft& draft);
 /// See DraftStep::Outcome. Requires: the store can read `revision`.
 int order_at(const mvcc::Store& store, Revision revision, const Comparison& comparison);
 
 class Resolver final : private port::Task {
  public:
+  /// Gets each translated action before it is performed, and the revision at that time.
+  using Echo = std::function<void(const Action&, std::int64_t)>;
   /// Plays the draft to its end. Requires: the simulation is new, and has the draft's plan.
-  Resolver(const Draft& draft, Simulation& simulation);
+  Resolver(const Draft& draft, Simulation& simulation, Echo echo = {});
 
   /// The newest store of a running member, or null.
   const mvcc::Store* store() const;
 
  private:
   void run() override;
+  void translate(const DraftStep& step, const mvcc::Store* newest);
   std::int64_t translate(std::int64_t recorded, const DraftStep& step) const;
 
   const Draft& draft_;
   Simulation& simulation_;
-  std::uint64_t boots_left_ = draft_.members;
+  const Echo echo_;
   std::vector<std::int64_t> revisions_;  ///< Of this run, before each step so far.
 };
 

@@ -8,6 +8,7 @@
 #include "core/kv/fields.h"
 #include "core/proto/field_numbers.h"
 #include "sim/run/scenario.h"
+#include "sim/shrink/reductions.h"
 #include "sim/shrink/resolver.h"
 #include "sim/shrink/set_up.h"
 #include "sim/transport/wire.h"
@@ -15,7 +16,7 @@
 namespace metastore::sim {
 namespace {
 
-std::vector<std::string> recorded_settings(const Config& config) {
+Plan recorded_plan(const Config& config) {
   Plan plan = story_plan();
   // A simulated disk is too small for real segments.
   plan.limits.wal_segment_bytes = std::exchange(plan.limits, config.limits).wal_segment_bytes;
@@ -32,7 +33,8 @@ std::vector<std::string> recorded_settings(const Config& config) {
   // One client must keep the pace of all recorded ones.
   plan.disk.work_min = plan.network.delay_min = plan.peers.network.delay_min = Duration::microseconds(10);
   plan.disk.work_max = plan.network.delay_max = plan.peers.network.delay_max = Duration::microseconds(10);
-  return settings(plan);
+  plan.is_sequential = true;
+  return plan;
 }
 
 std::optional<Request> any_request(kv::Method method, BytesView message) {
@@ -61,9 +63,9 @@ DraftStep& Transcriber::add(ActionKind action, const Call* call) {
 }
 
 void Transcriber::insert(const Place& place, ActionKind action, RequestId call) {
-  steps_.emplace_back(place.order, DraftStep{.action = {place.at, std::move(action)},
-                                             .revision = place.revision,
-                                             .is_suspect = call != RequestId() && call == failing_call_});
+  steps_.emplace_back(
+      place.order,
+      DraftStep{.action = {place.at, std::move(action)}, .revision = place.revision, .is_suspect = is_failing(call)});
 }
 
 void Transcriber::wait(Duration time) {
@@ -71,26 +73,34 @@ void Transcriber::wait(Duration time) {
   add(Wait());
 }
 
+void Transcriber::enter(const Replica& replica, WallTime wall) {
+  member_ = static_cast<std::uint64_t>(std::ranges::find(ids_, replica.config().member) - ids_.begin()) + 1;
+  // A replaced member has several ids.
+  member_ = std::min<std::uint64_t>(member_, ids_.size());
+  const Duration passed = Duration::nanoseconds(wall.unix_nanoseconds - std::exchange(wall_, wall).unix_nanoseconds);
+  if (own().incarnation == replica.config().incarnation) now_ = now_ + std::max(passed, Duration());
+}
+
 void Transcriber::on_anchor(Replica& replica, WallTime wall, bool was_stopped) {
+  enter(replica, wall);
   const Incarnation incarnation = replica.config().incarnation;
-  for (const auto& [id, stream] : std::exchange(streams_, {})) add(CloseStream{stream.watcher});
+  for (const auto& [id, stream] : std::exchange(own().streams, {})) add(CloseStream{stream.watcher});
   // The ids of calls repeat after a restart.
-  for (auto& [order, step] : steps_) step.is_suspect = false;
-  unanswered_.clear();
+  for (auto& [order, step] : steps_) step.is_suspect = step.is_suspect && member_ != 1;
+  own().unanswered.clear();
+  const bool has_gap = !own().incarnation || replica.status().applied_index > applied_;
   catch_up(replica);
   // The bug may also be in a restart before the first anchor.
-  if (incarnation != incarnation_.value_or(Incarnation(1))) {
-    add(was_stopped ? ActionKind(Stop{1}) : Kill{1});
-    add(Boot{1});
-    leader_ = {};
+  if (incarnation != std::exchange(own().incarnation, incarnation).value_or(Incarnation(1))) {
+    insert(has_gap ? here() : own().last_turn, was_stopped ? ActionKind(Stop{member_}) : Kill{member_});
+    add(Boot{member_});
   }
-  incarnation_ = incarnation;
-  wall_ = wall;
+  if (has_gap) own().last_progress = {now_, replica.store().current_revision().value(), here().order};
   follow_leader(replica);
-  anchor_ = here();
-  dialogue_.on_anchor(replica, {});
-  for (const Line& line : dialogue_.lines()) on_stream_line(line);
-  for (const auto& [id, stream] : streams_) touched_.insert(id);
+  own().anchor = own().last_turn = here();
+  own().dialogue.on_anchor(replica, {});
+  for (const Line& line : own().dialogue.lines()) on_stream_line(line);
+  for (const auto& [id, stream] : own().streams) touched_.insert(id);
   follow_readers(replica);
 }
 
@@ -99,30 +109,39 @@ void Transcriber::catch_up(const Replica& replica) {
   if (replica.status().applied_index <= applied_) return;
   applied_ = replica.status().applied_index;
   replica.lessor().all([&](LeaseId id, std::int64_t ttl_seconds, std::int64_t) {
-    add(Ask{1, 2, usual_patience, Grant{id.value(), ttl_seconds}});
+    add(Ask{1, writer(), usual_patience, Grant{id.value(), ttl_seconds}});
   });
   for (DraftStep& write : writes_after(replica, revision_)) {
     revision_ = write.revision;
+    *ActionFields(write.action.kind).member = writer();
     add(std::move(write.action.kind)).makes_revision = true;
   }
   revision_ = replica.store().current_revision().value();
   if (const std::int64_t compacted = replica.store().compact_revision().value(); compacted > 0)
-    add(Ask{1, 2, usual_patience, Compact{compacted}});
+    add(Ask{1, writer(), usual_patience, Compact{compacted}});
   for (CallAuth& call : calls_between(accounts_, replica.accounts())) {
-    call.member = 2;
+    call.member = writer();
     add(std::move(call));
   }
   accounts_.adopt(replica.accounts());
+  for (const kv::Alarm& alarm : replica.applier().alarms().raised()) add_alarm(alarm, true);
 }
 
 void Transcriber::on_snapshot(const Replica& replica) {
   const Config& config = replica.config();
-  add(MoveLeader{1, other_leader_});
-  add(CutLinks{{{1, 2}, {2, 1}, {1, 3}, {3, 1}}});
+  if (leader_ == member_) leader_ = member_ % members() + 1;
+  CutLinks cut;
+  for (std::uint64_t other = 1; other <= members(); ++other) {
+    if (other != member_) cut.links.insert(cut.links.end(), {{member_, other}, {other, member_}});
+  }
+  insert(own().last_progress, MoveLeader{member_, leader_});
+  insert(own().last_progress, std::move(cut));
   // With low limits, the first flood fills the leader's window, and the second pushes the writes out of its log.
-  add(Flood{2, 10});
+  insert(own().last_progress, Flood{leader_, 10});
+  is_cut_ = true;
   catch_up(replica);
-  add(Flood{2, 10});
+  is_cut_ = false;
+  add(Flood{leader_, 10});
   wait(config.checkpoint_interval * 3);
   add(Mend());
   wait(config.request_timeout());
@@ -130,15 +149,20 @@ void Transcriber::on_snapshot(const Replica& replica) {
 
 void Transcriber::follow_leader(const Replica& replica) {
   const MemberId leader = replica.raft().leader();
-  if (leader == MemberId() || std::exchange(leader_, leader) == leader) return;
-  other_leader_ = other_leader_ == 2 ? 3 : 2;
-  add(MoveLeader{1, leader == replica.config().member ? 1 : other_leader_});
+  if (leader == MemberId() || replica.raft().term() <= term_) return;
+  term_ = replica.raft().term();
+  // Unrecorded leaders take turns.
+  const auto number = static_cast<std::uint64_t>(std::ranges::find(ids_, leader) - ids_.begin()) + 1;
+  leader_ = std::min(number + (number > ids_.size() && number == leader_), members());
+  // The read waits for the end of an election.
+  add(Ask{1, leader_, usual_patience, Get{.keys = all_keys(), .is_count_only = true}});
+  add(MoveLeader{leader_, leader_});
 }
 
 void Transcriber::follow_readers(const Replica& replica) {
   for (const RequestId id : std::exchange(touched_, {})) {
-    const auto found = streams_.find(id);
-    if (found == streams_.end() || !replica.calls().watches.watchers().streams().contains(id)) continue;
+    const auto found = own().streams.find(id);
+    if (found == own().streams.end() || !replica.calls().watches.watchers().streams().contains(id)) continue;
     Stream& stream = found->second;
     const bool is_stalled = replica.calls().watches.undrained_bytes(id) >= grant_bytes(replica.config().limits);
     if (is_stalled && !std::exchange(stream.is_paused, true))
@@ -148,50 +172,67 @@ void Transcriber::follow_readers(const Replica& replica) {
 
 void Transcriber::begin_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects,
                              WallTime wall) {
-  now_ = now_ + std::max(Duration::nanoseconds(wall.unix_nanoseconds - wall_.unix_nanoseconds), Duration());
-  wall_ = wall;
+  enter(replica, wall);
   turn_begin_ = steps_.size();
   for (const Input& input : inputs) {
     const auto* drained = get_if<StreamDrained>(&input.event);
-    if (drained == nullptr || !streams_.contains(drained->id)) continue;
-    Stream& stream = streams_.at(drained->id);
+    if (drained == nullptr || !own().streams.contains(drained->id)) continue;
+    Stream& stream = own().streams.at(drained->id);
     if (std::exchange(stream.is_paused, false)) insert(here(), ReadStream{stream.watcher, true}, drained->id);
     stream.read_at = here();
     touched_.insert(drained->id);
   }
   for (const Chunk& chunk : effects.chunks) touched_.insert(chunk.id);
-  dialogue_.on_turn(replica, inputs, effects, {});
-  for (const Line& line : dialogue_.lines()) {
+  own().dialogue.on_turn(replica, inputs, effects, {});
+  for (const Line& line : own().dialogue.lines()) {
     if (line.kind != Line::Kind::asked && line.kind != Line::Kind::opened) continue;
     on_stream_line(line);
-    if (!line.call->is_stream()) unanswered_.emplace(line.call->id, *line.call);
+    if (!line.call->is_stream()) own().unanswered.emplace(line.call->id, *line.call);
   }
 }
 
 void Transcriber::on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects,
                           WallTime wall) {
-  // A scenario has neither the alarms nor the race that cause these errors.
-  constexpr ErrorCode not_repeated[] = {ErrorCode::no_space, ErrorCode::corrupt, ErrorCode::auth_old_revision};
   begin_turn(replica, inputs, effects, wall);
   follow_leader(replica);
-  if (std::ranges::any_of(inputs, [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); }))
-    on_snapshot(replica);
-  for (const auto& [command, call] : dialogue_.applied()) {
-    if (call != nullptr) unanswered_.erase(call->id);
-    if (command->entry.index <= applied_ || std::ranges::count(not_repeated, command->error) > 0) continue;
-    if (DraftStep* step = add_entry(replica, command->entry, call))
-      step->makes_revision = command->revision.value() > revision_;
-    revision_ = command->revision.value();
-  }
+  const bool has_snapshot =
+      std::ranges::any_of(inputs, [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); });
+  if (has_snapshot) on_snapshot(replica);
+  for (const auto& applied : own().dialogue.applied()) on_applied(replica, applied);
+  if (const auto revision = replica.store().current_revision().value();
+      (has_snapshot || !own().dialogue.applied().empty()) && revision >= own().last_progress.revision)
+    own().last_progress = {now_, revision, here().order};
   applied_ = std::max(applied_, replica.status().applied_index);
   const auto version = [](const auth::Accounts& one) { return std::pair(one.revision(), one.is_enabled()); };
   if (version(replica.accounts()) > version(accounts_)) accounts_.adopt(replica.accounts());
-  for (const Line& line : dialogue_.lines()) {
+  for (const Line& line : own().dialogue.lines()) {
     if (line.kind != Line::Kind::answered && line.kind != Line::Kind::left && line.kind != Line::Kind::ended) continue;
-    if (const auto stream = streams_.extract(line.call->id)) add(CloseStream{stream.mapped().watcher}, line.call);
-    if (unanswered_.erase(line.call->id) > 0) on_answer(replica, line);
+    if (const auto stream = own().streams.extract(line.call->id)) add(CloseStream{stream.mapped().watcher}, line.call);
+    if (own().unanswered.erase(line.call->id) > 0) on_answer(replica, line);
   }
   follow_readers(replica);
+  own().last_turn = here();
+}
+
+void Transcriber::on_applied(const Replica& replica, const explain::Dialogue::Applied& applied) {
+  const auto& [command, call] = applied;
+  if (call != nullptr) own().unanswered.erase(call->id);
+  // Another member has applied this one's write first.
+  if (const auto known = unclaimed_.extract(call != nullptr ? command->entry.index : LogIndex())) {
+    const std::uint64_t token = caller_of(*call).token;
+    DraftStep& step = steps_[known.mapped()].second;
+    const ActionFields fields(step.action.kind);
+    *fields.member = member_;
+    if (call->method != kv::Method::authenticate) fields.caller->token = token;
+    step.is_suspect = is_failing(call->id);
+  }
+  // A scenario lacks the race that causes this error.
+  if (command->entry.index <= applied_ || command->error == ErrorCode::auth_old_revision) return;
+  if (DraftStep* step = add_entry(replica, command->entry, call)) {
+    step->makes_revision = command->revision.value() > revision_;
+    if (call == nullptr) unclaimed_[command->entry.index] = steps_.size() - 1;
+  }
+  revision_ = command->revision.value();
 }
 
 void Transcriber::on_fatal_turn(const Replica& replica, std::span<const Input> inputs, WallTime wall) {
@@ -209,7 +250,7 @@ void Transcriber::on_fatal_turn(const Replica& replica, std::span<const Input> i
       std::ranges::for_each(append->entries, take);
     if (holds_alternative<ImageInstalled>(input.event)) on_snapshot(replica);
     const auto* closed = get_if<StreamClosed>(&input.event);
-    if (closed != nullptr && streams_.contains(closed->id)) add(CloseStream{streams_.at(closed->id).watcher});
+    if (closed != nullptr && own().streams.contains(closed->id)) add(CloseStream{own().streams.at(closed->id).watcher});
   }
 }
 
@@ -219,7 +260,8 @@ Caller Transcriber::caller_of(const Call& call) {
   // A token is numbered by the entry that issued it. That entry may be older than the anchor.
   Caller caller{call.user, call.caller.proven_at};
   if (!call.user.empty() && LogIndex(caller.token) <= applied_ && tokens_.insert(caller.token).second)
-    insert(anchor_, CallAuth{.method = kv::Method::authenticate, .name = call.user, .caller = {.token = caller.token}});
+    insert(own().anchor,
+           CallAuth{.method = kv::Method::authenticate, .name = call.user, .caller = {.token = caller.token}});
   return caller;
 }
 
@@ -227,14 +269,14 @@ void Transcriber::on_stream_line(const Line& line) {
   const Call& call = *line.call;
   if (std::int64_t lease = 0; call.method == kv::Method::lease_keep_alive && line.kind == Line::Kind::asked &&
                               kv::read_fields(line.message.view(), kv::field(proto::LeaseKeepAliveRequest::ID, lease)))
-    add(Renew{1, 1, lease, false, caller_of(call)}, &call);
+    add(Renew{1, member_, lease, false, caller_of(call)}, &call);
   if (call.method != kv::Method::watch) return;
   if (line.kind == Line::Kind::opened) {
-    add(OpenStream{.watcher = ++watchers_, .member = 1, .caller = caller_of(call)}, &call);
-    streams_[call.id] = {watchers_, here()};
+    add(OpenStream{.watcher = ++watchers_, .member = member_, .caller = caller_of(call)}, &call);
+    own().streams[call.id] = {watchers_, here()};
     return;
   }
-  const std::uint64_t watcher = streams_.at(call.id).watcher;
+  const std::uint64_t watcher = own().streams.at(call.id).watcher;
   if (line.watch == nullptr) {
     const std::optional<watch::Request> request = watch::decode(line.message.view());
     if (request && holds_alternative<watch::ProgressRequest>(*request)) add(AskProgress{watcher}, &call);
@@ -259,38 +301,46 @@ void Transcriber::on_answer(const Replica& replica, const Line& line) {
   const Call& call = *line.call;
   // A write that failed without an entry must not succeed in the scenario. A login is taken from its entry.
   const bool has_failed = line.error || line.kind == Line::Kind::left;
-  if ((has_failed || call.method == kv::Method::authenticate) && call.id != failing_call_) return;
+  if ((has_failed || call.method == kv::Method::authenticate) && !is_failing(call.id)) return;
   // A read belongs at the revision of its response.
   BytesView header;
   std::int64_t read = 0;
   const std::int64_t newest = revision_;
   if (kv::read_fields(line.message.view(), kv::field(proto::RangeResponse::header, header)) &&
-      kv::read_fields(header, kv::field(proto::ResponseHeader::revision, read)) && read >= anchor_.revision)
+      kv::read_fields(header, kv::field(proto::ResponseHeader::revision, read)) && read >= own().anchor.revision)
     revision_ = std::min(read, newest);
   add_request(replica, call.method, call.request.view(), caller_of(call), &call);
   revision_ = newest;
 }
 
+DraftStep& Transcriber::add_alarm(const kv::Alarm& alarm, bool raises) {
+  const std::uint64_t number = alarm_ids_.try_emplace(alarm.member, alarm_ids_.size() + 1).first->second;
+  return add(Ask{1, writer(), usual_patience, Alarm{number, raises, alarm.type == kv::AlarmType::corrupt}});
+}
+
 DraftStep* Transcriber::add_entry(const Replica& replica, const raft::Entry& entry, const Call* call) {
   if (entry.type != raft::EntryType::normal) return nullptr;
+  const std::optional<kv::Command> command = kv::decode_command(entry.data.view());
+  if (const auto* alarm = command ? get_if<kv::AlarmRequest>(&command->body) : nullptr)
+    return alarm->action == kv::AlarmAction::get ? nullptr
+                                                 : &add_alarm(alarm->alarm, alarm->action == kv::AlarmAction::activate);
   if (const std::optional<LoggedRequest> logged = logged_request(entry.data.view())) {
     Caller caller{logged->principal.user, call != nullptr ? caller_of(*call).token : 0};
     if (logged->method == kv::Method::authenticate) caller = {.token = *tokens_.insert(entry.index.value()).first};
     return add_request(replica, logged->method, logged->message, caller, call);
   }
-  const std::optional<kv::Command> own = kv::decode_command(entry.data.view());
-  if (const auto* compaction = own ? get_if<kv::CompactionRequest>(&own->body) : nullptr)
-    return &add(Ask{1, 2, usual_patience, Compact{compaction->revision}});
-  const auto* expiry = own ? get_if<kv::LeaseRevokeRequest>(&own->body) : nullptr;
+  if (const auto* compaction = command ? get_if<kv::CompactionRequest>(&command->body) : nullptr)
+    return &add(Ask{1, writer(), usual_patience, Compact{compaction->revision}});
+  const auto* expiry = command ? get_if<kv::LeaseRevokeRequest>(&command->body) : nullptr;
   if (expiry == nullptr) return nullptr;
-  DraftStep& step = add(Ask{1, 2, usual_patience, Revoke{expiry->id}});
+  DraftStep& step = add(Ask{1, writer(), usual_patience, Revoke{expiry->id}});
   step.is_expiry = true;
   return &step;
 }
 
 DraftStep* Transcriber::add_request(const Replica& replica, kv::Method method, BytesView message, const Caller& caller,
                                     const Call* call) {
-  const std::uint64_t member = call != nullptr ? 1 : 2;
+  const std::uint64_t member = call != nullptr ? member_ : writer();
   if (kv::AuthRequest asked{method}; kv::is_auth(method) && kv::read(message, asked)) {
     return &add(CallAuth{.method = method,
                          .name = std::string(asked.user),
@@ -313,7 +363,7 @@ DraftStep* Transcriber::add_request(const Replica& replica, kv::Method method, B
 }
 
 Draft Transcriber::finish(const Replica& replica) {
-  for (const auto& [id, call] : unanswered_)
+  for (const auto& [id, call] : own().unanswered)
     add_request(replica, call.method, call.request.view(), caller_of(call), &call);
   for (std::size_t i = turn_begin_; i < steps_.size() && failing_call_ == RequestId(); ++i)
     steps_[i].second.is_suspect = true;
@@ -321,12 +371,16 @@ Draft Transcriber::finish(const Replica& replica) {
   wait(replica.config().request_timeout());
   sort_stably(steps_,
               [](const auto& one) { return std::tuple(one.second.revision, one.second.makes_revision, one.first); });
-  Draft draft{.settings = recorded_settings(replica.config()), .members = replica.members().all().size() > 1 ? 3u : 1u};
+  Plan plan = recorded_plan(replica.config());
+  plan.members = members();
+  Draft draft = Draft::of(plan, {});
+  for (std::uint64_t member = 1; member <= members(); ++member) draft.steps.push_back({{Instant(), Boot{member}}, 1});
   Instant at;
   for (auto& [order, step] : steps_) {
     step.action.at = at = std::max(at, step.action.at);
     draft.steps.push_back(std::move(step));
   }
+  if (replica.members().all().size() == 1) keep_members(draft, 1);
   return draft;
 }
 

@@ -18,10 +18,10 @@ int print_hashes(const Options& options);
 
 int run_swarm(const Options& options);
 int shrink_run(const Options& options);
-int shrink_traces(const Options& options);
 int report_run(const Options& options);
 int compare_runs(const Options& options);
 int replay_trace(const Options& options);
+int follow_member(const Options& options);
 int merge_traces(const Options& options);
 int explain_traces(const Options& options);
 int fork_trace(const Options& options);

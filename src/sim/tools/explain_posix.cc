@@ -40,6 +40,13 @@ class Asked {
     return ids;
   }
 
+  /// How long before --from the replay must begin: for the requests that are under way then, for the cause of an
+  /// election or the last keep-alive, and for the error of the members' clocks.
+  Duration lead(std::size_t traces) const {
+    if (has("--lease") || has("--elections") || has("--slower-than"))
+      return Duration::seconds(60) + cli::parse_period(value("--slower-than")).value_or(Duration());
+    return Duration::seconds(traces > 1 ? 10 : 1);
+  }
   /// Empty if the options make one question.
   std::string mistake() const {
     const bool asks_key = has("--key") && !has("--watch");
@@ -154,13 +161,16 @@ int explain_traces(const Options& options) {
   const Asked asked(options);
   if (const std::string mistake = asked.mistake(); !mistake.empty())
     return print_error(mistake + "; see 'metastore-sim explain --help'");
-  Options observing = options;
-  observing.observes = true;
-  std::optional<SideBySide> traces = SideBySide::open(observing, nullptr);
+  const auto first = recorder::TraceDirectory::open(options.traces[0], recorder::TraceDirectory::User::observer);
+  if (!first) return print_error(first.error().message());
+  const std::optional<explain::Window> window = Scenes::window(options, first.value().newest_head().wall_now);
+  if (!window) return 2;
+  std::optional<SideBySide> traces = SideBySide::open(options, nullptr,
+                                                      {.values = recorder::PlaybackMode::Values::on_disk,
+                                                       .may_be_live = true,
+                                                       .from = window->from - asked.lead(options.traces.size())});
   if (!traces) return 2;
   Scenes scenes(*traces);
-  const std::optional<explain::Window> window = scenes.window(options);
-  if (!window) return 2;
   Hearing hearing(scenes);
   const std::vector<explain::Fact> facts = answer(asked, *window, options.writes_json, hearing);
   options.writes_json ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);

@@ -58,6 +58,15 @@ void read_trace_flags(cli::Arguments& flags, Options& options) {
   options.break_event = flags.number("break", 1);
   options.is_dump_wanted = flags.is_on("dump");
   options.skips_oracles = flags.is_on("no-oracles");
+  options.follows = flags.is_on("follow");
+  options.keep_path = path_flag(flags, "keep-dir");
+  options.metrics_path = path_flag(flags, "metrics-file");
+  for (const char* name : {"keep-dir", "metrics-file"}) {
+    if (flags.has(name) && !options.follows) flags.refuse(std::string("--") + name + " needs --follow");
+  }
+  for (const char* name : {"until", "dump", "break", "no-oracles"}) {
+    if (flags.has(name) && options.follows) flags.refuse(std::string("--") + name + " does not work with --follow");
+  }
   options.faults_path = path_flag(flags, "faults");
   for (const char* name : {"key", "lease", "watch", "slower-than", "client", "from", "to"}) {
     flags.demand(flags.all(name).size() <= 1, name, "given only once");

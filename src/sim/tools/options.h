@@ -48,7 +48,9 @@ struct Options {
   std::uint64_t break_event = 0;
   bool is_dump_wanted = false;
   bool skips_oracles = false;
-  bool observes = false;  ///< See Playback::observe().
+  bool follows = false;
+  std::string keep_path;
+  std::string metrics_path;
   std::string faults_path;
   std::map<std::string, std::string, std::less<>> asked;  ///< The question of `explain`, --from and --to, as typed.
 

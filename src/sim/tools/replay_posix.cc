@@ -46,10 +46,14 @@ void on_break_without_debugger(int) {
 }  // namespace
 
 int replay_trace(const Options& options) {
+  if (options.follows) return follow_member(options);
   const auto stop = StopAt::parse(options.stop_at);
   if (!stop) return 2;
   RecordedClusterOracle cluster;
-  const auto replayer = Replayer::open(options.traces[0], options, options.is_dump_wanted ? stderr : stdout);
+  using enum recorder::PlaybackMode::Values;
+  const bool needs_values = options.is_dump_wanted || options.break_event > 0;
+  const auto replayer = Replayer::open(options.traces[0], options, options.is_dump_wanted ? stderr : stdout,
+                                       {.values = needs_values ? loaded : on_disk_if_live, .may_be_live = true});
   if (replayer == nullptr) return 2;
   replayer->check_with(cluster);
   replaying = replayer.get();

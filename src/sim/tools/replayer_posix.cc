@@ -26,8 +26,9 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   return std::nullopt;
 }
 
-std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out) {
-  auto playback = options.observes ? recorder::Playback::observe(path) : recorder::Playback::open(path);
+std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options& options, std::FILE* out,
+                                         const recorder::PlaybackMode& mode) {
+  auto playback = recorder::Playback::open(path, mode);
   if (!playback) {
     print_error(playback.error().message());
     return nullptr;
@@ -44,12 +45,13 @@ Replayer::Found Replayer::next() {
   const Found found = playback_->next();
   if (found == Found::anchor) {
     say_anchor();
+    resumes_at_ = {};
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
     begin_checking();
   }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
-  if (found == Found::skipped || found == Found::damage) omissions_.push_back(playback_->text());
+  if ((found == Found::skipped || found == Found::damage) && !options_.follows) omissions_.push_back(playback_->text());
   if (found == Found::skipped) say("skipped " + playback_->text());
   if (found == Found::damage) {
     ++damages_;
@@ -67,27 +69,53 @@ void Replayer::check_with(RecordedClusterOracle& cluster, std::uint64_t source) 
 
 void Replayer::begin_checking() {
   if (cluster_ == nullptr || finding_) return;
-  if (oracles_) checked_ = checked_ + oracles_->checked();
+  end_checking();
   oracles_.emplace(*playback_->replica(), dialogue_,
-                   explain::TracePoint{wall_now(), playback_->now(), playback_->events()}, *cluster_, source_);
+                   explain::TracePoint{wall_now(), playback_->now(), playback_->events()}, *cluster_, source_,
+                   playback_->disk());
+  if (!oracles_->status()) end_checking();
+}
+
+void Replayer::end_checking() {
+  if (oracles_ && !oracles_->status()) {
+    say("the oracles skip turns after event " + std::to_string(event_) + ": " + oracles_->status().error().message());
+    resumes_at_ = playback_->now() + Duration::seconds(10);
+  }
+  checked_ = checked();
+  oracles_.reset();
+}
+
+void Replayer::resume_checking() {
+  finding_.reset();
+  difference_.reset();
+  // Each beginning reads the whole store.
+  resumes_at_ = playback_->now() + Duration::seconds(1);
 }
 
 void Replayer::check(const Effects& effects, const explain::TracePoint& first) {
-  if (!oracles_ || finding_) return;
+  if (cluster_ == nullptr || finding_) return;
+  if (!oracles_) {
+    if (first.now < resumes_at_ || !playback_->replica()->can_be_saved()) return;
+    dialogue_.on_anchor(*playback_->replica(), {first.wall, first.now, event_});
+    return begin_checking();
+  }
   finding_ = oracles_->on_turn(playback_->turn().inputs, effects, first);
+  if (finding_ || !oracles_->status()) end_checking();
   if (!finding_) return;
-  oracles_.reset();
   const std::string event = std::to_string(event_);
   say("violation of " + oracle_text(finding_->oracle) + " on " + explain::shown(playback_->head().name) + " at " +
       explain::wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
-      "\n  stop there: gdb -ex run --args metastore-sim replay " + shell_word(path_) + " --break " + event);
+      // A follower's numbers mean nothing to another replay, which begins at another anchor.
+      (options_.follows
+           ? ""
+           : "\n  stop there: gdb -ex run --args metastore-sim replay " + shell_word(path_) + " --break " + event));
 }
 
 void Replayer::say_checked() const {
   if (!oracles_) return;
-  const RecordingOracles::Checked checked = checked_ + oracles_->checked();
-  say("the oracles pass on " + explain::shown(playback_->head().name) + ": entries=" + std::to_string(checked.entries) +
-      " replies=" + std::to_string(checked.replies) + " watch_events=" + std::to_string(checked.events));
+  say("the oracles pass on " + explain::shown(playback_->head().name) +
+      ": entries=" + std::to_string(checked().entries) + " replies=" + std::to_string(checked().replies) +
+      " watch_events=" + std::to_string(checked().events));
 }
 
 std::string Replayer::why_not_compared() const {
@@ -116,7 +144,7 @@ Effects Replayer::step(std::uint64_t last_event) {
   event_ = playback_->first_event() - 1;
   for (const Input& input : turn.inputs) {
     if (event_ >= last_event) return effects;
-    if (++event_ % events_between_progress == 0)
+    if (++event_ % events_between_progress == 0 && !options_.follows)
       std::fprintf(stderr, "%s, %s\n", place().c_str(), playback_->progress().c_str());
     if (prints) print("event " + std::to_string(event_) + ": " + explain::input_text(input, replica));
     if (event_ == options_.break_event) std::raise(SIGTRAP);

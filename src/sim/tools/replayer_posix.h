@@ -29,12 +29,18 @@ class Replayer {
   using Found = recorder::Playback::Found;
 
   /// Prints an error and returns null if there is no trace. Findings go to `out`, unless that is null.
-  static std::unique_ptr<Replayer> open(const std::string& path, const Options& options, std::FILE* out);
+  static std::unique_ptr<Replayer> open(const std::string& path, const Options& options, std::FILE* out,
+                                        const recorder::PlaybackMode& mode = {});
 
-  /// Turns the oracles on, unless the options skip them. They check up to their first finding. `source` numbers the
+  /// Turns the oracles on, unless the options skip them. They check up to their next finding. `source` numbers the
   /// traces of `cluster` from 1 on. Requires: no turn was stepped.
   void check_with(RecordedClusterOracle& cluster, std::uint64_t source = 1);
   const std::optional<Finding>& finding() const { return finding_; }
+  /// Forgets the finding and the difference. The oracles begin again at the next state that could be an anchor.
+  void resume_checking();
+  /// Whether the oracles will check the next turn.
+  bool is_checking() const { return oracles_.has_value(); }
+  RecordingOracles::Checked checked() const { return oracles_ ? checked_ + oracles_->checked() : checked_; }
   /// Says what the oracles have checked, if they found nothing.
   void say_checked() const;
   /// Why the member's state was compared with that of no other trace; "" if it was.
@@ -94,6 +100,7 @@ class Replayer {
   Duration elapsed() const;
   void say_anchor();
   void begin_checking();
+  void end_checking();
   void check(const Effects& effects, const explain::TracePoint& first);
   void print(std::string_view lines) const;
 
@@ -105,6 +112,7 @@ class Replayer {
   std::optional<RecordingOracles> oracles_;
   RecordingOracles::Checked checked_;  ///< Before the last anchor.
   std::optional<Finding> finding_;
+  Instant resumes_at_;  ///< When the oracles may try again to read the state.
   Duration shift_;
   Options options_;
   std::FILE* out_ = nullptr;

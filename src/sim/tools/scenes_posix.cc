@@ -25,12 +25,12 @@ std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) 
 
 }  // namespace
 
-std::optional<explain::Window> Scenes::window(const Options& options) const {
+std::optional<explain::Window> Scenes::window(const Options& options, WallTime near) {
   explain::Window window;
   for (const auto& [name, end] : {std::pair("--from", &window.from), std::pair("--to", &window.to)}) {
     const auto given = options.asked.find(name);
     if (given == options.asked.end()) continue;
-    const auto time = parse_time_near(given->second, traces_.tracks().front().replayer->wall_now());
+    const auto time = parse_time_near(given->second, near);
     if (!time) {
       print_error(std::string(name) + " " + explain::shown(given->second) +
                   " is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00, 10:00 (UTC) or 10m");

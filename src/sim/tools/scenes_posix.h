@@ -17,7 +17,11 @@ class Scenes {
   /// None after the last one. What it points to is valid until the next call.
   std::optional<explain::Scene> next();
   /// From --from and --to. Prints an error and returns none if they are invalid.   Requires: before next().
-  std::optional<explain::Window> window(const Options& options) const;
+  std::optional<explain::Window> window(const Options& options) const {
+    return window(options, traces_.tracks().front().replayer->wall_now());
+  }
+  /// A time of day means the one that is nearest to `near`.
+  static std::optional<explain::Window> window(const Options& options, WallTime near);
 
  private:
   struct Run {

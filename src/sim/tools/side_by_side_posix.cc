@@ -72,11 +72,11 @@ class ClockShifts {
 
 }  // namespace
 
-std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* out) {
+std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* out, const recorder::PlaybackMode& mode) {
   const std::size_t count = options.traces.size();
   ClockShifts clocks;
   for (std::size_t i = 0; i < count && count > 1; ++i) {
-    const auto replayer = Replayer::open(options.traces[i], options, nullptr);
+    const auto replayer = Replayer::open(options.traces[i], options, nullptr, mode);
     if (replayer == nullptr) return std::nullopt;
     for (auto found = replayer->next(); found != Replayer::Found::end; found = replayer->next()) {
       if (found == Replayer::Found::turn && replayer->playback().turn().is_finished)
@@ -88,7 +88,7 @@ std::optional<SideBySide> SideBySide::open(const Options& options, std::FILE* ou
   all.clock_error_ = clock_error_min + clocks.misfit(shifts) * static_cast<std::int64_t>(count);
   for (const std::int64_t shift : shifts) {
     const std::string& path = options.traces[all.tracks_.size()];
-    Track track{all.tracks_.size() + 1, Replayer::open(path, options, out)};
+    Track track{all.tracks_.size() + 1, Replayer::open(path, options, out, mode)};
     if (track.replayer == nullptr) return std::nullopt;
     track.replayer->shift_clock(Duration::nanoseconds(shift));
     std::string why;

@@ -19,7 +19,8 @@ class SideBySide {
   };
 
   /// Each track is at its first anchor. Prints an error and returns none if one has none. Findings go to `out`.
-  static std::optional<SideBySide> open(const Options& options, std::FILE* out);
+  static std::optional<SideBySide> open(const Options& options, std::FILE* out,
+                                        const recorder::PlaybackMode& mode = {});
 
   /// Turns on the oracles of each member, and those across members. Requires: next() was not called.
   void check();

@@ -101,9 +101,9 @@ void fill(const Leases&, pb::LeaseLeasesRequest&) {}
 
 void fill(const HashKv& asked, pb::HashKVRequest& out) { out.set_revision(asked.revision); }
 void fill(const Alarm& alarm, pb::AlarmRequest& out) {
-  out.set_alarm(pb::NOSPACE);
+  out.set_alarm(alarm.is_corrupt ? pb::CORRUPT : pb::NOSPACE);
   out.set_memberid(alarm.disarmed);
-  if (alarm.disarmed != 0) out.set_action(pb::AlarmRequest::DEACTIVATE);
+  if (alarm.disarmed != 0) out.set_action(alarm.raises ? pb::AlarmRequest::ACTIVATE : pb::AlarmRequest::DEACTIVATE);
 }
 void fill(const Defragment&, pb::DefragmentRequest&) {}
 void fill(const HashState&, pb::HashRequest&) {}

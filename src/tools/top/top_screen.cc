@@ -178,6 +178,8 @@ std::string member_line(const Json& page) {
   for (const std::string& alarm : alarms) line += ", ALARM " + alarm;
   const bool is_memory_full = member_of(cluster, "is_memory_full") == true;
   if (is_memory_full) line += ", MEMORY FULL at " + bytes_text(number_of(cluster, "memory_limit_bytes"));
+  if (is_memory_full && member_of(cluster, "is_filled_by_leases") == true)
+    line += " with " + std::to_string(number_of(cluster, "leases")) + " leases";
   line += ", revision " + std::to_string(number_of(cluster, "revision")) + ", " +
           bytes_text(number_of(cluster, "size_bytes"));
   if (const std::uint64_t quota = number_of(cluster, "quota_bytes"); quota > 0 && !is_memory_full) {

@@ -55,19 +55,13 @@ class PasswordExecutor {
   virtual void check(std::vector<PasswordCheck> checks) = 0;
 };
 
-/// The disk space of the flight recorder, when a defragmentation begins.
-struct TraceSpace {
-  std::uint64_t history_bytes = 0;  ///< Compacted records that stay in the engine's file.
-  std::uint64_t ring_bytes = 0;     ///< Files that the recorder removes as the disk fills.
-};
-
 class CheckpointExecutor {
  public:
   virtual ~CheckpointExecutor() = default;
   /// Requires: CheckpointWritten has answered the previous call.
   virtual void write(Checkpoint checkpoint) = 0;
   /// Requires: Defragmented has answered the previous call.
-  virtual void defragment(const TraceSpace& trace) = 0;
+  virtual void defragment() = 0;
   virtual void stage(std::vector<ImageStep> steps) = 0;
 };
 
@@ -111,14 +105,13 @@ class Meter {
   ~Meter() = default;
 };
 
-/// For metrics and Defragment.
+/// For metrics.
 struct RecorderCounts {
   std::uint64_t events = 0;
   std::uint64_t bytes = 0;  ///< Of all blocks.
   std::uint64_t drops = 0;
   Duration anchors_took;
   Duration replayable;  ///< Of this run.
-  TraceSpace space;
 };
 
 /// The flight recorder. It gets whole turns, so that the steps do not wait for it.
@@ -127,7 +120,7 @@ class Recorder {
   virtual ~Recorder() = default;
   /// The inputs are about to be stepped. They stay valid until end_turn() returns.
   virtual void begin_turn(std::span<const Input> inputs) = 0;
-  /// The effects are about to be executed. The recorder may move erases between checkpoints.
+  /// The effects are about to be executed. The recorder may take the erases and a defragmentation, to run them later.
   virtual void end_turn(Effects& effects) = 0;
   virtual const RecorderCounts& counts() const = 0;
   virtual std::uint64_t held_bytes() const = 0;

@@ -6,6 +6,7 @@
 
 #include "core/base/urls.h"
 #include "core/kv/command.h"
+#include "core/kv/cost.h"
 #include "core/mvcc/prefixes.h"
 
 namespace metastore {
@@ -19,6 +20,12 @@ std::string describe_largest(const mvcc::Store& store) {
     text.append(" (").append(std::to_string(row.sums.bytes())).append(" bytes)");
   }
   return text;
+}
+
+void add_leases(const kv::Applier& applier, LogLine& line) {
+  if (!kv::is_filled_by_leases(applier)) return;
+  line.fields.push_back({"leases", std::uint64_t{applier.lessor().size()}});
+  line.fields.push_back({"advice", std::string("leases fill the store; revoke some, or grant shorter ones")});
 }
 
 }  // namespace
@@ -54,6 +61,7 @@ void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
     log("alarm raised", *applied.raised);
     if (applied.raised->type == kv::AlarmType::nospace) {
       effects.log_lines.back().fields.push_back({"largest-prefixes", describe_largest(state_.store())});
+      add_leases(*state_.applier, effects.log_lines.back());
       if (applied.is_raised_for_memory) {
         const Member* const member = state_.members.find(applied.raised->member);
         effects.log_lines.back().fields.push_back({"member-name", member != nullptr ? member->name : std::string()});
@@ -78,6 +86,7 @@ void SpaceAlarm::run(Instant now, Effects& effects) {
         {is_memory_full_ ? LogLevel::warn : LogLevel::info,
          is_memory_full_ ? "memory is full; compact, delete keys, or raise --memory-limit" : "memory has room again",
          {{"kept-bytes", memory.kept()}, {"memory-limit", memory.limit_bytes()}}});
+    if (is_memory_full_) add_leases(*state_.applier, effects.log_lines.back());
     if (is_memory_full_ && memory.charged(Use::gaps) > memory.kept() / 8)
       effects.log_lines.back().fields.push_back({"bytes-that-a-restart-frees", memory.charged(Use::gaps)});
   }

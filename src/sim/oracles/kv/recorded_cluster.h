@@ -9,7 +9,7 @@
 #include <set>
 
 #include "sim/oracles/finding.h"
-#include "sim/oracles/kv/replay.h"
+#include "sim/oracles/violation.h"
 
 namespace metastore::sim {
 
@@ -30,8 +30,8 @@ class RecordedClusterOracle {
   std::optional<Finding> on_turn(std::uint64_t source, const Replica& replica, const ReplicaStatus& status);
   void on_told(std::uint64_t source, const Replica& replica, const explain::Dialogue::Line& line,
                std::int64_t revision);
-  /// The newest revision that a client knew for certain before `asked`. Null if there is none. The pointer stays valid.
-  const Told* known_before(std::uint64_t source, const Replica& replica, WallTime asked);
+  /// The newest revision that a client knew for certain before `asked`. Null if there is none.
+  std::shared_ptr<const Told> known_before(std::uint64_t source, const Replica& replica, WallTime asked);
   /// A forced cluster may use the terms of its lost members again.
   void on_forced() {
     for (auto& [id, cluster] : clusters_) cluster.leaders.clear();
@@ -40,12 +40,15 @@ class RecordedClusterOracle {
   bool is_compared(std::uint64_t source) const { return compared_.contains(source); }
 
  private:
+  struct State {
+    Revision revision;
+    std::uint64_t hash = 0;
+    std::uint64_t source = 0;  ///< The recording that showed the hash first; 0 if none has.
+  };
   struct Cluster {
-    ReplayOracle states;
-    ReplayOracle revisions;
-    std::map<LogIndex, std::uint64_t> first_sources;  ///< The recording that showed each state first.
+    std::map<LogIndex, State> states;  ///< The newest ones.
     std::map<Term, std::pair<MemberId, std::string>> leaders;
-    std::map<std::uint64_t, std::deque<Told>> told;  ///< By source. Revisions and times rise.
+    std::map<std::uint64_t, std::deque<std::shared_ptr<const Told>>> told;  ///< By source. Revisions and times rise.
   };
 
   const Duration clock_error_;

@@ -24,23 +24,27 @@ class RecordedReplyOracle {
   void on_left(RequestId id) { open_.erase(id); }
   /// The expected state has skipped entries, so the calls under way cannot be checked.
   void forget_calls() { open_.clear(); }
+  /// The oldest revision that an open call may read.
+  std::int64_t oldest_needed() const;
+  void forget_calls_before(std::int64_t revision) {
+    std::erase_if(open_, [revision](const auto& call) { return call.second.compacted < revision; });
+  }
   std::uint64_t checked() const { return checked_; }
 
  private:
   struct Open {
     std::int64_t revision = 0;  ///< The expected state's, when the request came. So is the next.
     std::int64_t compacted = 0;
-    const RecordedClusterOracle::Told* known = nullptr;
+    std::shared_ptr<const RecordedClusterOracle::Told> known;
     bool has_invalid_token = false;
     std::optional<ExpectedState::Result> applied = {};
   };
 
-  static std::string check_write(const Request& request, const ExpectedState::Result& applied,
-                                 const Response& response);
-  std::string check_refusal(const Request& request, const Open& open, ErrorCode error) const;
-  std::string check_freshness(const explain::Dialogue::Call& call, const Open& open, const Response& response) const;
-  std::string check_read(const Request& request, const Open& open, const Response& response) const;
-  std::string check_time_to_live(const TimeToLive& asked, const TimeToLiveReply& reply) const;
+  static Breach check_write(const Request& request, const ExpectedState::Result& applied, const Response& response);
+  Breach check_refusal(const Request& request, const Open& open, ErrorCode error) const;
+  Breach check_freshness(const explain::Dialogue::Call& call, const Open& open, const Response& response) const;
+  Breach check_read(const Request& request, const Open& open, const Response& response) const;
+  Breach check_time_to_live(const TimeToLive& asked, const TimeToLiveReply& reply) const;
 
   const ExpectedState& expected_state_;
   RecordedClusterOracle& cluster_;
@@ -52,11 +56,10 @@ class RecordedReplyOracle {
   std::uint64_t checked_ = 0;
 };
 
-/// What is wrong if the member serves the call, or denies it for lack of a permission; "" if nothing is. `asked`: the
+/// What is wrong if the member serves the call, or denies it for lack of a permission. `asked`: the
 /// event of its request.
-std::string check_access(const ExpectedState& expected_state, const Replica& replica,
-                         const explain::Dialogue::Call& call, BytesView request, const explain::TracePoint& asked,
-                         bool is_denied);
+Breach check_access(const ExpectedState& expected_state, const Replica& replica, const explain::Dialogue::Call& call,
+                    BytesView request, const explain::TracePoint& asked, bool is_denied);
 
 }  // namespace metastore::sim
 

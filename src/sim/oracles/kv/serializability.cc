@@ -432,7 +432,7 @@ class SerializabilityCheck {
     if (const std::vector<std::string> keys = kept_keys(operation.request); error == missing_error && !keys.empty()) {
       const bool may_be = std::any_of(keys.begin(), keys.end(), [&](const std::string& key) {
         constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
-        return model_.find(key, seen) == nullptr || model_.gone_after(key, seen) != never;
+        return !model_.find(key, seen) || model_.gone_after(key, seen) != never;
       });
       if (may_be) return std::nullopt;
       return violation(operation, "its keys were there all the time");

@@ -15,10 +15,12 @@ Duration note_interval(const Limits& limits) {
   return std::max(Duration::milliseconds(static_cast<std::int64_t>(limits.lease_checkpoint_ms)), Duration::seconds(1));
 }
 
-Violation broken_promise(const Replica& replica, Instant now, LeaseId lease, const std::string& what) {
+Violation broken_promise(const Replica& replica, Instant now, LeaseId lease, const char* rule,
+                         const std::string& what) {
   const auto key = replica.lessor().first_key(lease, "");
   return {Oracle::expires_on_time, now,
-          "lease " + explain::lease_text(lease.value()) + (key ? " of key " + explain::shown(*key) : "") + " " + what};
+          "lease " + explain::lease_text(lease.value()) + (key ? " of key " + explain::shown(*key) : "") + " " + what,
+          rule};
 }
 
 }  // namespace
@@ -94,14 +96,14 @@ std::optional<Violation> Countdown::on_turn(const Replica& replica, const Replic
     const LeaseId lease(renewed->lease);
     clock_.on_renewed(now, lease);
     if (renewed->term == status.term && !clock_.on_promised(lease, now + Duration::seconds(renewed->ttl_seconds)))
-      return broken_promise(replica, now, lease, "is renewed, though its end is in the log");
+      return broken_promise(replica, now, lease, "renewed-after-end", "is renewed, though its end is in the log");
   }
   for (const raft::LogWrite& write : effects.log_writes) {
     for (const raft::Entry& entry : write.append) {
       const LeaseId lease = on_entry(entry);
       if (lease == LeaseId() || entry.term != status.term) continue;
       if (const Duration early = clock_.on_expired(now, lease); early > Duration())
-        return broken_promise(replica, now, lease,
+        return broken_promise(replica, now, lease, "early-end",
                               "ends " + explain::span_text(early) + " before the time that was promised");
     }
   }

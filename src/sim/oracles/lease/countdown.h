@@ -23,6 +23,7 @@ class Countdown {
   /// Requires: the log has all facts that the member has applied.
   std::optional<Violation> on_turn(const Replica& replica, const ReplicaStatus& status, const Effects& effects,
                                    Instant now);
+  void on_log_rewritten() { clock_.on_log_rewritten(); }
   const LeaseClock& clock() const { return clock_; }
 
  private:

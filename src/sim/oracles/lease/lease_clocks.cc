@@ -143,14 +143,16 @@ Duration LeaseClock::on_expired(Instant now, LeaseId lease) {
 }
 
 std::optional<Violation> LeaseClock::on_turn_over(Instant now, Instant wake_at) const {
-  const auto violation = [now](LeaseId lease, const std::string& what) {
-    return Violation{Oracle::expires_on_time, now, "lease " + std::to_string(lease.value()) + ": its leader " + what};
+  const auto violation = [now](LeaseId lease, const char* rule, const std::string& what) {
+    return Violation{Oracle::expires_on_time, now, "lease " + std::to_string(lease.value()) + ": its leader " + what,
+                     rule};
   };
   // A turn does a limited amount of work. If more is left, the member asks to be woken at once.
   if (applied_ < appended_ || wake_at <= now) return std::nullopt;
-  if (const auto [at, lease] = ends_at_.first(); at < wake_at) return violation(lease, "does not revoke it in time");
+  if (const auto [at, lease] = ends_at_.first(); at < wake_at)
+    return violation(lease, "late-end", "does not revoke it in time");
   if (const auto [at, lease] = note_at_.first(); at < wake_at)
-    return violation(lease, "does not note its remaining time");
+    return violation(lease, "no-checkpoint", "does not note its remaining time");
   return std::nullopt;
 }
 

@@ -49,6 +49,8 @@ class LeaseClock {
   /// Leases that new leaders began to count down, and those of them that had a noted remaining time.
   std::uint64_t inherited() const { return inherited_; }
   std::uint64_t inherited_in_part() const { return inherited_in_part_; }
+  /// The log was replaced by one with the same outcome. Requires: on_turn() has seen all of the former one.
+  void on_log_rewritten() { learned_ = log_->facts.size(); }
 
  private:
   /// The remaining time of a lease according to the log.

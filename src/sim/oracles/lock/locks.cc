@@ -64,8 +64,8 @@ std::optional<Violation> check_locks(const std::vector<Claim>& claims, const Mod
   std::map<std::string, const Claim*> holders;  // By prefix.
   for (const Claim* claim : in_order) {
     ++counts.claims;
-    const KeyValue* const kv = truth.find(claim->key, claim->revision);
-    if (kv == nullptr || kv->create_revision != claim->create_revision) {
+    const auto kv = truth.find(claim->key, claim->revision);
+    if (!kv || kv->create_revision != claim->create_revision) {
       return Violation{Oracle::one_holder, claim->at, described(*claim) + ", but that key was gone"};
     }
     const Claim*& holder = holders[claim->prefix];
@@ -108,8 +108,8 @@ std::optional<Violation> check_releases(const History& history, const Model& tru
   for (const LockCall& call : history.lock_calls()) calls[call.own.key].push_back(&call);
   for (const Operation& step : history.operations()) {
     if (step.client <= first_service_client || step.ending != Ending::done) continue;
-    const KeyValue* const deleted = truth.find(deleted_key(step), step.response.revision - 1);
-    if (deleted == nullptr) continue;
+    const auto deleted = truth.find(deleted_key(step), step.response.revision - 1);
+    if (!deleted) continue;
     ++counts.releases;
     const std::vector<const LockCall*>& of_key = calls[deleted->key];
     if (std::ranges::any_of(of_key, [&](const LockCall* call) { return asks_for(*call, *deleted, step); })) continue;

@@ -78,17 +78,17 @@ class Model::Evaluation {
     GetReply reply;
     const bool is_in_key_order = get.lacks_order || (get.sorted_by == SortBy::key && !get.is_descending);
     const bool takes_first = is_in_key_order && get.limit > 0 && !has_bounds(get);
-    const auto take = [&](const KeyValue& kv) {
-      if (!get.is_count_only && !(takes_first && reply.count > get.limit)) reply.kvs.push_back(kv);
-      ++reply.count;
-    };
+    const auto counts_and_wants = [&] { return (reply.count++ <= get.limit || !takes_first) && !get.is_count_only; };
     if (get.revision <= 0) {
       const auto [begin, end] = span(model.keys_, get.keys);
-      for (auto at = begin; at != end; ++at) take(at->second);
+      for (auto at = begin; at != end; ++at) {
+        if (counts_and_wants()) reply.kvs.push_back(at->second);
+      }
     } else {
       const auto [begin, end] = span(model.past_, get.keys);
       for (auto at = begin; at != end; ++at) {
-        if (const KeyValue* kv = version_at(at->second, get.revision)) take(*kv);
+        const Past* const past = version_at(at->second, get.revision);
+        if (past != nullptr && counts_and_wants()) reply.kvs.push_back(past->with(at->first));
       }
     }
     // The count still includes all keys.
@@ -100,8 +100,10 @@ class Model::Evaluation {
              is_out(kv.mod_revision, get.mod_revision_min, get.mod_revision_max);
     });
     // A total order, because keys are unique.
-    std::sort(reply.kvs.begin(), reply.kvs.end(),
-              [&get](const KeyValue& a, const KeyValue& b) { return precedes(get, a, b); });
+    std::sort(reply.kvs.begin(), reply.kvs.end(), [&](const KeyValue& a, const KeyValue& b) {
+      if (get.sorted_by == SortBy::value) model.count_guess(a.value, b.value);
+      return precedes(get, a, b);
+    });
     if (get.limit > 0 && reply.kvs.size() > static_cast<std::size_t>(get.limit)) {
       reply.kvs.resize(static_cast<std::size_t>(get.limit));
       reply.more = true;
@@ -116,15 +118,15 @@ class Model::Evaluation {
     return reply;
   }
 
-  static const KeyValue* version_at(const std::vector<Past>& versions, std::int64_t revision) {
+  static const Past* version_at(const std::vector<Past>& versions, std::int64_t revision) {
     const auto later = std::ranges::upper_bound(versions, revision, {}, &Past::revision);
-    return later == versions.begin() || std::prev(later)->is_deleted ? nullptr : &std::prev(later)->kv;
+    return later == versions.begin() || std::prev(later)->is_deleted() ? nullptr : &*std::prev(later);
   }
 
   static bool held_at(const Model& model, const Comparison& comparison, std::int64_t revision) {
     const std::vector<KeyValue> kvs = get_from(model, {.keys = comparison.keys, .revision = revision}).kvs;
-    if (kvs.empty()) return holds_without_keys(comparison);
-    return std::ranges::all_of(kvs, [&comparison](const KeyValue& kv) { return holds(comparison, kv); });
+    if (kvs.empty()) return holds_without_keys(model, comparison);
+    return std::ranges::all_of(kvs, [&](const KeyValue& kv) { return holds(model, comparison, kv); });
   }
 
  private:
@@ -200,15 +202,15 @@ class Model::Evaluation {
 
   bool holds(const Comparison& comparison) const {
     const auto [begin, end] = span(keys_, comparison.keys);
-    if (begin == end) return holds_without_keys(comparison);
-    return std::all_of(begin, end, [&comparison](const auto& entry) { return holds(comparison, entry.second); });
+    if (begin == end) return holds_without_keys(model_, comparison);
+    return std::all_of(begin, end, [&](const auto& entry) { return holds(model_, comparison, entry.second); });
   }
 
-  static bool holds_without_keys(const Comparison& comparison) {
-    return comparison.target != CompareTarget::value && holds(comparison, KeyValue());
+  static bool holds_without_keys(const Model& model, const Comparison& comparison) {
+    return comparison.target != CompareTarget::value && holds(model, comparison, KeyValue());
   }
 
-  static bool holds(const Comparison& comparison, const KeyValue& kv) {
+  static bool holds(const Model& model, const Comparison& comparison, const KeyValue& kv) {
     std::strong_ordering order = std::strong_ordering::equal;
     switch (comparison.target) {
       case CompareTarget::version:
@@ -222,6 +224,8 @@ class Model::Evaluation {
         break;
       case CompareTarget::value:
         order = kv.value <=> comparison.value;
+        if (comparison.result == CompareResult::greater || comparison.result == CompareResult::less)
+          model.count_guess(kv.value, comparison.value);
         break;
       case CompareTarget::lease:
         order = kv.lease <=> comparison.number;
@@ -256,15 +260,34 @@ Response Model::apply(const Request& request) {
   if (has_changed()) ++revision_;
   for (const auto& [key, former] : former_) {
     const auto found = keys_.find(key);
-    past_[key].push_back({revision_, found == keys_.end(), found == keys_.end() ? KeyValue() : found->second});
+    past_[key].push_back(found == keys_.end() ? Past{revision_} : Past::of(found->second));
   }
   return response;
+}
+
+void Model::count_guess(const std::string& a, const std::string& b) const {
+  guesses_ += std::min(a.size(), b.size()) > kept_value_bytes && a != b &&
+              a.compare(0, kept_value_bytes, b, 0, kept_value_bytes) == 0;
+}
+
+void Model::forget(std::string_view key, std::int64_t revision) {
+  const auto found = past_.find(key);
+  if (found == past_.end()) return;
+  std::vector<Past>& versions = found->second;
+  auto kept = std::ranges::upper_bound(versions, revision, {}, &Past::revision);
+  if (kept != versions.begin() && !std::prev(kept)->is_deleted()) --kept;
+  if (kept == versions.begin()) return;
+  versions.erase(versions.begin(), kept);
+  versions.shrink_to_fit();
+  if (versions.empty()) past_.erase(found);
 }
 
 void Model::undo() {
   if (has_changed()) --revision_;
   for (auto& [key, former] : former_) {
-    past_.find(key)->second.pop_back();
+    const auto versions = past_.find(key);
+    versions->second.pop_back();
+    if (versions->second.empty()) past_.erase(versions);
     if (former.version == 0) {
       keys_.erase(key);
     } else {
@@ -295,7 +318,7 @@ Response Model::read_at(const Request& request, std::int64_t revision) const {
 void Model::restore(const Change& change) {
   const KeyValue& kv = change.kv;
   revision_ = std::max(revision_, kv.mod_revision);
-  past_[kv.key].push_back({kv.mod_revision, change.is_delete, change.is_delete ? KeyValue() : kv});
+  past_[kv.key].push_back(change.is_delete ? Past{kv.mod_revision} : Past::of(kv));
   if (change.is_delete) {
     keys_.erase(kv.key);
   } else {
@@ -313,9 +336,17 @@ std::vector<Model::Change> Model::last_changes() const {
   return changes;
 }
 
-const KeyValue* Model::find(std::string_view key, std::int64_t revision) const {
+std::optional<KeyValue> Model::find(std::string_view key, std::int64_t revision) const {
   const auto found = past_.find(key);
-  return found == past_.end() ? nullptr : Evaluation::version_at(found->second, revision);
+  const Past* const past = found == past_.end() ? nullptr : Evaluation::version_at(found->second, revision);
+  return past == nullptr ? std::nullopt : std::optional(past->with(found->first));
+}
+
+const std::string* Model::key_of(const Change& change) const {
+  const auto found = past_.find(change.kv.key);
+  if (found == past_.end()) return nullptr;
+  const auto later = std::ranges::upper_bound(found->second, change.kv.mod_revision, {}, &Past::revision);
+  return later != found->second.begin() && std::prev(later)->with(found->first) == change.kv ? &found->first : nullptr;
 }
 
 bool Model::end_lease(std::int64_t lease) {
@@ -326,7 +357,7 @@ bool Model::end_lease(std::int64_t lease) {
       continue;
     }
     revision_ = revision;
-    past_[at->first].push_back({revision, true, {}});
+    past_[at->first].push_back({revision});
     at = keys_.erase(at);
   }
   return revision_ == revision;
@@ -335,15 +366,16 @@ bool Model::end_lease(std::int64_t lease) {
 std::int64_t Model::gone_after(std::string_view key, std::int64_t revision) const {
   const auto found = past_.find(key);
   if (found == past_.end()) return 0;
-  const auto gone = std::find_if(found->second.begin(), found->second.end(),
-                                 [revision](const Past& past) { return past.is_deleted && past.revision > revision; });
+  const auto gone = std::find_if(found->second.begin(), found->second.end(), [revision](const Past& past) {
+    return past.is_deleted() && past.revision > revision;
+  });
   return gone == found->second.end() ? std::numeric_limits<std::int64_t>::max() : gone->revision;
 }
 
 std::vector<std::string> Model::keys_of(std::int64_t lease, std::int64_t revision) const {
   std::vector<std::string> keys;
   for (const auto& entry : past_) {
-    const KeyValue* const kv = find(entry.first, revision);
+    const Past* const kv = Evaluation::version_at(entry.second, revision);
     if (kv != nullptr && kv->lease == lease) keys.push_back(entry.first);
   }
   return keys;
@@ -353,8 +385,7 @@ std::vector<Model::Change> Model::changes() const {
   std::vector<Change> changes;
   for (const auto& [key, versions] : past_) {
     for (const Past& past : versions) {
-      KeyValue deleted{.key = key, .value = {}, .mod_revision = past.revision};
-      changes.push_back({past.is_deleted, past.is_deleted ? deleted : past.kv});
+      changes.push_back({past.is_deleted(), past.with(key)});
     }
   }
   // A total order, because a key changes once in a revision.

@@ -16,6 +16,9 @@ namespace metastore::sim {
 
 using Keys = std::map<std::string, KeyValue, std::less<>>;
 
+/// A digest keeps so many bytes of a value (abridged.h). All digests are longer, so none equals a short value.
+inline constexpr std::size_t kept_value_bytes = 50;
+
 class Model {
  public:
   struct Change {
@@ -29,6 +32,11 @@ class Model {
   explicit Model(std::int64_t revision) : revision_(revision) {}
   /// Takes a change as given. Requires: its key has no later one.
   void restore(const Change& change);
+
+  /// Drops the versions of the key that no read from `revision` on sees.
+  void forget(std::string_view key, std::int64_t revision);
+  /// How often it has ordered two values by what follows their first bytes. With digests, that is a guess.
+  std::uint64_t guesses() const { return guesses_; }
 
   std::int64_t revision() const { return revision_; }
   /// All changes so far, by revision, then by key.
@@ -54,22 +62,33 @@ class Model {
   std::int64_t gone_after(std::string_view key, std::int64_t revision) const;
   /// The keys that were attached to the lease at `revision`, sorted.
   std::vector<std::string> keys_of(std::int64_t lease, std::int64_t revision) const;
-  /// The key as it was at `revision`, or null.
-  const KeyValue* find(std::string_view key, std::int64_t revision) const;
+  /// The key as it was at `revision`, if it existed.
+  std::optional<KeyValue> find(std::string_view key, std::int64_t revision) const;
+  /// The model's own copy of the change's key, if it has exactly this change. It is valid until that is forgotten.
+  const std::string* key_of(const Change& change) const;
 
  private:
   class Evaluation;
   using Former = std::map<std::string, KeyValue>;  ///< Version 0 means that the key did not exist.
   struct Past {
+    static Past of(const KeyValue& kv) { return {kv.mod_revision, kv.version, kv.create_revision, kv.lease, kv.value}; }
+    KeyValue with(const std::string& key) const { return {key, value, create_revision, revision, version, lease}; }
+    bool is_deleted() const { return version == 0; }
+
     std::int64_t revision = 0;
-    bool is_deleted = false;
-    KeyValue kv;
+    std::int64_t version = 0;
+    std::int64_t create_revision = 0;
+    std::int64_t lease = 0;
+    std::string value = {};
   };
+
+  void count_guess(const std::string& a, const std::string& b) const;
 
   std::int64_t revision_ = 1;
   Keys keys_;
   Former former_;  ///< The keys that the last applied request changed, as they were before.
   bool is_refused_ = false;
+  mutable std::uint64_t guesses_ = 0;
   std::map<std::string, std::vector<Past>, std::less<>> past_;
 };
 

@@ -171,8 +171,8 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
 void MemberOracles::check_as_replay(const Effects& effects) {
   check_twin(twin_.on_effects(effects, subject_.replica(), wall_now()));
   if (const std::optional<Finding>& finding = twin_.finding())
-    oracles_.fail(
-        {finding->oracle, subject_.world.now(), "member " + std::to_string(subject_.machine) + ": " + finding->text});
+    oracles_.fail({finding->oracle, subject_.world.now(),
+                   "member " + std::to_string(subject_.machine) + ": " + finding->text, finding->rule});
 }
 
 void MemberOracles::on_resumed(Duration paused) {

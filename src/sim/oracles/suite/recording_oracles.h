@@ -3,6 +3,7 @@
 #ifndef METASTORE_SIM_ORACLES_SUITE_RECORDING_ORACLES_H_
 #define METASTORE_SIM_ORACLES_SUITE_RECORDING_ORACLES_H_
 
+#include "sim/oracles/calls/recorded_quotas.h"
 #include "sim/oracles/calls/refusals.h"
 #include "sim/oracles/kv/recorded_replies.h"
 #include "sim/oracles/lease/countdown.h"
@@ -23,19 +24,23 @@ class RecordingOracles {
   };
 
   /// `source` numbers the recordings of `cluster` from 1 on. Requires, here and for each turn: the dialogue has
-  /// just seen it.
+  /// just seen it. `disk`: see recorder::recall_messages().
   RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue, const explain::TracePoint& at,
-                   RecordedClusterOracle& cluster, std::uint64_t source);
+                   RecordedClusterOracle& cluster, std::uint64_t source, port::RecordSource* disk = nullptr);
   RecordingOracles(const RecordingOracles&) = delete;
   RecordingOracles& operator=(const RecordingOracles&) = delete;
 
   /// After the whole turn was stepped. `first` is the stamp of its first input. No call may follow a finding.
   std::optional<Finding> on_turn(std::span<const Input> inputs, const Effects& effects,
                                  const explain::TracePoint& first);
+  /// An error if they could not read the member's state. Then they have not checked the turn, and no other may follow.
+  const port::StorageStatus& status() const { return status_; }
   Checked checked() const { return {entries_, replies_.checked(), watches_->checked()}; }
 
  private:
   void adopt(const explain::TracePoint& at);
+  /// Keeps their memory in proportion to the store.
+  void forget(const explain::TracePoint& at);
   std::optional<Finding> check(std::span<const Input> inputs, const Effects& effects, const explain::TracePoint& last);
   /// Each call with a deadline, and each put, ends in time. Each refusal has a cause.
   std::optional<Finding> check_calls(std::span<const Input> inputs, const ReplicaStatus& status,
@@ -47,7 +52,12 @@ class RecordingOracles {
   const explain::Dialogue& dialogue_;
   RecordedClusterOracle& cluster_;
   const std::uint64_t source_;
+  port::RecordSource* const disk_;
+  port::StorageStatus status_ = Done{};
   ExpectedState expected_state_;
+  Instant forgets_at_;
+  Instant unforgotten_since_ = Instant::never();  ///< Compacted history waits for a client since then.
+  std::optional<RecordedQuotaOracle> quotas_;
   RecordedReplyOracle replies_{expected_state_, cluster_, source_};
   std::optional<RecordedWatchOracle> watches_;
   std::optional<Countdown> countdown_;

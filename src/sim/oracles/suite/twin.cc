@@ -53,7 +53,7 @@ std::string Twin::load(const Replica& original, const explain::TracePoint& at) {
   // Ever more rarely, because a load takes longer as the state grows.
   loads_at_ = turns_ + prng_.below(200 + turns_);
   const recorder::Block anchor = recorder::BlockWriter().anchor(original);
-  const recorder::LogEntries log;
+  recorder::LogEntries log;
   recorder::AnchorLoader loader(recorder::head_of(original), anchor, log);
   if (const auto status = recorder::visit_records(original.store(), loader); !status) return status.error().message();
   auto loaded = loader.load();

@@ -4,6 +4,7 @@
 
 #include "explain/texts.h"
 #include "sim/oracles/kv/recorded_replies.h"
+#include "sim/oracles/models/abridged.h"
 #include "sim/transport/wire.h"
 
 namespace metastore::sim {
@@ -16,9 +17,9 @@ std::string common_prefix(const KeyRange& keys) {
 }
 
 std::optional<Finding> about_watcher(const explain::Dialogue::Call& call, const explain::Dialogue::Watch& watch,
-                                     const std::string& what, Oracle oracle = Oracle::no_missed_event) {
-  if (what.empty()) return std::nullopt;
-  return Finding{oracle, explain::watch_text(call, watch) + " " + what, call.id, watch.id};
+                                     const Breach& what, Oracle oracle = Oracle::no_missed_event) {
+  if (!what) return std::nullopt;
+  return Finding{oracle, what.rule, explain::watch_text(call, watch) + " " + what.text, call.id, watch.id};
 }
 
 }  // namespace
@@ -35,9 +36,9 @@ void RecordedWatchOracle::on_changes() {
     }
   }
   revision_ = expected_state_.revision();
-  for (; offered_ < expected_state_.changes().size(); ++offered_) {
-    const ExpectedState::Change& change = expected_state_.changes()[offered_];
-    const std::string_view key = change.kv.key;
+  for (; offered_ < expected_state_.next_change(); ++offered_) {
+    const ExpectedState::Change& change = expected_state_.change(offered_);
+    const std::string_view key = *change.key;
     for (const auto& [length, prefixes] : by_prefix_) {
       if (length > key.size()) break;
       const auto found = prefixes.find(key.substr(0, length));
@@ -53,14 +54,14 @@ void RecordedWatchOracle::on_changes() {
 
 bool RecordedWatchOracle::wants(const Watcher& watcher, const ExpectedState::Change& change) {
   const watch::CreateRequest& request = watcher.watch.request;
-  return change.kv.mod_revision >= watcher.watch.first_revision && watcher.keys.contains(change.kv.key) &&
+  return change.revision >= watcher.watch.first_revision && watcher.keys.contains(*change.key) &&
          !(change.is_delete ? request.no_delete : request.no_put);
 }
 
 void RecordedWatchOracle::seek(Stream& stream, Watcher& watcher, std::size_t from) {
-  const std::deque<ExpectedState::Change>& changes = expected_state_.changes();
-  while (from < changes.size() && !wants(watcher, changes[from])) ++from;
-  watcher.owed = from < changes.size() ? from : no_change;
+  const std::size_t end = expected_state_.next_change();
+  while (from < end && !wants(watcher, expected_state_.change(from))) ++from;
+  watcher.owed = from < end ? from : no_change;
   if (watcher.owed == no_change && !watcher.is_overtaken) {
     stream.owed.erase(watcher.watch.id);
   } else {
@@ -72,16 +73,35 @@ void RecordedWatchOracle::seek(Stream& stream, Watcher& watcher, std::size_t fro
 void RecordedWatchOracle::add(Stream& stream, const explain::Dialogue::Watch& watch) {
   const bool is_overtaken = watch.first_revision < complete_from_;
   // It may still read a compacted revision that it had pinned.
-  if (is_overtaken && watch.is_older) return;
+  if (is_overtaken && (watch.is_older || stream.is_doubtful)) return;
   Watcher& watcher = stream.watchers[watch.id] = {
       watch, {std::string(watch.request.range().key), std::string(watch.request.range_end)}, watch.first_revision};
   watcher.is_overtaken = is_overtaken;
   const std::string prefix = common_prefix(watcher.keys);
   by_prefix_[prefix.size()][prefix].emplace(stream.call.id, watch.id);
-  const auto first = std::ranges::partition_point(expected_state_.changes(), [&](const ExpectedState::Change& change) {
-    return change.kv.mod_revision < watch.first_revision;
-  });
-  seek(stream, watcher, static_cast<std::size_t>(first - expected_state_.changes().begin()));
+  seek(stream, watcher, expected_state_.first_change_from(watch.first_revision));
+}
+
+std::int64_t RecordedWatchOracle::oldest_needed() const {
+  std::int64_t oldest = INT64_MAX;
+  for (const auto& [id, stream] : streams_) {
+    if (stream.call.was_sending || !stream.creates_asked.empty()) return 0;
+    for (const std::int64_t watch_id : stream.owed) {
+      if (const std::size_t owed = stream.watchers.at(watch_id).owed; owed != no_change)
+        oldest = std::min(oldest, expected_state_.change(owed).revision - 1);
+    }
+  }
+  return oldest;
+}
+
+void RecordedWatchOracle::forget_watchers_before(std::int64_t revision) {
+  const std::size_t first = expected_state_.first_change_from(revision);
+  for (auto& [id, stream] : streams_) {
+    stream.is_doubtful = stream.is_doubtful || !stream.creates_asked.empty();
+    for (const std::int64_t watch_id : std::set(stream.owed)) {
+      if (stream.watchers.at(watch_id).owed < first) remove(stream, watch_id);
+    }
+  }
 }
 
 void RecordedWatchOracle::remove(Stream& stream, std::int64_t id) {
@@ -121,11 +141,11 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
   WatchedRecords records;
   const std::optional<WatchMessage> told = decode_watch_message(line.message.view(), records);
   if (!told)
-    return Finding{Oracle::valid_protocol, explain::client_text(call) + " gets a watch response that cannot be decoded",
-                   call.id};
+    return Finding{Oracle::valid_protocol, "undecodable",
+                   explain::client_text(call) + " gets a watch response that cannot be decoded", call.id};
   if (line.watch == nullptr) {
     if (!told->events.empty()) {
-      return Finding{Oracle::no_missed_event,
+      return Finding{Oracle::no_missed_event, "no-watcher",
                      explain::client_text(call) + " gets " +
                          change_text({told->events[0].is_delete, *told->events[0].kv}) +
                          " for a watcher that does not exist",
@@ -140,7 +160,8 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
   }
   const explain::Dialogue::Watch& watch = *line.watch;
   if (told->is_created) {
-    if (watch.is_older || stream.creates_asked.empty()) return about_watcher(call, watch, "is created twice");
+    if (watch.is_older || stream.creates_asked.empty())
+      return about_watcher(call, watch, {"created-twice", "is created twice"});
     const Bytes request = std::move(stream.creates_asked.front());
     stream.creates_asked.pop_front();
     const bool is_denied = told->cancel_reason.ends_with(text(ErrorCode::permission_denied));
@@ -156,7 +177,7 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
   Watcher& watcher = found->second;
   watcher.silent_looks = 0;
   if (told->is_canceled) {
-    const std::string wrong = check_cancel(stream, watcher, *told);
+    const Breach wrong = check_cancel(stream, watcher, *told);
     remove(stream, watch.id);
     return about_watcher(call, watch, wrong);
   }
@@ -165,65 +186,77 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
                                             : on_events(stream, watcher, *told, line.at.now));
 }
 
-std::string RecordedWatchOracle::loss_text(const Watcher& watcher, Instant now) const {
-  if (watcher.is_overtaken) return "is not canceled, though a compaction has taken revisions that it needs";
-  const ExpectedState::Change& change = expected_state_.changes()[watcher.owed];
+Breach RecordedWatchOracle::loss(const Watcher& watcher, Instant now, const std::string& evidence) const {
+  if (watcher.is_overtaken)
+    return {"missing-cancel", "is not canceled, though a compaction has taken revisions that it needs: " + evidence};
+  const ExpectedState::Change& change = expected_state_.change(watcher.owed);
   const Duration age = now - change.applied;
-  return "misses " + change_text(change) +
-         (age > Duration() ? ", which the member has had for " + explain::span_text(age) : "");
+  return {"missed-event", "misses " + change_text(expected_state_.whole(change)) +
+                              (age > Duration() ? ", which the member has had for " + explain::span_text(age) : "") +
+                              ": " + evidence};
 }
 
-std::string RecordedWatchOracle::on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now) {
+Breach RecordedWatchOracle::on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now) {
   for (const WatchEvent& event : told.events) {
-    const Model::Change sent{event.is_delete, *event.kv};
+    const Model::Change sent{event.is_delete, abridged(*event.kv)};
     const std::int64_t revision = sent.kv.mod_revision;
     ++checked_;
-    const Model::Change* const due = watcher.owed != no_change ? &expected_state_.changes()[watcher.owed] : nullptr;
-    if (due == nullptr || watcher.is_overtaken || sent != *due) {
-      if (watcher.is_overtaken || (due != nullptr && due->kv.mod_revision <= revision && due->kv.key != sent.kv.key) ||
-          (due != nullptr && due->kv.mod_revision < revision))
-        return loss_text(watcher, now) + ": it gets " + change_text(sent);
-      if (due != nullptr && due->kv.mod_revision == revision)
-        return "gets " + record_text(sent.kv) + " in place of " + record_text(due->kv);
-      return "gets " + change_text(sent) + (revision < watcher.next ? " again, or out of order" : ", which is not due");
+    std::optional<Model::Change> due;
+    if (watcher.owed != no_change) due = expected_state_.whole(expected_state_.change(watcher.owed));
+    if (!due || watcher.is_overtaken || sent != *due) {
+      if (watcher.is_overtaken || (due && due->kv.mod_revision <= revision && due->kv.key != sent.kv.key) ||
+          (due && due->kv.mod_revision < revision))
+        return loss(watcher, now, "it gets " + change_text(sent));
+      if (due && due->kv.mod_revision == revision)
+        return {"wrong-event", "gets " + record_text(sent.kv) + " in place of " + record_text(due->kv)};
+      if (revision < watcher.next) return {"repeated-event", "gets " + change_text(sent) + " again, or out of order"};
+      return {"extra-event", "gets " + change_text(sent) + ", which is not due"};
     }
-    if (std::string wrong = check_previous(watcher, event); !wrong.empty())
-      return "gets " + change_text(sent) + " " + wrong;
+    if (const Breach wrong = check_previous(watcher, event))
+      return {wrong.rule, "gets " + change_text(sent) + " " + wrong.text};
     watcher.next = revision + 1;
     seek(stream, watcher, watcher.owed + 1);
   }
-  const bool is_whole =
-      watcher.owed == no_change || expected_state_.changes()[watcher.owed].kv.mod_revision >= watcher.next;
-  return is_whole || told.is_fragment ? "" : loss_text(watcher, now) + ": it gets only a part of that revision";
+  const bool is_whole = watcher.owed == no_change || expected_state_.change(watcher.owed).revision >= watcher.next;
+  return is_whole || told.is_fragment ? Breach() : loss(watcher, now, "it gets only a part of that revision");
 }
 
-std::string RecordedWatchOracle::check_previous(const Watcher& watcher, const WatchEvent& event) const {
+Breach RecordedWatchOracle::check_previous(const Watcher& watcher, const WatchEvent& event) const {
   const std::int64_t revision = event.kv->mod_revision;
-  if (!watcher.watch.request.prev_kv) return event.previous != nullptr ? "with a previous value, unasked" : "";
+  if (!watcher.watch.request.prev_kv)
+    return event.previous != nullptr ? Breach{"unasked-previous", "with a previous value, unasked"} : Breach();
   // The previous value may have been compacted, even before the expected state began.
-  if (revision <= (event.previous == nullptr ? expected_state_.compacted() : expected_state_.adopted_compaction()))
-    return "";
-  const KeyValue* const due = expected_state_.model().find(event.kv->key, revision - 1);
-  if (due == nullptr ? event.previous == nullptr : event.previous != nullptr && *event.previous == *due) return "";
-  const auto text_of = [](const KeyValue* kv) { return kv == nullptr ? "none" : record_text(*kv); };
-  return "with the previous value " + text_of(event.previous) + " in place of " + text_of(due);
+  if (revision <= (event.previous == nullptr ? expected_state_.compacted() : expected_state_.oldest_revision()))
+    return {};
+  const std::optional<KeyValue> due = expected_state_.model().find(event.kv->key, revision - 1);
+  const std::optional<KeyValue> sent =
+      event.previous != nullptr ? std::optional(abridged(*event.previous)) : std::nullopt;
+  if (sent == due) return {};
+  const auto text_of = [](const std::optional<KeyValue>& kv) { return kv ? record_text(*kv) : "none"; };
+  return {"wrong-previous", "with the previous value " + text_of(sent) + " in place of " + text_of(due)};
 }
 
-std::string RecordedWatchOracle::check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const {
+Breach RecordedWatchOracle::check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const {
   const std::string told = "is told that it has all up to revision " + std::to_string(revision);
-  if (watcher.is_overtaken ||
-      (watcher.owed != no_change && expected_state_.changes()[watcher.owed].kv.mod_revision <= revision))
-    return loss_text(watcher, now) + ": it " + told;
-  if (revision > expected_state_.revision()) return told + ", which the member has not reached";
-  return revision + 1 < watcher.watch.first_revision ? told + ", which lies before its start" : "";
+  if (watcher.is_overtaken || (watcher.owed != no_change && expected_state_.change(watcher.owed).revision <= revision))
+    return loss(watcher, now, "it " + told);
+  if (revision > expected_state_.revision()) return {"future-progress", told + ", which the member has not reached"};
+  return revision + 1 < watcher.watch.first_revision
+             ? Breach{"progress-before-start", told + ", which lies before its start"}
+             : Breach();
 }
 
-std::string RecordedWatchOracle::check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const {
+Breach RecordedWatchOracle::check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const {
   if (told.compact_revision == 0)
-    return stream.cancels_asked.extract(watcher.watch.id).empty() ? "is canceled for no reason" : "";
+    return stream.cancels_asked.extract(watcher.watch.id).empty()
+               ? Breach{"needless-cancel", "is canceled for no reason"}
+               : Breach();
   const std::string canceled = "is canceled for a compaction at revision " + std::to_string(told.compact_revision);
-  if (told.compact_revision > expected_state_.compacted()) return canceled + ", which has not happened";
-  return told.compact_revision <= watcher.next ? canceled + ", which has taken nothing that it needs" : "";
+  if (told.compact_revision > expected_state_.compacted())
+    return {"false-compaction", canceled + ", which has not happened"};
+  return told.compact_revision <= watcher.next
+             ? Breach{"harmless-compaction", canceled + ", which has taken nothing that it needs"}
+             : Breach();
 }
 
 bool RecordedWatchOracle::is_excused(const Replica& replica, const Stream& stream) {
@@ -254,7 +287,8 @@ std::optional<Finding> RecordedWatchOracle::check_silence(const Replica& replica
       watcher.silent_looks = is_owed ? watcher.silent_looks + 1 : 0;
       // The first look may follow its last event at once, and the interval of that event has no notification.
       if (watcher.silent_looks == 3)
-        return about_watcher(stream.call, watcher.watch, "gets no progress notification in an interval without events");
+        return about_watcher(stream.call, watcher.watch,
+                             {"no-progress", "gets no progress notification in an interval without events"});
     }
   }
   return std::nullopt;
@@ -288,7 +322,7 @@ std::optional<Finding> RecordedWatchOracle::on_turn_over(const Replica& replica,
     }
     const Watcher& watcher = found->second.watchers.at(*found->second.owed.begin());
     return about_watcher(found->second.call, watcher.watch,
-                         loss_text(watcher, now) + ": its client reads, and the member has nothing more to send");
+                         loss(watcher, now, "its client reads, and the member has nothing more to send"));
   }
   return std::nullopt;
 }

@@ -16,12 +16,16 @@ namespace metastore::sim {
 class RecordedWatchOracle {
  public:
   explicit RecordedWatchOracle(const ExpectedState& expected_state)
-      : expected_state_(expected_state), offered_(expected_state.changes().size()) {}
+      : expected_state_(expected_state), offered_(expected_state.next_change()) {}
 
   /// Takes the changes that the expected state has got since the last call. It comes before the lines of their turn.
   void on_changes();
   std::optional<Finding> on_line(const Replica& replica, const explain::Dialogue::Line& line);
   std::optional<Finding> on_turn_over(const Replica& replica, std::span<const Input> inputs, const Effects& effects);
+  /// The oldest revision that a watcher may still need.
+  std::int64_t oldest_needed() const;
+  /// Stops checking the watchers that need an older one.
+  void forget_watchers_before(std::int64_t revision);
   std::uint64_t checked() const { return checked_; }
 
  private:
@@ -42,7 +46,8 @@ class RecordedWatchOracle {
     std::set<std::int64_t> owed = {};  ///< Those that lack a change, or must be canceled.
     std::multiset<std::int64_t> cancels_asked = {};
     std::deque<Bytes> creates_asked = {};
-    bool was_busy = true;  ///< Since the last look, it has lacked credit or sent a large revision.
+    bool is_doubtful = false;  ///< History was forgotten while it waited for a new watcher.
+    bool was_busy = true;      ///< Since the last look, it has lacked credit or sent a large revision.
   };
 
   void add(Stream& stream, const explain::Dialogue::Watch& watch);
@@ -53,13 +58,12 @@ class RecordedWatchOracle {
   std::optional<Finding> on_response(const Replica& replica, Stream& stream, const explain::Dialogue::Line& line);
   /// Looks once an interval whether the watchers that want progress notifications get them.
   std::optional<Finding> check_silence(const Replica& replica, Instant now);
-  /// These return what is wrong, or "".
-  std::string on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now);
-  std::string check_previous(const Watcher& watcher, const WatchEvent& event) const;
-  std::string check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const;
-  std::string check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const;
+  Breach on_events(Stream& stream, Watcher& watcher, const WatchMessage& told, Instant now);
+  Breach check_previous(const Watcher& watcher, const WatchEvent& event) const;
+  Breach check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const;
+  Breach check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const;
   /// "misses the put of key a at revision 5".
-  std::string loss_text(const Watcher& watcher, Instant now) const;
+  Breach loss(const Watcher& watcher, Instant now, const std::string& evidence) const;
   /// Whether the member may keep events of the stream back.
   static bool is_excused(const Replica& replica, const Stream& stream);
   /// Whether it waits for values from its disk. The stream is checked once they have come.

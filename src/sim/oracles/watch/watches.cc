@@ -140,8 +140,8 @@ class WatchCheck {
   }
 
   std::string check_previous(const WatchEvent& event, const std::string& what) const {
-    const KeyValue* before = truth_.find(event.kv->key, event.kv->mod_revision - 1);
-    if (!session_.wants_previous || before == nullptr) {
+    const auto before = truth_.find(event.kv->key, event.kv->mod_revision - 1);
+    if (!session_.wants_previous || !before) {
       return event.previous != nullptr ? what + ": a previous value that should not be there" : "";
     }
     if (event.previous != nullptr) return *event.previous == *before ? "" : what + ": the previous value is wrong";

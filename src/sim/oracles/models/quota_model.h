@@ -1,0 +1,52 @@
+// The rule of prefix quotas, over any state: that of a simulated member, or the expected state of a recorded one.
+#ifndef METASTORE_SIM_ORACLES_MODELS_QUOTA_MODEL_H_
+#define METASTORE_SIM_ORACLES_MODELS_QUOTA_MODEL_H_
+
+#include <map>
+
+#include "core/mvcc/quota_rule.h"
+#include "sim/history/operation.h"
+
+namespace metastore::sim {
+
+class QuotaModel {
+ public:
+  struct Usage {
+    std::int64_t keys = 0;
+    std::int64_t bytes = 0;
+  };
+
+  /// Whether the keys that the request creates now fit their quotas. A request that would fail creates none.
+  bool fits(const TxnOp& request);
+  /// None unless it is a put or a transaction.
+  static std::optional<TxnOp> write_of(const std::optional<Request>& request);
+
+ protected:
+  /// `rules` must outlive it.
+  explicit QuotaModel(const std::vector<mvcc::QuotaRule>& rules) : rules_(rules) {}
+  ~QuotaModel() = default;
+
+  static std::int64_t counted_bytes(const KeyValue& kv, std::size_t value_bytes);
+  /// The rules that count the key, by the prefix under which they do.
+  std::multimap<std::string, const mvcc::QuotaRule*> rules_of(const std::string& key) const;
+
+  virtual std::int64_t revision() const = 0;
+  virtual bool is_readable(std::int64_t revision) const = 0;
+  virtual bool holds(const Comparison& comparison) const = 0;
+  virtual bool has_key(const std::string& key) const = 0;
+  virtual bool has_lease(std::int64_t id) const = 0;
+  virtual Usage usage_of(const std::string& prefix) = 0;
+
+ private:
+  /// Adds the bytes of each key that the request creates. Returns false if the request would fail.
+  bool find_created(const TxnOp& request, std::map<std::string, std::int64_t>& created) const;
+
+  const std::vector<mvcc::QuotaRule>& rules_;
+};
+
+/// What a record counts besides its message.
+inline constexpr std::int64_t record_overhead_bytes = 16;
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_MODELS_QUOTA_MODEL_H_

@@ -1,0 +1,87 @@
+"""The benchmark's rows for a member's age: the writes of a small Kubernetes cluster's day, in batched transactions. The
+store never holds more than 10 MB. A member is young after three compactions."""
+
+import json
+import re
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+from tests.bench.process_figures import bytes_to_disk, cpu_seconds
+from tests.integration.servers import Server, etcdctl
+
+WRITES_A_DAY = 1_100_000
+KEYS, VALUE_BYTES = 2_700, 1_800
+YOUNG_ROUNDS = 3
+MIB = 1 << 20
+Figures = dict[tuple[str, str], float]
+
+
+def ctl(server: Server, *words: str) -> str:
+    status, output, error = etcdctl(server.endpoint, "--command-timeout=120s", *words, seconds=130)
+    if status != 0:
+        raise SystemExit(f"bench: etcdctl {words[0]}: {error}")
+    return str(output)
+
+
+def status_of(server: Server) -> Any:
+    return json.loads(ctl(server, "endpoint", "status", "-w", "json"))[0]["Status"]
+
+
+def live(bench: Any, server: Server, rounds: int) -> Figures:
+    pid = server.process.pid
+    written, cpu = bytes_to_disk(pid), cpu_seconds(pid)
+    for number in range(rounds):
+        print(f"compaction {number + 1} of {rounds}", end="\r", file=sys.stderr, flush=True)
+        bench.client(server, "fill", keys=KEYS, value=VALUE_BYTES, in_flight=1)
+        ctl(server, "compact", "--physical", str(status_of(server)["header"]["revision"]))
+    return {("bytes to disk for a write", "bytes"): (bytes_to_disk(pid) - written) / (rounds * KEYS),
+            ("CPU for a write", "µs"): (cpu_seconds(pid) - cpu) * 1e6 / (rounds * KEYS)}
+
+
+def settled_cpu(server: Server) -> float:
+    """Waits for the end of work in the background, such as the check of values after a start."""
+    before = -1.0
+    while (now := cpu_seconds(server.process.pid)) > before + 0.03:
+        before = now
+        time.sleep(1.5)
+    return now
+
+
+def costs(server: Server) -> Figures:
+    before = settled_cpu(server)
+    ctl(server, "snapshot", "save", f"{server.directory}/backup")
+    backup = cpu_seconds(server.process.pid) - before
+    server.terminate(seconds=120)
+    server.start(wait=False).wait_ready(seconds=600)
+    restart = settled_cpu(server)
+    file = next(path for name in ("db/data.mdb", "snap/db")
+                if (path := Path(server.data_directory, "member", name)).exists())
+    needs = re.findall(r'needs-at-most-bytes":(\d+)', server.log())
+    return {("the engine's file", "MiB"): file.stat().st_size / MIB,
+            ("dbSize after a restart", "MiB"): status_of(server)["dbSize"] / MIB,
+            ("CPU of a backup", "ms"): backup * 1e3,
+            ("CPU of a restart", "ms"): restart * 1e3,
+            ("peak RSS at the start", "MiB"): server.resident("VmHWM") / MIB,
+            ("needs-at-most-bytes", "MiB"): int(needs[-1]) / MIB if needs else 0}
+
+
+def add_age_rows(bench: Any) -> None:
+    days = float(bench.settings.values.get("days", 1))
+    young, aged = {}, {}
+    with bench.servers() as servers:
+        for side, server in servers.items():
+            if side in bench.our_sides:
+                server.arguments.append("--trace-size=8GiB")
+            # The other side lives for a day at most.
+            writes = WRITES_A_DAY * (days if side == bench.sides[0] else min(days, 1))
+            young[side] = live(bench, server.start(), YOUNG_ROUNDS) | costs(server)
+            aged[side] = live(bench, server, max(1, round(writes / KEYS))) | costs(server)
+            server.terminate(seconds=120)
+    ours, other = bench.sides
+    for row in young[ours]:
+        name, unit = row
+        bench.add(f"{name}, young", {side: young[side][row] for side in young}, unit)
+        bench.add(f"{name}, aged", {side: aged[side][row] for side in aged}, unit,
+                  limit=round(max(2 * young[ours][row], aged[other][row])))
