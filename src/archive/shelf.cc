@@ -197,8 +197,17 @@ StorageStatus Shelf::make_room(std::uint64_t bytes) {
   if (!free) return free.error();
   const std::uint64_t part_bytes = base_ ? base_->bytes() : 0;
   const std::uint64_t room = storage::disk_share(free.value(), bytes_ + part_bytes);
-  budget_bytes_ = std::min(options_.bytes_max, room);
-  if (const StorageStatus status = has_lock_ ? prune(part_bytes + bytes, room) : Done{}; !status) return status;
+  // XFS frees removed files late, and btrfs reports no free space at all while it lacks room for metadata. Each pruning
+  // would then seem to have failed, and cause the next one. So the room that it has counted on holds for a while.
+  if (now_ >= expected_until_ && free.value() > 0) expected_room_ = 0;
+  const std::uint64_t expected = std::max(room, expected_room_);
+  budget_bytes_ = std::min(options_.bytes_max, expected);
+  const std::uint64_t before = bytes_;
+  if (const StorageStatus status = has_lock_ ? prune(part_bytes + bytes, expected) : Done{}; !status) return status;
+  if (bytes_ < before && before + part_bytes + bytes > expected) {
+    expected_room_ = expected;
+    expected_until_ = {now_.unix_nanoseconds + Duration::seconds(30).nanoseconds()};
+  }
   if (bytes == 0 || bytes_ + part_bytes + bytes <= room) return Done{};
   return port::StorageError{"its disk is nearly full: an archive leaves 256 MiB, and takes at most half of the rest"};
 }

@@ -107,6 +107,8 @@ class Shelf {
   std::uint64_t bytes_ = 0;     ///< Of these.
   std::uint64_t budget_bytes_ = 0;
   WallTime now_;
+  std::uint64_t expected_room_ = 0;  ///< By the last pruning for the disk.
+  WallTime expected_until_;
   std::optional<FileWriter> base_;
 };
 

@@ -9,6 +9,7 @@
 #include "backup/restore.h"
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/replica/stored/cluster_version.h"
 #include "core/replica/stored/conf_change.h"
@@ -99,6 +100,14 @@ StorageStatus check_v2_keys(const EtcdMember& etcd, const ConversionOptions& opt
 StorageResult<DatabaseSurvey> check_machine(port::Files& files, const MachineLimits& machine, Conversion& conversion) {
   StorageResult<DatabaseSurvey> survey = survey_database(files, machine);
   if (!survey) return survey;
+  conversion.has_logins = survey.value().has_logins;
+  const std::string& version = survey.value().cluster_version;
+  conversion.etcd_version = version.substr(0, version.rfind('.'));
+  for (const std::string& role : survey.value().roles_with_empty_start) {
+    conversion.notes.push_back("The role '" + to_notation(role) +
+                               "' has a range whose first key is empty. It permits nothing, as in etcd, but MetaStore "
+                               "0.6 would permit the whole range. Revoke it");
+  }
   for (const auto& need :
        {check_disk(files, survey.value(), machine, false), check_memory(survey.value(), machine, conversion.notes)}) {
     if (!need) return need.error();

@@ -46,6 +46,7 @@ struct Conversion {
   std::vector<std::string> notes;  ///< Sentences for the operator.
   std::vector<std::string> needs;  ///< Sentences about disk and memory.
   bool is_etcd_running = false;
+  bool has_logins = false;
   storage::Metadata metadata = {};
   /// None while etcd runs, for a restored directory on which it has not run, and after commit_conversion().
   std::optional<CommittedState> committed = {};
@@ -61,7 +62,7 @@ port::StorageResult<Conversion> stage_conversion(port::Files& files, port::Engin
 port::StorageResult<Conversion> commit_conversion(FileSwap& swap, Conversion staged);
 port::StorageError abandon_conversion(FileSwap& swap, const port::StorageError& reason);
 /// Makes the checks of convert(), and changes nothing. While etcd runs, the last entries of its log are not tried, and
-/// the result has only the two flags, metadata, notes and needs.
+/// the result has only the flags, the version, metadata, notes and needs.
 port::StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOptions& options,
                                                bool is_etcd_running);
 

@@ -7,6 +7,7 @@
 #include "backup/etcd_schema.h"
 #include "backup/restore.h"
 #include "core/base/memory.h"
+#include "core/kv/auth_messages.h"
 #include "core/kv/fields.h"
 #include "core/mvcc/store.h"
 #include "core/proto/field_numbers.h"
@@ -57,6 +58,10 @@ class SurveyTally final : public port::RowVisitor {
     if (bucket_ == buckets::meta && key == etcd_keys::finished_compaction) {
       if (const std::optional<ChangeKey> change = decode_change(value)) compacted_ = change->revision.main;
     }
+    if (bucket_ == buckets::auth && key == etcd_keys::auth_enabled) survey_.has_logins = value == "\1";
+    if (const auto role = bucket_ == buckets::roles ? kv::decode_role(value) : std::nullopt;
+        role && role->has_empty_start())
+      survey_.roles_with_empty_start.emplace_back(key);
     if (bucket_ == buckets::members) survey_.has_peers = !last_key_.empty();
     if (bucket_ == buckets::cluster && key == etcd_keys::cluster_version) survey_.cluster_version = value;
     if (bucket_ == buckets::meta && key == etcd_keys::applied_index)
@@ -127,7 +132,7 @@ StorageResult<DatabaseSurvey> survey_database(port::Files& files, const MachineL
   if (!file) return file.error();
   SurveyTally tally(machine);
   // The compaction must be known before the keys, and the applied index after them.
-  for (const char* bucket : {buckets::meta, buckets::key, buckets::lease, buckets::users, buckets::roles,
+  for (const char* bucket : {buckets::meta, buckets::key, buckets::lease, buckets::auth, buckets::users, buckets::roles,
                              buckets::members, buckets::cluster, buckets::meta}) {
     tally.begin_bucket(bucket);
     do {

@@ -26,6 +26,8 @@ struct DatabaseSurvey {
   LogIndex applied;
   std::string cluster_version;
   bool has_peers = false;
+  bool has_logins = false;
+  std::vector<std::string> roles_with_empty_start;  ///< See auth::EmptyStart.
   std::uint64_t checkpoint_bytes = 0;
   // As a member would charge them.
   std::uint64_t kept_bytes = 0;

@@ -93,6 +93,8 @@ bool passes_oldest_checks(const kv::Applier& state, kv::Command command) {
 bool is_permission_disputed(const kv::Applier& state, const kv::Command& command) {
   if (!state.accounts().is_enabled()) return false;
   const bool is_denied = kv::denial(state.accounts(), state.lessor(), command).has_value();
+  if (!is_denied && kv::denial(state.accounts(), state.lessor(), command, auth::EmptyStart::permits_nothing))
+    return true;
   const Overloaded is_disputed{
       [&](const kv::TxnRequest& txn) {
         return is_denied && !kv::is_read_only(txn) && passes_oldest_checks(state, command);

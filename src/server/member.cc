@@ -108,7 +108,7 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
   // once the member is ready, as in etcd. Before that, requests would fail for lack of a leader, and some clients do
   // not retry.
   api::Gateway& gateway = member->gateway_;
-  gateway.calls().log_calls(member->ports_.logger, options.tuning.slow_request, options.tuning.logs_all_requests);
+  gateway.calls().log_calls(member->limit_log_, options.tuning.slow_request, options.tuning.logs_all_requests);
   if (const auto status = member->listen(options.http_addresses, gateway.http_only(), "--listen-client-http-urls");
       !status) {
     return status.error();

@@ -147,6 +147,11 @@ class History:
             listed("A TTL that is too large is refused on arrival")
             assert ours["message"] == "etcdserver: too large lease TTL", ours
             theirs.update(ours)
+        for asked, answered in [(request, ours)] if method == "Range" else ranges_in(request, ours):
+            if not self.is_old and "keys_only" in asked and asked.get("sort_target") not in ("VALUE", 4):
+                listed("`keys_only` responses include the lease")
+                for kv in answered.get("kvs", []):
+                    kv.pop("lease", None)
         for side, response in zip(self.sides, (ours, theirs), strict=True):
             for field in {"alarms", "leases", "keys"} & set(response):
                 listed("Alarms, leases and the keys of a lease are listed in a fixed order")
@@ -164,11 +169,6 @@ class History:
         if method == "Txn" and ours.get("message") in TXN_REFUSALS and theirs.get("message") in TXN_REFUSALS:
             listed("checks all puts of a transaction before its ranges")
             theirs.update(ours)
-        for asked, answered in [(request, theirs)] if method == "Range" else ranges_in(request, theirs):
-            if "keys_only" in asked and asked.get("sort_target") not in ("VALUE", 4):
-                listed("`keys_only` responses include the lease")
-                for kv in answered.get("kvs", []):
-                    kv.pop("lease", None)
         if method == "Alarm" and "header" not in theirs and listed("Alarm responses have no header"):
             ours.pop("header", None)
         if method == "HashKV" and listed("HashKV has no `hash_revision`"):
@@ -201,6 +201,7 @@ class History:
         is_cut = "more" in ours or len(ours.get("kvs", [])) > 10
         if is_cut and request.get("sort_target", 0) not in ("KEY", 0) and listed("loses and repeats keys"):
             theirs = self.theirs.call("Range", request)
+        self.allow_differences("Range", request, ours, theirs)
         self.expect(("RangeStream", request), ours, theirs)
 
     def compact(self):

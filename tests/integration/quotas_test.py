@@ -37,7 +37,7 @@ class Quotas(unittest.TestCase):
     def test_a_malformed_rule_is_refused_with_its_cause(self):
         for rule, cause in {"/a/": "PREFIX=QUOTA", "/a/=1keys;/b/=1keys": "commas", "=1keys": "empty",
                             "/*/a/=1keys": "last segment", "/a/*=1keys": "last segment", "/a\\q=1keys": "backslash",
-                            "/a/=": "unit", "/a/=-1": "unit", "/a/=1.5%": "whole", f"/a/={1 << 63}keys": "unit",
+                            "/a/=": "unit", "/a/=-1": "unit", "/a/=1.5": "whole", f"/a/={1 << 63}keys": "unit",
                             "/a/=0keys": "more than 0", "/a/=101%": "at most 100", "/a/=1%": "not negative"}.items():
             server = Server(METASTORE, [f"--prefix-quotas=/ok/=1GiB,{rule}", "--quota-backend-bytes=-1"])
             done = run(*server.command())

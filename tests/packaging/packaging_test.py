@@ -116,13 +116,14 @@ class Packaging(unittest.TestCase):
     @needs_root
     def test_the_service_takes_over_its_former_data_in_place_and_no_other_files(self):
         state = Path(self.place, "var/lib")
-        for path in "metastore", "private/metastore/member", "metastore-archive/other":
+        for path in "metastore", "private/metastore/member", "private/metastore/.snapshots", "metastore-archive/other":
             (state / path).mkdir(parents=True)
         (state / "private/metastore/link").symlink_to(state / "metastore-archive/other")
         self.prepare_directories()
         self.assertEqual(Path("private/metastore"), (state / "metastore").readlink())
         self.assertEqual("nobody", (state / "metastore/member").owner())
         self.assertEqual("root", (state / "metastore-archive/other").owner())
+        self.assertEqual("root", (state / "metastore/.snapshots").owner())
         shutil.rmtree(state / "private")
         self.assertRaisesRegex(AssertionError, "links to a missing directory", self.prepare_directories)
 

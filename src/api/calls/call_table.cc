@@ -6,6 +6,7 @@
 
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
+#include "core/base/refusal_lines.h"
 #include "core/base/scheduler.h"
 #include "core/base/text.h"
 #include "core/kv/first_key.h"
@@ -256,6 +257,21 @@ void CallTable::log_call(const Call& call, Instant now) {
                {"request content", request_content(call.key.view())}}}});
 }
 
+void CallTable::log_refusal(const Call& call, ErrorCode error, BytesView detail) {
+  using enum kv::Method;
+  constexpr kv::Method stricter[] = {compact,         alarm,       move_leader,        member_list,
+                                     status,          lease_grant, lease_time_to_live, lease_leases,
+                                     lease_keep_alive};
+  constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::invalid_auth_token,
+                                   ErrorCode::permission_denied};
+  const bool is_denied = std::ranges::count(denials, error) > 0 && std::ranges::count(stricter, call.method) > 0;
+  if (log_ == nullptr || !call.is_counted || (!is_denied && error != ErrorCode::prefix_full)) return;
+  const ClientParts client(call.client.name.view());
+  log_->log({refusal_line(is_denied ? denied_call_message : prefix_full_message, kv::path(call.method),
+                          client.user.empty() ? client.certificate : client.user, client.address,
+                          status_for(error, detail).message)});
+}
+
 void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) {
   ledger_.advance(now);
   const std::uint64_t errors = status == StatusCode::ok ? 0 : 1;
@@ -324,6 +340,7 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
     const auto found = streams_.find(end.id);
     if (found == streams_.end()) continue;
     const Call stream = std::move(streams_.extract(found).mapped());
+    if (end.error.has_value()) log_refusal(stream, *end.error, end.detail.view());
     on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
     finish(stream, end.error, end.detail.view());
   }
@@ -341,6 +358,7 @@ void CallTable::reply(std::vector<Reply> replies) {
     Call call = take_unary(reply.id);
     if (call.sink == nullptr) continue;
     if (const auto* error = get_if<ErrorCode>(&reply.result)) {
+      log_refusal(call, *error, reply.detail.view());
       on_end(call, status_code(*error));
       finish(call, *error, reply.detail.view());
       continue;

@@ -148,6 +148,7 @@ class CallTable final : private port::Task {
   }
   void on_end(const Call& call, StatusCode status);
   void log_call(const Call& call, Instant now);
+  void log_refusal(const Call& call, ErrorCode error, BytesView detail);
   void add_to_ledger(const Call& call, StatusCode status, Instant now);
   static port::Awaited awaited_by(const Call& call);
 

@@ -49,7 +49,7 @@ class JsonReader {
 
   bool read_message(const MessageType& type) {
     Seen seen;
-    return read_list("{", "}", [&] { return read_member(type, seen); });
+    return (depth_ == 0 && in_.take("null")) || read_list("{", "}", [&] { return read_member(type, seen); });
   }
   Bytes message() const;
   std::string_view rest() { return in_.rest(); }
@@ -81,7 +81,10 @@ class JsonReader {
   bool read_member(const MessageType& type, Seen& seen);
   bool read_value(const FieldType& field);
   bool read_embedded(const FieldType& field);
-  /// These two set no error.
+  /// etcd up to 3.5 takes bytes as a list of numbers too.
+  bool read_byte_list(const FieldType& field);
+  /// These three set no error.
+  bool add_bytes(const FieldType& field, std::string_view value);
   bool add_string(const FieldType& field, std::string_view value);
   bool add_varint(const FieldType& field, std::optional<std::uint64_t> value);
   bool skip_value();
@@ -112,14 +115,34 @@ bool JsonReader::read_member(const MessageType& type, Seen& seen) {
   };
   if (is_again(seen.fields, field - type.fields.begin())) return fail(where, "duplicate field " + in_quotes(*name));
   if (in_.take("null")) return true;
-  if (field->oneof != 0 && is_again(seen.oneofs, field->oneof)) {
-    return fail(where, "error parsing " + in_quotes(*name) + ", its oneof is already set");
+  const std::size_t before = out_.size();
+  if (!(field->is_repeated ? read_list("[", "]", [&] { return read_value(*field); }) : read_value(*field)))
+    return false;
+  if (field->oneof == 0) return true;
+  // Plain serializers write all operands of a comparison. An unused one is a tag and a zero, and changes nothing.
+  if (field->kind != FieldKind::message && out_.size() == before + 2 && out_.back() == '\0') {
+    if ((seen.oneofs >> field->oneof & 1) != 0) out_.resize(before);
+    return true;
   }
-  return field->is_repeated ? read_list("[", "]", [&] { return read_value(*field); }) : read_value(*field);
+  return !is_again(seen.oneofs, field->oneof) ||
+         fail(where, "error parsing " + in_quotes(*name) + ", its oneof is already set");
+}
+
+bool JsonReader::read_byte_list(const FieldType& field) {
+  std::string bytes;
+  const auto read_byte = [&] {
+    const std::string_view where = in_.rest();
+    const auto number = in_.take_number();
+    const std::uint64_t byte = number ? varint_of(FieldKind::uint32, *number).value_or(256) : 256;
+    bytes += static_cast<char>(byte);
+    return byte < 256 || fail(where, "invalid value for bytes field " + std::string(field.json_name));
+  };
+  return read_list("[", "]", read_byte) && add_bytes(field, bytes);
 }
 
 bool JsonReader::read_value(const FieldType& field) {
   if (field.kind == FieldKind::message) return read_embedded(field);
+  if (field.kind == FieldKind::bytes && in_.rest().starts_with('[')) return read_byte_list(field);
   const std::string_view where = in_.rest();
   const bool is_boolean = field.kind == FieldKind::boolean;
   if (const auto string = in_.take_string()) {
@@ -163,6 +186,10 @@ bool JsonReader::add_string(const FieldType& field, std::string_view value) {
     if (!decoded) return false;
     value = *decoded;
   }
+  return add_bytes(field, value);
+}
+
+bool JsonReader::add_bytes(const FieldType& field, std::string_view value) {
   if (value.empty() && !field.keeps_zero()) return true;
   append_varint(out_, kv::bytes_tag(field.number));
   append_varint(out_, value.size());

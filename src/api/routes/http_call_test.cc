@@ -72,6 +72,7 @@ TEST_CASE("invalid JSON is refused with its place") {
   const auto error = [](const std::string& json) { return round_trip(kv::Method::txn, json); };
   CHECK(error("{\"compare\":[],\n \"compare\":[]}") == R"(proto: (line 2:2): duplicate field "compare")");
   CHECK(error(R"({"compare":[{"version":1,"lease":1}]})").ends_with("its oneof is already set"));
+  CHECK(error(R"({"compare":[{"key":[256]}]})").ends_with("invalid value for bytes field key"));
   CHECK(error("{key:1}") == "proto: (line 1:2): syntax error, expected a name in double quotes");
   CHECK(error(R"({"a":)" + std::string(100'000, '[')).ends_with("exceeded max recursion depth"));
   for (const char* bad : {"[]", R"({"a":1,})", R"({"a":"\udc00"})", R"({"a":"\ud800"})", "{\"a\":\"\xff\"}"}) {

@@ -19,9 +19,32 @@ HttpResponse peer_page(const HttpRequest& request, const port::MemberFacts& fact
   return {200, json_text, facts.members(), header_line("X-Etcd-Cluster-ID", facts.cluster_id())};
 }
 
+/// Without repeated slashes in its path. Those in a key stay.
+std::string clean_target(std::string_view target) {
+  std::string clean;
+  for (; !target.empty() && target.front() != '?' && clean != keys_path; target.remove_prefix(1)) {
+    if (target.front() != '/' || !clean.ends_with('/')) clean += target.front();
+  }
+  return clean.append(target);
+}
+
+/// A proxy may guard a path by its usual spelling. So only pages without data are served under another one. The others
+/// redirect, as in etcd.
+std::optional<HttpResponse> clean_or_redirect(std::string& target) {
+  if (target.find("//") == std::string::npos) return std::nullopt;
+  const std::string former = std::exchange(target, clean_target(target));
+  const auto is_under = [&](std::string_view page) { return target.starts_with(page); };
+  if (target == former || std::ranges::any_of(std::array{"/health", "/livez", "/readyz", "/version"}, is_under))
+    return std::nullopt;
+  // A browser must not take it for another host.
+  if (target.size() < 2 || target[0] != '/' || target[1] < 'a' || target[1] > 'z') return not_found();
+  return HttpResponse{.status = 308, .headers = header_line("Location", target)};
+}
+
 }  // namespace
 
 void HttpExchange::begin(HttpRequest request, Instant now) {
+  if (const auto response = clean_or_redirect(request.target)) return respond(*response);
   const SessionOptions& options = context_.options;
   if (context_.admission == Admission::pages) return answer_page(request);
   if (context_.admission == Admission::peers) return respond(peer_page(request, context_.facts));

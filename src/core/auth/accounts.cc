@@ -18,18 +18,25 @@ auto* find_in(Map& map, BytesView name) {
 const User* Accounts::find_user(BytesView name) const { return find_in(users_, name); }
 const Role* Accounts::find_role(BytesView name) const { return find_in(roles_, name); }
 
-std::optional<BytesView> Accounts::reach(const User& user, BytesView key, Access access) const {
+std::optional<BytesView> Accounts::reach(const User& user, BytesView key, Access access, EmptyStart rule) const {
   for (const std::string& name : user.roles) {
     const Role* role = find_role(name);
     if (role == nullptr) continue;
-    if (const auto end = role->reach(key, access)) return end;
+    if (const auto end = role->reach(key, access, rule)) return end;
   }
   return std::nullopt;
+}
+
+bool Accounts::has_empty_start() const {
+  if (!has_empty_start_)
+    has_empty_start_ = std::ranges::any_of(roles_, [](const auto& role) { return role.second.has_empty_start(); });
+  return *has_empty_start_;
 }
 
 void Accounts::on_change() {
   changes_.any = true;
   hash_.reset();
+  has_empty_start_.reset();
 }
 
 void Accounts::on_loaded() {

@@ -46,7 +46,9 @@ class Accounts {
   const User* find_user(BytesView name) const;
   const Role* find_role(BytesView name) const;
   /// The end of an interval that contains `key` and that a role of the user permits.
-  std::optional<BytesView> reach(const User& user, BytesView key, Access access) const;
+  std::optional<BytesView> reach(const User& user, BytesView key, Access access, EmptyStart rule) const;
+  /// Whether any role has such a range.
+  bool has_empty_start() const;
   std::uint64_t hash() const;
 
   Status<> enable();
@@ -95,8 +97,9 @@ class Accounts {
   std::map<std::string, Role, std::less<>> roles_;
   std::set<std::pair<std::string, std::string>> grants_;  ///< Each role with each user that has it.
   Changes changes_;
-  mutable std::optional<std::uint64_t> hash_;  ///< None: to be computed again since the last change.
-  // Rebuilt: grants_.
+  mutable std::optional<std::uint64_t> hash_;    ///< None: to be computed again since the last change.
+  mutable std::optional<bool> has_empty_start_;  ///< The same.
+  // Rebuilt: grants_, has_empty_start_.
   METASTORE_FIELDS(is_enabled_, revision_, users_, roles_, changes_, hash_);
 };
 

@@ -35,7 +35,13 @@ bool Role::revoke(BytesView key, BytesView range_end) {
   return true;
 }
 
+const Role& Role::without_empty_start() const {
+  const auto first = std::ranges::upper_bound(permissions_, "", {}, &Permission::key);
+  return narrowed_.empty() ? narrowed_.emplace_back(std::vector(first, permissions_.end())) : narrowed_.front();
+}
+
 void Role::merge() {
+  narrowed_.clear();
   for (const Access access : {Access::read, Access::write}) {
     auto& intervals = intervals_[static_cast<std::size_t>(access)];
     intervals.clear();
@@ -56,7 +62,8 @@ void Role::merge() {
   }
 }
 
-std::optional<BytesView> Role::reach(BytesView key, Access access) const {
+std::optional<BytesView> Role::reach(BytesView key, Access access, EmptyStart rule) const {
+  if (rule == EmptyStart::permits_nothing && has_empty_start()) return without_empty_start().reach(key, access, rule);
   const auto& intervals = intervals_[static_cast<std::size_t>(access)];
   const auto behind = intervals.upper_bound(key);
   if (behind == intervals.begin()) return std::nullopt;

@@ -28,6 +28,12 @@ struct Permission {
 /// The end of an interval that has none.
 inline constexpr BytesView no_end("\0", 1);
 
+/// What a range permits if its first key is empty. Only etcd before 3.5.8 could grant one, and permits nothing by it.
+enum class EmptyStart : std::uint8_t {
+  permits_nothing,
+  permits_range,  ///< Releases up to 0.6 apply entries so, and all members must come to the same result.
+};
+
 class Role {
  public:
   Role() = default;
@@ -41,14 +47,19 @@ class Role {
   bool revoke(BytesView key, BytesView range_end);
 
   /// The end of the permitted interval that contains `key`. Requires: `access` is read or write.
-  std::optional<BytesView> reach(BytesView key, Access access) const;
+  std::optional<BytesView> reach(BytesView key, Access access, EmptyStart rule) const;
+  bool has_empty_start() const { return !permissions_.empty() && permissions_.front().key.empty(); }
 
  private:
   void merge();
+  const Role& without_empty_start() const;
 
   std::vector<Permission> permissions_;
   /// For reading and for writing: the end of each interval by its first key. No two of them touch.
   std::array<std::map<std::string, std::string, std::less<>>, 2> intervals_;
+  mutable std::vector<Role> narrowed_;  ///< At most one, for without_empty_start().
+
+  // Rebuilt when it is needed: narrowed_.
   METASTORE_FIELDS(permissions_, intervals_);
 };
 

@@ -24,6 +24,7 @@ struct Need {
 /// A flattened request.
 struct Demand {
   const lease::Lessor& lessor;
+  auth::EmptyStart rule;
   Rank rank = Rank::anyone;
   absl::InlinedVector<Need, 3> needs = {};
   BytesView unless_user = {};  ///< This user need not be root.
@@ -89,15 +90,15 @@ struct Demand {
 };
 
 /// Jumps from one permitted interval to the next, so the cost does not grow with the number of keys.
-bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, const lease::Lessor& lessor) {
+bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, const Demand& demand) {
   const auto first_needed = [&](BytesView from) -> std::optional<BytesView> {
-    if (const auto* lease = get_if<LeaseId>(&need.keys)) return lessor.first_key(*lease, from);
+    if (const auto* lease = get_if<LeaseId>(&need.keys)) return demand.lessor.first_key(*lease, from);
     const auto& range = get_as<mvcc::KeyRange>(need.keys);
     if (from.empty()) return range.key;
     return range.contains(from) ? std::optional(from) : std::nullopt;
   };
   for (std::optional<BytesView> key = first_needed(""); key.has_value();) {
-    const std::optional<BytesView> end = accounts.reach(user, *key, need.access);
+    const std::optional<BytesView> end = accounts.reach(user, *key, need.access, demand.rule);
     if (!end.has_value()) return false;
     if (*end == auth::no_end) break;
     key = first_needed(*end);
@@ -120,15 +121,15 @@ std::optional<ErrorCode> judge(const auth::Accounts& accounts, const auth::Calle
   if (demand.rank == Rank::user && (is_root || demand.needs.empty())) return std::nullopt;
   if (caller.proven_at < accounts.revision()) return ErrorCode::auth_old_revision;
   if (user == nullptr) return ErrorCode::permission_denied;
-  const auto meets = [&](const Need& need) { return is_met(need, accounts, *user, demand.lessor); };
+  const auto meets = [&](const Need& need) { return is_met(need, accounts, *user, demand); };
   if (is_root || std::ranges::all_of(demand.needs, meets)) return std::nullopt;
   return ErrorCode::permission_denied;
 }
 
 std::optional<ErrorCode> flatten_and_judge(const auth::Accounts& accounts, const lease::Lessor& lessor,
-                                           const auth::Caller& caller, const auto& body) {
+                                           const auth::Caller& caller, const auto& body, auth::EmptyStart rule) {
   if (!accounts.is_enabled()) return std::nullopt;
-  Demand demand{lessor};
+  Demand demand{lessor, rule};
   visit(demand, body);
   return judge(accounts, caller, demand);
 }
@@ -137,11 +138,12 @@ std::optional<ErrorCode> flatten_and_judge(const auth::Accounts& accounts, const
 
 std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const auth::Caller& caller,
                                 const Request::Body& request) {
-  return flatten_and_judge(accounts, lessor, caller, request);
+  return flatten_and_judge(accounts, lessor, caller, request, auth::EmptyStart::permits_nothing);
 }
 
-std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command) {
-  return flatten_and_judge(accounts, lessor, command.caller, command.body);
+std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command,
+                                auth::EmptyStart rule) {
+  return flatten_and_judge(accounts, lessor, command.caller, command.body, rule);
 }
 
 }  // namespace metastore::kv

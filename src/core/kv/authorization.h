@@ -18,7 +18,8 @@ namespace metastore::kv {
 /// Why the request is denied; none if it is permitted. A token that was not looked up counts as a bad one.
 std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const auth::Caller& caller,
                                 const Request::Body& request);
-std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command);
+std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command,
+                                auth::EmptyStart rule = auth::EmptyStart::permits_range);
 
 }  // namespace metastore::kv
 

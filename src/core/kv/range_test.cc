@@ -24,7 +24,7 @@ Response answered(Applier& applier, Request::Body request) {
   return response;
 }
 
-TEST_CASE("keys_only omits leases, unless the answer is sorted by value") {
+TEST_CASE("keys_only omits the values, and not the leases") {
   Applier applier;
   mvcc::Store& store = applier.store();
   put_with_lease(store, "a", "value", -7);
@@ -40,11 +40,11 @@ TEST_CASE("keys_only omits leases, unless the answer is sorted by value") {
   auto keys = answered(applier, request);
   REQUIRE(keys.kvs_size() == 3);
   for (const auto& kv : keys.kvs()) {
-    CHECK(kv.lease() == 0);
     CHECK(kv.value().empty());
     CHECK(kv.version() == 1);
   }
   CHECK(keys.kvs(0).key() == "a");
+  CHECK(keys.kvs(0).lease() == -7);
   CHECK(keys.kvs(1).mod_revision() == 3);
 
   request.sort_target = SortTarget::value;

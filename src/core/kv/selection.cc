@@ -96,11 +96,7 @@ bool precedes(const RangeRequest& request, Record a, Record b) {
   UNREACHABLE();
 }
 
-Shown shown(const RangeRequest& request) {
-  if (!request.keys_only) return Shown::all;
-  // etcd reads keys from its index, which has no leases, unless the sort needs the values.
-  return request.sort_target == SortTarget::value ? Shown::all_but_value : Shown::all_but_value_and_lease;
-}
+Shown shown(const RangeRequest& request) { return request.keys_only ? Shown::all_but_value : Shown::all; }
 
 bool holds(const Compare& compare, Record record) {
   if (compare.target == CompareTarget::value) {

@@ -84,7 +84,11 @@ void TxnBounds::add(const RangeRequest& request) {
     largest_bytes = std::max(largest_bytes, size);
   };
   const auto fetch = [&](mvcc::Record record) {
-    if (passes(request, record)) add(record_field_size(proto::RangeResponse::kvs, record, shown(request)));
+    // Releases up to 0.6 omit the lease here, and the verdict on an entry must stay theirs.
+    const bool omits_lease = request.keys_only && request.sort_target != SortTarget::value;
+    if (passes(request, record))
+      add(record_field_size(proto::RangeResponse::kvs, record,
+                            omits_lease ? Shown::all_but_value_and_lease : shown(request)));
     return ++fetched < limit && (request.limit > 0 || bytes_ + bytes <= bytes_max);
   };
   if (request.range.is_single()) {

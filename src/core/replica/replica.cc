@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/limit_line.h"
 #include "core/base/overloaded.h"
+#include "core/base/refusal_lines.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
 #include "core/kv/first_key.h"
@@ -580,7 +581,8 @@ bool Replica::turns_away(RequestId id, Effects& effects) {
 void Replica::on_request(Instant now, const ClientRequest& client, Effects& effects) {
   // The last member may have published its level a moment ago.
   const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
-  if (!state_.is_behind(client.caller) && !may_be_capable) return dispatch(now, client, effects);
+  if (!state_.is_behind(client.caller) && !may_be_capable && !state_.denies_on_arrival(now, client))
+    return dispatch(now, client, effects);
   if (hold(now, client.id, client.deadline, effects)) calls_.admissions.add(client.id, client);
 }
 
@@ -677,6 +679,7 @@ void Replica::propose(Instant now, const ClientRequest& client, const kv::Reques
   const auth::Caller caller = state_.identify(now, client.caller);
   if (caller.kind == auth::Caller::Kind::bad_token)
     return calls_.refuse(client.id, ErrorCode::invalid_auth_token, effects);
+  if (state_.denies_on_arrival(now, client)) return calls_.refuse(client.id, ErrorCode::permission_denied, effects);
   if (kv::is_auth(client.method) && !state_.can_change_accounts())
     return calls_.refuse(client.id, ErrorCode::not_capable, effects);
   if (kv::command_size(client.method, client.message.size()) > limits.request_bytes_max) {
@@ -775,6 +778,12 @@ void Replica::request_watch(Instant now, const StreamRequest& message, Effects& 
   std::optional<ErrorCode> denial;
   if (const auto* create = get_if<watch::CreateRequest>(&*request)) {
     denial = state_.denial(now, calls_.streams.caller(message.id), kv::RangeRequest{create->range()});
+    if (denial == ErrorCode::permission_denied && create->range_end == auth::no_end) {
+      const auth::Caller& caller = calls_.streams.caller(message.id);
+      effects.log_lines.push_back(refusal_line(denied_call_message, kv::path(kv::Method::watch),
+                                               state_.identify(now, caller).name.view(), caller.address.view(),
+                                               text(*denial)));
+    }
   }
   std::vector<watch::Response> responses;
   if (denial.has_value()) {

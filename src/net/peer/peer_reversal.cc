@@ -43,8 +43,9 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
   if (reversal.urls_hash != hash_of_urls(registered.urls)) {
     std::string urls;
     for (const std::string& url : registered.urls) urls += (urls.empty() ? "" : ",") + url;
-    return refusal("the caller's --initial-advertise-peer-urls are not " + urls +
-                   "; start it with those, or run 'member update' if it has moved");
+    return refusal(
+        "the caller's --initial-advertise-peer-urls are not " + urls +
+        "; start it with those. If it has moved, keep its new --listen-peer-urls, and then run 'member update'");
   }
   const PeerIdentity& caller = reversal.hello.from;
   if (dialed.run_id.is_known() && caller.run_id != dialed.run_id && caller.incarnation <= dialed.incarnation) {

@@ -17,6 +17,9 @@ namespace {
 /// Room for what one turn reads from a socket, and the rest of a record from the turn before.
 constexpr std::size_t read_bytes_max = 96 * 1024;
 
+/// SSL_shutdown(3) must not follow a fatal error. So the connection counts as shut down already.
+void forbid_shutdown(SSL* ssl) { SSL_set_shutdown(ssl, SSL_get_shutdown(ssl) | SSL_SENT_SHUTDOWN); }
+
 /// SSL_get_error() needs an empty queue. Clearing it costs more than looking at it.
 void forget_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
@@ -32,6 +35,7 @@ bool encrypt(SSL* ssl, const Rope& rope) {
   const auto write = [&](BytesView bytes) {
     std::size_t written = 0;
     is_intact = is_intact && SSL_write_ex(ssl, bytes.data(), bytes.size(), &written) == 1;
+    if (!is_intact) forbid_shutdown(ssl);
     left -= bytes.size();
   };
   // Parts are gathered, or each would begin a record of its own.
@@ -177,7 +181,8 @@ void TlsConnection::read() {
   input.keep();
   if (size == buffer.size()) {
     loop_.run_soon(*this);  // There may be more.
-  } else if (status != 1 && SSL_get_error(ssl, status) != SSL_ERROR_WANT_READ) {
+  } else if (const int error = SSL_get_error(ssl, status); status != 1 && error != SSL_ERROR_WANT_READ) {
+    if (error != SSL_ERROR_ZERO_RETURN) forbid_shutdown(ssl);
     cut_off();
   }
   // An answer to a change of keys, or an alert.

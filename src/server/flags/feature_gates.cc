@@ -17,6 +17,8 @@ Result<FeatureGates, std::string> parse_feature_gates(std::string_view list) {
     if (equals == std::string_view::npos) return "missing bool value for " + std::string(name);
     const auto value = cli::parse_boolean(trimmed(part.substr(equals + 1)));
     if (!value) return "invalid value of " + std::string(part);
+    // A gate of etcd 3.8. Our Defragment never blocks, so either value changes nothing.
+    if (name == "NonBlockingDefrag") continue;
     if (name != "AllAlpha" && name != "AllBeta" && std::ranges::count(feature_gates, name, &FeatureGate::name) == 0) {
       return "unrecognized feature gate: " + std::string(name);
     }

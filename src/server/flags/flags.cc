@@ -64,7 +64,9 @@ Result<Flags, Exit> read_flags(const cli::Arguments& arguments, std::span<const 
     const auto absent = std::ranges::find(cli::absent_flags(), flag, &cli::AbsentFlag::flag);
     if (row != cli::member_flags().end()) {
       ASSERT(flags.set(*row, value).empty());
-      flags.given.insert(row->name);
+      if (!flags.given.insert(row->name).second && row->name == "prefix-quotas")
+        flags.warnings.emplace_back(
+            "--prefix-quotas is repeated, and only the last one counts; join the rules with commas");
     } else if (absent != cli::absent_flags().end()) {
       std::erase_if(flags.absent, [&](const cli::AbsentSetting& former) { return former.flag == &*absent; });
       flags.absent.push_back({&*absent, "--" + std::string(flag), value});

@@ -14,8 +14,8 @@
 namespace metastore::server {
 
 /// A percentage is of `backend_bytes`, which is negative if the store has no quota.
-Result<std::vector<mvcc::QuotaRule>, std::string> parse_prefix_quotas(std::string_view list,
-                                                                      std::int64_t backend_bytes);
+Result<std::vector<mvcc::QuotaRule>, std::string> parse_prefix_quotas(std::string_view list, std::int64_t backend_bytes,
+                                                                      std::vector<std::string>& warnings);
 
 }  // namespace metastore::server
 

@@ -51,7 +51,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
   if (flags.compaction_sleep_interval > Duration::seconds(3'600))
     return std::string("--compaction-sleep-interval must be at most 1h");
   if (flags.metrics_heaviest > 100) return std::string("--metrics-heaviest must be at most 100");
-  const auto quotas = parse_prefix_quotas(flags.prefix_quotas, config.quota_bytes);
+  const auto quotas = parse_prefix_quotas(flags.prefix_quotas, config.quota_bytes, warnings);
   if (!quotas) return "--prefix-quotas: " + quotas.error();
   config.prefix_quotas = quotas.value();
   config.heals_quota = flags.auto_disarm_nospace;

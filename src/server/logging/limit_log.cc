@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/base/limit_line.h"
+#include "core/base/refusal_lines.h"
 
 namespace metastore::server {
 namespace {
@@ -17,17 +18,17 @@ void LimitLog::log(const std::vector<LogLine>& lines) {
   std::vector<LogLine> passed;
   for (const LogLine& line : lines) {
     const Limit limit = limit_of(line);
-    if (limit == nullptr) {
+    if (limit == nullptr && line.message != denied_call_message && line.message != prefix_full_message) {
       passed.push_back(line);
       continue;
     }
-    Count& count = counts_[name(limit)];
+    Count& count = limit != nullptr ? counts_[name(limit)] : refusals_[get_as<std::string>(line.fields[0].value)];
     if (++count.total == 1 || loop_.now() >= count.period_began + limit_period) count = {count.total, 0, loop_.now()};
     if (++count.logged > limit_lines_max) continue;
     std::vector<LogField>& fields = passed.emplace_back(line).fields;
     // The memory limit may have changed since the start.
-    if (limit != &Limits::memory_bytes_max) fields.push_back({"value", limits_.*limit});
-    fields.push_back({"raise-with", flag_of(limit) + "=N"});
+    if (limit != nullptr && limit != &Limits::memory_bytes_max) fields.push_back({"value", limits_.*limit});
+    if (limit != nullptr) fields.push_back({"raise-with", flag_of(limit) + "=N"});
     fields.push_back({"times", count.total});
   }
   if (!passed.empty()) log_.log(passed);

@@ -61,7 +61,9 @@ std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberI
   std::string difference = configuration.bootstrap_mistake;
   if (difference.empty() && member != nullptr && !is_at(member->peer_urls, configuration.advertise_peer_urls)) {
     difference = "the other members call this one at " + joined(member->peer_urls) + ", not at " +
-                 joined(configuration.advertise_peer_urls) + ", unless a recent 'member update' has changed that";
+                 joined(configuration.advertise_peer_urls) +
+                 ", unless a recent 'member update' has changed that. If it has moved without one, listen at the new "
+                 "address, advertise the old one, and then run 'member update'";
   }
   if (difference.empty() && configuration.starts_new_cluster && new_cluster_of(configuration).cluster != cluster) {
     difference = "--initial-cluster and --initial-cluster-token are not those that this cluster began with";

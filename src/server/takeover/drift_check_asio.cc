@@ -136,6 +136,14 @@ class DriftCheck {
     return *page->answer();
   }
 
+  /// The files tell only the minor version, which stays if the page has none.
+  void read_version(const std::string& page) {
+    constexpr std::string_view field = R"("etcdserver":")";
+    if (page.find(field) == std::string::npos) return;
+    const std::string rest = page.substr(page.find(field) + field.size());
+    conversion_.etcd_version = rest.substr(0, rest.find_first_not_of("0123456789."));
+  }
+
   /// The files of a running etcd do not give its members, so it is asked.
   Result<std::vector<Member>, std::string> members_of_running_etcd() {
     std::vector<std::string> texts = configuration_.advertise_peer_urls;
@@ -143,7 +151,10 @@ class DriftCheck {
     std::string failure = "it has no peer URL";
     for (const Url& url : callable(texts, encryption_.peers)) {
       auto members = read_members_page(await(request(url, "/members")), conversion_.metadata.cluster_id);
-      if (members) return members;
+      if (members) {
+        read_version(await(request(url, "/version")).body);
+        return members;
+      }
       failure = to_string(url) + ": " + members.error();
     }
     return "this member's etcd did not list them: " + failure;

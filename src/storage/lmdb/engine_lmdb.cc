@@ -486,7 +486,9 @@ class EngineLmdb final : public port::Engine {
 
   /// LMDB keeps the new pages of a transaction in anonymous memory until its commit. With MDB_WRITEMAP, they are in the
   /// page cache, which the kernel can write and free. The file gets its blocks first, because a write to a map on a
-  /// full disk ends the process. Returns false if there is no room; nothing was written then.
+  /// full disk ends the process. ZFS reserves no blocks, so the free space is checked too. If the disk fills anyway,
+  /// the member ends before the commit, as after any failed write. Returns false if there is no room, and writes
+  /// nothing.
   StorageResult<bool> write_mapped(const Checkpoint& checkpoint) {
     std::uint64_t used_bytes = size_of(path_);
     const std::uint64_t room =

@@ -281,6 +281,25 @@ TEST_CASE("archive: it yields to a filling disk, and keeps its newest point") {
   CHECK(restored_at(catalog.histories.at(0), {}, log) == "20");
 }
 
+TEST_CASE("archive: it prunes only once for a disk that does not show the freed space yet") {
+  const ArchivedLog log(80);
+  ArchiveFolder folder;
+  ArchivingMember member(folder, log);
+  for (std::size_t index = 0; index < 80; index += 10) {
+    member.base(index);
+    member.entries(index, index + 10);
+  }
+  const auto files_after_tidying = [&] {
+    folder.files.disk_bytes -= folder.files.free_bytes("").value() - (256 << 20);
+    REQUIRE(member.shelf.tidy(WallTime(), false).ok());
+    return folder.files.contents.size();
+  };
+  const std::size_t all = folder.files.contents.size();
+  const std::size_t left = files_after_tidying();
+  CHECK(left < all);
+  CHECK(files_after_tidying() == left);
+}
+
 TEST_CASE("archive: latest is the last entry that any file names, or it is refused") {
   const ArchivedLog log(9);
   ArchiveFolder folder;

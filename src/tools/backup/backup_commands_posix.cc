@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -122,6 +123,13 @@ Printed write_member(const backup::Database& database, const server::Configurati
   summary.text += "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name + " at " +
                   server::joined(configuration.advertise_peer_urls) + ", of the new cluster " +
                   hexadecimal(cluster.cluster.value()) + ".\n";
+  if (struct stat written{}; ::stat(files.value()->full_path(storage::identity_path).c_str(), &written) == 0) {
+    summary.json.number("owner_uid", written.st_uid);
+    if (written.st_uid != ::geteuid()) {
+      summary.text += "Its owner is the user with uid " + std::to_string(written.st_uid) +
+                      ", who owns the folder that it is in, and can now read all data.\n";
+    }
+  }
   summary.json.string("data_dir", configuration.data_dir).string("name", configuration.member.config.name);
   summary.json.string("cluster_id", hexadecimal(cluster.cluster.value()));
   summary.json.strings("peer_urls", configuration.advertise_peer_urls);

@@ -82,6 +82,12 @@ std::optional<ErrorCode> ReplicaState::denial(Instant now, const auth::Caller& c
   return kv::denial(accounts(), lessor(), identify(now, caller), request);
 }
 
+bool ReplicaState::denies_on_arrival(Instant now, const ClientRequest& client) {
+  if (!accounts().is_enabled() || !accounts().has_empty_start() || client.method == kv::Method::range) return false;
+  const Result<kv::Request> request = kv::decode(client.method, client.message, config.limits);
+  return request && denial(now, client.caller, request.value().body()) == ErrorCode::permission_denied;
+}
+
 LogIndex ReplicaState::propose_as_leader(Instant now, Bytes command) {
   const Result<LogIndex> index = raft.propose(now, raft::EntryType::normal, std::move(command), raft_output);
   ASSERT(index.ok());

@@ -14,6 +14,7 @@
 #include "core/kv/applier.h"
 #include "core/raft/raft.h"
 #include "core/replica/boundary/config.h"
+#include "core/replica/boundary/input.h"
 #include "core/replica/boundary/metrics.h"
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/stored/members.h"
@@ -45,6 +46,9 @@ struct ReplicaState {
   auth::Caller identify(Instant now, const auth::Caller& caller);
   /// Why the applied state denies the request; none if it permits it.
   std::optional<ErrorCode> denial(Instant now, const auth::Caller& caller, const kv::Request::Body& request);
+  /// Whether a write must not be proposed, because its entry could be permitted by mistake (auth::EmptyStart). That is
+  /// certain only after a ReadIndex round.
+  bool denies_on_arrival(Instant now, const ClientRequest& client);
   void expire_tokens(Instant now) { applier->tokens().expire(now - config.token_ttl, config.limits.tokens_max); }
 
   kv::Header header() const { return {.cluster = config.cluster, .member = config.member, .term = raft.term()}; }

@@ -55,6 +55,8 @@ Breach check_access(const ExpectedState& expected_state, const Replica& replica,
   const auth::Caller& caller = call.caller;
   // It is not known which users and roles held when the member decided.
   if (caller.kind == member || expected_state.access_changed_at() >= asked.event) return {};
+  // The model follows the log, where such a range permits more than on arrival.
+  if (is_denied && replica.accounts().has_empty_start()) return {};
   Principal principal;
   if (caller.kind == user && asked.now < caller.expires_at) principal = {call.user, caller.proven_at};
   if (caller.kind == token) {

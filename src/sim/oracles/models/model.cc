@@ -109,11 +109,7 @@ class Model::Evaluation {
       reply.more = true;
     }
     if (get.is_keys_only) {
-      // Like etcd's index, which has no leases. It does not serve requests that are sorted by value.
-      for (KeyValue& kv : reply.kvs) {
-        kv.value.clear();
-        if (get.sorted_by != SortBy::value) kv.lease = 0;
-      }
+      for (KeyValue& kv : reply.kvs) kv.value.clear();
     }
     return reply;
   }
