@@ -23,6 +23,7 @@
 #include "net/loop_asio.h"
 #include "net/network_asio.h"
 #include "net/signals_asio.h"
+#include "net/tls/pem_openssl.h"
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "server/archive_directory_posix.h"
@@ -218,6 +219,15 @@ class Server {
     return Done{};
   }
 
+  Step read_root_password() {
+    const std::string& path = configuration_.auth.root_password_file;
+    if (path.empty()) return Done{};
+    std::string text;
+    if (const Step read = net::read_key_file(path, text); !read) return "--initial-root-password-file: " + read.error();
+    const Step parsed = read_password(std::move(text), root_password_);
+    return parsed ? parsed : "--initial-root-password-file: " + path + " " + parsed.error();
+  }
+
   Step read_token_keys() {
     const std::optional<JwtPlan>& jwt = configuration_.auth.jwt;
     if (!jwt) return Done{};
@@ -319,6 +329,7 @@ class Server {
     encryption_ = std::move(encryption).value();
     MemberOptions& options = flags.value().member;
     options.sessions.limits = net::with_room_for_peers(options.sessions.limits, net::sockets_max());
+    options.logins.root_password = root_password_;
     set_addresses(configuration_, encryption_, options);
     return flags;
   }
@@ -411,6 +422,7 @@ class Server {
   std::unique_ptr<DataDirectory> directory_;   ///< Null with --engine=memory.
   storage::MemoryFiles no_disk_;
   bool has_data_ = false;
+  std::string root_password_;
   bool has_warned_ = false;
   Encryption encryption_;
   ArchiveDirectory archive_{configuration_.member.tuning.archive_dir};
@@ -425,8 +437,8 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   guard_member_exits(remove_locks);
   fit_pages_to(configuration.member.config.limits.memory_bytes_max);
   Server server(configuration, environment);
-  for (const auto step :
-       {&Server::open_log, &Server::read_token_keys, &Server::start_member, &Server::start_recorder}) {
+  for (const auto step : {&Server::open_log, &Server::read_root_password, &Server::read_token_keys,
+                          &Server::start_member, &Server::start_recorder}) {
     const Server::Step done = (server.*step)();
     if (done) continue;
     exit_within(closing_seconds_max, 1);

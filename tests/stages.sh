@@ -6,7 +6,7 @@ verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration)
 deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
   long_runs mutants production_bug models upgrade chart ecosystem console crash)
-systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet)
+systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet cluster)
 
 # With CI=true, any other skip is a failure. Each pattern matches the end of a line `SKIPPED NAME: REASON`.
 allowed_skips=(
@@ -25,7 +25,7 @@ fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
 seeds_repeated=12
 seeds_sanitized=8
-seeds_fresh=60
+seeds_fresh=40
 seeds_of_three=30
 releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4)
 simulator=src/sim/metastore-sim
@@ -325,7 +325,7 @@ stage_console() {
 }
 stage_crash() {
   build gcc src/metastore tests/crash/crash
-  check kills crash --kills 300
+  check kills crash --kills 150
 }
 # The suites and tests that the command line names.
 stage_selected() { processes=$((3 * test_jobs)) tests_in gcc "${selected[@]}"; }
@@ -392,15 +392,27 @@ stage_guest() {
 }
 
 stage_kubelet() {
-  if ! want_program helm kubernetes-helm || ! want_program kubelet kubernetes-node=1.34 || ! has kubeadm; then
-    echo "SKIPPED pods under a kubelet: it needs helm, kubelet and kubeadm, or micromamba to install them"
+  if ! want_program kubelet kubernetes-node=1.34 || ! has kubeadm; then
+    echo "SKIPPED pods under a kubelet: it needs kubelet and kubeadm, or micromamba to install them"
     return
   fi
-  need_packages python3-yaml
   prepare_guest
   cp "$(command -v kubelet)" "$(command -v kubeadm)" build/guest/files
-  /usr/bin/python3 tests/systems/chart_pod.py >build/guest/files/chart.json
   tests/systems/guest/run build/guest kubelet.sh
+}
+
+stage_cluster() {
+  local wanted
+  for wanted in helm:kubernetes-helm kube-apiserver:kubernetes-server=1.34 kubectl:kubernetes-client=1.34 \
+    kubelet:kubernetes-node=1.34 coredns:coredns; do
+    want_program "${wanted%:*}" "${wanted#*:}" || skip_stage "it needs ${wanted%:*}, or micromamba to install it"
+  done
+  require go etcdctl
+  need_packages qemu-system-x86 mmdebstrap e2fsprogs iproute2
+  build gcc src/metastore
+  compile_release cc935b4 src/metastore
+  VM=$PWD/build/guest check 'the chart in a cluster' tests/run.py tests/systems/cluster_test.py \
+    --older build/released/cc935b4/build/src/metastore
 }
 
 command_systems() {

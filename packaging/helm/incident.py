@@ -151,7 +151,7 @@ class Release:
             **{key: self.container[key] for key in ("name", "imagePullPolicy", "securityContext")},
             "image": self.options.image or self.container["image"],
             "args": ["pod", "wait"],
-            "env": [{"name": name, "value": value} for name, value in variables.items()],
+            "env": [*({"name": name, "value": value} for name, value in variables.items()), *self.login()],
             # The requests are small, so that the pod fits beside the member.
             "resources": {"requests": {"cpu": "10m", "memory": "32Mi"},
                           "limits": {"memory": self.options.memory or self.container["resources"]["limits"]["memory"]}},
@@ -163,6 +163,16 @@ class Release:
             # The deadline frees the volumes if this script is killed.
             "spec": {"backoffLimit": 0, "activeDeadlineSeconds": 24 * 3600, "ttlSecondsAfterFinished": 600,
                      "template": {"metadata": {**template["metadata"], "labels": labels}, "spec": spec}}}
+
+    def login(self) -> list[Object]:
+        """The variables with which a command logs in as the chart's root, unless it names a user itself."""
+        volumes = {one["name"]: one for one in self.spec["template"]["spec"].get("volumes", [])}
+        if self.options.run is not run or "root-password" not in volumes or any(
+                word.startswith("--user") for word in self.options.words):
+            return []
+        secret = volumes["root-password"]["secret"]
+        source = {"secretKeyRef": {"name": secret["secretName"], "key": secret["items"][0]["key"]}}
+        return [{"name": "ETCDCTL_USER", "value": "root"}, {"name": "ETCDCTL_PASSWORD", "valueFrom": source}]
 
     def credentials(self) -> list[str]:
         """The variables of etcdctl whose files a Job gets."""

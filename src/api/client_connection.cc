@@ -297,6 +297,13 @@ void ClientConnection::begin_shutdown() {
   flush_soon();
 }
 
+void ClientConnection::on_send_away() {
+  auto* const http2 = get_if<Http2Calls>(&protocol_);
+  if (http2 == nullptr || is_gone_ || is_probe(admission_)) return;
+  if (gateway_.calls().sends_away(account_)) http2->begin_shutdown();
+  flush_soon();
+}
+
 void ClientConnection::end_shutdown() {
   visit([](auto& protocol) { protocol.end_shutdown(); }, protocol_);
   flush_soon();

@@ -93,6 +93,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   /// Asks the client to make no more calls here. Those that it has sent are still served.
   void begin_shutdown();
   void end_shutdown();
+  /// The member has begun or ceased to send its clients away.
+  void on_send_away();
   /// The client may not know of the shutdown yet.
   bool is_announcing_shutdown() const;
   /// Nothing is owed to the client.

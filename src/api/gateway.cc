@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
+#include "core/base/urls.h"
 
 namespace metastore::api {
 namespace {
@@ -16,6 +17,12 @@ constexpr std::uint64_t light_read_bytes = 4'096;
 
 void Gateway::serve() {
   for (const auto& listener : listeners_) listener->accept();
+  serves_since_ = loop_.now();
+}
+
+void Gateway::send_away(bool is_away) {
+  calls_.send_away(is_away);
+  for (const auto& [number, connection] : connections_) connection->on_send_away();
 }
 
 void Gateway::reply(std::vector<Reply> replies) {
@@ -29,7 +36,7 @@ void Gateway::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
   loop_.run_soon(*this);
 }
 
-void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission admission) {
+void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission admission, bool has_local_clients) {
   if (is_shutting_down_) return;
   loop_.run_soon(*this);
   const Limits& limits = options_.limits;
@@ -45,8 +52,11 @@ void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission adm
     admission = Admission::refused;
     ++connections_refused_;
   }
+  const std::string_view address = connection->remote_address();
+  const bool is_local = address == unix_socket_address || is_loopback(address.substr(0, address.rfind(':')));
   connections_.emplace(
       number, std::make_unique<ClientConnection>(*this, loop_, options_, number, admission, std::move(connection)));
+  connections_.at(number)->account().is_local = has_local_clients && is_local;
   if (probes_.size() <= limits.probe_connections_max) return;
   connections_.at(probes_.extract(probes_.begin()).value())
       ->evict(&Limits::probe_connections_max, "closed: it is the oldest");

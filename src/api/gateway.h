@@ -43,6 +43,9 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   /// Accepts connections from `listeners` once it is told to serve.
   void serve_at(std::vector<std::unique_ptr<port::Listener>> listeners) { listeners_ = std::move(listeners); }
   void serve() override;
+  /// Never before serve().
+  Instant serves_since() const { return serves_since_; }
+  void send_away(bool is_away) override;
   /// Gives the gateway a turn, because the ledger has changed.
   void run_soon() { loop_.run_soon(*this); }
   /// Where refusals and closed connections are reported.
@@ -56,9 +59,10 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   port::Acceptor& pages() { return pages_; }
   /// For connections to the peer port that speak HTTP/1.
   port::Acceptor& peer_pages() { return peer_pages_; }
-  /// For a member that serves the two protocols at different addresses.
-  port::Acceptor& grpc_only() { return grpc_only_; }
-  port::Acceptor& http_only() { return http_only_; }
+  /// For a listener of clients. With `has_local_clients`, those on this machine are never sent away.
+  port::Acceptor& acceptor(Admission admission, bool has_local_clients) {
+    return acceptors_.emplace_back(*this, admission, has_local_clients);
+  }
 
   /// Accepts no new connections, and asks the clients to make no more calls.
   void begin_shutdown();
@@ -96,16 +100,18 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
  private:
   struct LimitedAcceptor final : port::Acceptor {
-    LimitedAcceptor(Gateway& gateway_, Admission admission_) : gateway(gateway_), admission(admission_) {}
+    LimitedAcceptor(Gateway& gateway_, Admission admission_, bool has_local_clients_ = false)
+        : gateway(gateway_), admission(admission_), has_local_clients(has_local_clients_) {}
     void on_accepted(std::unique_ptr<port::Connection> connection) override {
-      gateway.accept(std::move(connection), admission);
+      gateway.accept(std::move(connection), admission, has_local_clients);
     }
     Gateway& gateway;
     const Admission admission;
+    const bool has_local_clients;
   };
 
   void run() override;
-  void accept(std::unique_ptr<port::Connection> connection, Admission admission);
+  void accept(std::unique_ptr<port::Connection> connection, Admission admission, bool has_local_clients = false);
   /// Whether so many bytes of a connection must wait until the replica has caught up.
   bool must_wait(ClientConnection& connection, std::uint64_t bytes) const;
   /// How much may be read at once. It is little if memory is tight, because new calls count only after a read.
@@ -124,8 +130,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   const port::MemberFacts& facts_;
   LimitedAcceptor pages_{*this, Admission::pages};
   LimitedAcceptor peer_pages_{*this, Admission::peers};
-  LimitedAcceptor grpc_only_{*this, Admission::grpc};
-  LimitedAcceptor http_only_{*this, Admission::http};
+  std::deque<LimitedAcceptor> acceptors_;
+  Instant serves_since_ = Instant::never();
   PageCounts page_counts_;
   MemoryBudget budget_;
   CallTable calls_;

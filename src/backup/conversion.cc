@@ -319,7 +319,7 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
 }
 
 /// etcd makes its database before it asks the other members, so a failed first start leaves an empty one.
-StorageStatus check_never_begun(port::Files& files) {
+StorageStatus check_never_begun(port::Files& files, bool may_know_members = false) {
   if (!files.exists(storage::etcd_database)) return Done{};
   const auto file = files.open(storage::etcd_database, port::OpenMode::read);
   if (!file) return file.error();
@@ -330,8 +330,12 @@ StorageStatus check_never_begun(port::Files& files) {
   const OfflineState& found = database.value().state;
   const bool has_keys = found.store().current_revision() > Revision(1);
   if (found.empty() && !has_keys && found.members.all().empty()) return Done{};
+  if (may_know_members && !has_keys && found.applied.index == LogIndex()) return Done{};
   return lacks_log();
 }
+
+/// An etcd that was added to a cluster of ours gets no further. It has promised nothing, so it can begin anew.
+bool has_never_joined(port::Files& files) { return has_empty_log(files) && check_never_begun(files, true).ok(); }
 
 }  // namespace
 
@@ -355,7 +359,8 @@ StorageResult<Conversion> stage_conversion(port::Files& files, port::Engines& en
   StorageResult<Conversion> conversion = Conversion{};
   if (has_log.value()) {
     if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
-    conversion = stage_member(files, Destination{engines, swap, data_id}, options, progress);
+    if (!has_never_joined(files))
+      conversion = stage_member(files, Destination{engines, swap, data_id}, options, progress);
   } else if (const StorageStatus status = check_never_begun(files); !status) {
     return status.error();
   }
@@ -385,6 +390,7 @@ StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOpt
       return status.error();
     return Conversion{};
   }
+  if (!is_etcd_running && has_never_joined(files)) return Conversion{};
   if (!is_etcd_running) return stage_member(files, std::nullopt, options, nullptr);
   Conversion conversion{.has_member = true, .is_etcd_running = true};
   const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/v2_keys.h"
+#include "storage/paths.h"
 #include "storage/progress_meter.h"
 #include "storage/wal_reader.h"
 
@@ -104,6 +105,19 @@ StorageResult<EtcdLog> read_etcd_log(port::Files& files, std::string_view direct
   }
   replay.log.is_torn = !reader.tail().torn.empty() && reader.tail().torn != storage::unfinished_batch;
   return std::move(replay.log);
+}
+
+bool has_empty_log(port::Files& files) {
+  const auto segments = storage::list_segments(files, storage::wal_directory);
+  if (!segments || segments.value().size() != 1 || segments.value().front().sequence != 0) return false;
+  storage::WalReader reader(files, std::string(storage::wal_directory), segments.value());
+  reader.allow_empty();
+  for (;;) {
+    const auto next = reader.next();
+    if (!next || !next.value()) return next.ok();
+    if (holds_alternative<raft::Entry>(*next.value()) || holds_alternative<raft::HardState>(*next.value()))
+      return false;
+  }
 }
 
 StorageError lacks_entries(LogIndex after) {

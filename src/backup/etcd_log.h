@@ -51,6 +51,9 @@ port::StorageResult<Bytes> apply_etcd_entry(OfflineState& state, const raft::Ent
 port::StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const EtcdSettings& settings,
                                            port::Logger* progress);
 
+/// Whether the log is readable, and has no entry and no vote.
+bool has_empty_log(port::Files& files);
+
 }  // namespace metastore::backup
 
 #endif  // METASTORE_BACKUP_ETCD_LOG_H_

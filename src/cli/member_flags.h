@@ -204,6 +204,10 @@
     "Quotas such as /registry/*/=25%,/jobs/=1GiB,/jobs/=100000keys. A full prefix refuses new keys.")                \
   X(boolean, auto_rejoin, "auto-rejoin", "", "false",                                                                \
     "If the data directory is empty, damaged or an older copy, ask the cluster to replace this member.")             \
+  X(boolean, avoid_sick_members, "avoid-sick-members", "", "true",                                                   \
+    "Move clients and leadership away from a member with a hung disk or a broken link.")                             \
+  X(text, initial_root_password_file, "initial-root-password-file", "FILE", "",                                      \
+    "A new cluster creates root with this password, and enables authentication before it serves.")                   \
   X(boolean, eager_watch_progress, "eager-watch-progress", "", "true",                                               \
     "Remember early progress requests, and notify a watch stream that polls for progress after its client's reads.") \
   X(boolean, discard_v2_keys, "discard-v2-keys", "", "false",                                                        \

@@ -112,7 +112,9 @@ class Parser {
     for (const FlagRow* row : flags_of(command_)) {
       if (row->prefix != "ETCDCTL_" || arguments_.has(row->name)) continue;
       const std::string variable = variable_of(row->prefix, row->name);
-      for (const std::string_view setting : environment) {
+      for (std::string_view setting : environment) {
+        // A secret that was made from a file often ends with a line end.
+        setting = setting.substr(0, setting.find_last_not_of("\r\n") + 1);
         if (setting.starts_with(variable + "=") && setting.size() > variable.size() + 1)
           add(*row, variable, setting.substr(variable.size() + 1));
       }

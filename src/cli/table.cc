@@ -328,8 +328,8 @@ constexpr CommandRow commands[] = {
      "watch events, and name the first violation. DIR is a kept trace, or the data directory or --trace-dir of a "
      "member, running or stopped. 'metastore-sim merge' takes several traces.\n"
      "Exit status: 0 if all is bit-exact and correct, up to --until; 1 for a violation, a difference, damage or a "
-     "failed assertion; 2 if there is nothing to replay. With --follow, it runs until SIGTERM or SIGINT, and then exits "
-     "with 1 if it has found a violation. It exits with 3 when the member's build changes.",
+     "failed assertion; 2 if there is nothing to replay. With --follow, it runs until SIGTERM or SIGINT, and then "
+     "exits with 1 if it has found a violation. It exits with 3 when the member's build changes.",
      "PROGRAM replay default.metastore\nPROGRAM replay default.metastore --until 9 --dump", {replay}},
     {simulator, "merge", "DIR...", "", "Write an HTML page that shows the traces of several members.",
      "The traces are aligned by their wall clocks. A clock is corrected if messages would arrive before they were "
@@ -367,6 +367,8 @@ constexpr CommandRow commands[] = {
      "PROGRAM pod replace data", {json}},
     {server, "pod keep-trace", "PID DIR", "", "Make a running member copy its trace DIR to DIR/kept-signal, and wait.",
      "", "PROGRAM pod keep-trace 1 data/member/trace"},
+    {server, "pod sleep", "SECONDS", "", "Do nothing for so long, as a hook before a pod stops.", "",
+     "PROGRAM pod sleep 1"},
     {server, "pod wait", "", "", "Do nothing until SIGTERM, so that other commands can run in this container.", "",
      "PROGRAM pod wait"},
 

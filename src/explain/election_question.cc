@@ -16,6 +16,11 @@ void ElectionQuestion::add_clue(Reign& reign, Cause cause, const Scene& scene, s
 void ElectionQuestion::see(const Scene& scene) {
   View& view = views_[scene.trace];
   if (scene.kind == Scene::Kind::end) return see_end(scene, view);
+  if (scene.effects != nullptr && scene.effects->send_away && window_.contains(scene.at.wall)) {
+    const bool is_away = *scene.effects->send_away;
+    leaderless_.push_back({scene.at.wall, scene.name, is_away ? "sends_clients_away" : "takes_clients",
+                           is_away ? "cannot serve, and sends its clients away" : "takes clients again"});
+  }
   timeout_ = scene.replica->config().election_timeout;
   const raft::Raft& raft = scene.replica->raft();
   const bool has_leader = raft.leader() != MemberId();
@@ -63,7 +68,7 @@ void ElectionQuestion::see_leader(const Scene& scene, Reign& reign) {
     reign.clues.back().successor = request.target;
   }
   for (const LogLine& line : scene.effects->log_lines) {
-    const std::size_t arrow = line.message.find(" -> step down");
+    const std::size_t arrow = std::min(line.message.find(" -> step down"), line.message.find(" -> hand over"));
     if (arrow == std::string_view::npos) continue;
     add_clue(reign, Cause::stepped_down, scene,
              scene.name + " stepped down: " + std::string(line.message.substr(0, arrow)));

@@ -7,12 +7,14 @@
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
+#include "core/replica/stored/root_set_up.h"
 
 namespace metastore::login {
 namespace {
 
 /// bcrypt reads no more.
 constexpr std::size_t password_bytes_max = 72;
+constexpr const char* root_check = "the initial password";
 
 /// 16 symbols. With 52 letters, as in etcd's tokens, they have 91 bits.
 std::string draw_symbols(port::Loop& loop, std::uint64_t count, char (*symbol)(std::uint64_t)) {
@@ -41,6 +43,23 @@ Authenticator::Authenticator(const LoginOptions& options, const Limits& limits, 
       replica_(replica),
       callers_(crypto.hashes, crypto.signer, loop, options.trusts_common_names, limits.tokens_max),
       queue_(std::move(crypto), loop, *this) {}
+
+std::string Authenticator::hash_root_password() const {
+  return options_.root_password.empty() ? "" : hashes_.hash_password(options_.root_password, draw_bytes(loop_));
+}
+
+void Authenticator::serve() {
+  clients_->serve();
+  if (options_.root_password.empty()) return;
+  const auth::Accounts& accounts = host_->replica().accounts();
+  if (!accounts.is_enabled()) {
+    log_->log({{LogLevel::warn,
+                "authentication is off; --initial-root-password-file is ignored, because the cluster is not new",
+                {}}});
+  } else if (accounts.revision() == set_up_revision) {
+    queue_.add(root_check, CheckPassword{options_.root_password, accounts.find_user(auth::root)->password_hash}, {});
+  }
+}
 
 void Authenticator::post_call(Event event, const port::Credentials& credentials) {
   if (auto* stream = get_if<StreamOpened>(&event)) stream->caller = callers_.of(credentials);
@@ -144,6 +163,8 @@ void Authenticator::check(std::vector<PasswordCheck> checks) {
 void Authenticator::run() {
   if (!own_replies_.empty()) reply(std::exchange(own_replies_, {}));
   for (const auto& [name, waiters, result] : queue_.take_finished()) {
+    if (name == root_check && !result.has_value())
+      log_->log({{LogLevel::warn, "root has another password than this member's --initial-root-password-file", {}}});
     for (const RequestId id : waiters) {
       if (auto request = hashing_.extract(id); !request.empty()) on_hashed(std::move(request.mapped()), *result);
       const auto found = logins_.find(id);

@@ -27,6 +27,7 @@ namespace metastore::login {
 struct LoginOptions {
   bool trusts_common_names = false;
   Duration signed_token_ttl = Duration::seconds(300);
+  std::string root_password = {};  ///< Of --initial-root-password-file; or empty.
 };
 
 class Authenticator final : public port::Inbox,
@@ -44,13 +45,17 @@ class Authenticator final : public port::Inbox,
   void log_to(port::Logger& log) { log_ = &log; }
   /// Whose users decide a login with Credentials::is_local, which never reaches the replica.
   void check_locally_at(const Host& host) { host_ = &host; }
+  /// For Config. It is slow, so call it before the loop runs.
+  std::string hash_root_password() const;
   auth::Caller caller_of(const port::Credentials& credentials) const { return callers_.of(credentials); }
 
   void post(Event event) override { post_call(std::move(event), {}); }
   void post_call(Event event, const port::Credentials& credentials) override;
   void storage_failed(const port::StorageError& error) override { replica_.storage_failed(error); }
 
-  void serve() override { clients_->serve(); }
+  /// Also warns if the cluster does not have this member's initial password.
+  void serve() override;
+  void send_away(bool is_away) override { clients_->send_away(is_away); }
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override {
     clients_->stream(std::move(chunks), std::move(ends));

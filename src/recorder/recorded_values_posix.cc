@@ -38,7 +38,7 @@ port::StorageStatus RecordedValues::fetch(std::span<port::RecordRead> reads, Lan
   if (!names) return names.error();
   // All of them, because a snapshot may have replaced the file that the anchor used.
   for (const auto& [number, name] : names.value()) {
-    const auto status = name.ends_with(rows_suffix) ? fetch_from_rows(name, left) : fetch_from_engine(name, left);
+    auto status = name.ends_with(rows_suffix) ? fetch_from_rows(name, left) : fetch_from_engine(name, left);
     // A running member removes the files of its oldest anchors.
     if (!status && directory_.engine_files().exists(name)) return status;
     if (!has_open(left)) return Done{};

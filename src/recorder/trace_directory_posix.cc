@@ -208,7 +208,7 @@ StorageStatus TraceDirectory::copy_turns(PosixFiles& to, FileRange wanted) const
     first_entry = std::min(first_entry, head ? head.value().first_entry : LogIndex());
   }
   const bool may_link = user_ == User::member || user_ == User::failing_member;
-  const StorageStatus status = copy_files(*files_, names, to, may_link);
+  StorageStatus status = copy_files(*files_, names, to, may_link);
   if (!status) return status;
   // The log comes last, so that it has all entries of the copied turns.
   const auto segments = segment_files(*log_, first_entry);

@@ -26,6 +26,8 @@ namespace {
 constexpr Duration closing_time = Duration::seconds(1);
 /// How long clients have to read that this member stops.
 constexpr Duration announcement_time = Duration::milliseconds(300);
+/// Two layers of DNS caches may each keep a peer's former address for 30 s.
+constexpr Duration meeting_time = Duration::seconds(65);
 constexpr Duration drain_glance = Duration::milliseconds(5);
 
 std::string milliseconds(Duration duration) { return std::to_string(duration.milliseconds()) + "ms"; }
@@ -41,6 +43,19 @@ LogLine quota_line(std::int64_t bytes) {
     line.fields.push_back({"quota-maximum-size-bytes", quota_bytes_advised_max});
   }
   return line;
+}
+
+/// Whether it takes connections to a Unix socket, or to a loopback address that is not advertised. Those clients have
+/// chosen this member on purpose.
+bool has_local_clients(const ListenAddress& address, const std::vector<std::string>& advertised) {
+  if (address.port == unix_socket_port) return true;
+  const auto is_vague = [](std::string_view host) { return is_wildcard(host) || host == "localhost"; };
+  const auto is_local = [](std::string_view host) { return is_wildcard(host) || is_loopback(host); };
+  return is_local(address.host) && std::ranges::none_of(advertised, [&](const std::string& text) {
+           const auto url = parse_url(text);
+           if (!url || url.value().port != address.port || !is_local(url.value().host)) return false;
+           return url.value().host == address.host || is_vague(address.host) || is_vague(url.value().host);
+         });
 }
 
 /// A new cluster's log begins with its members, committed.
@@ -109,15 +124,7 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
   // not retry.
   api::Gateway& gateway = member->gateway_;
   gateway.calls().log_calls(member->limit_log_, options.tuning.slow_request, options.tuning.logs_all_requests);
-  if (const auto status = member->listen(options.http_addresses, gateway.http_only(), "--listen-client-http-urls");
-      !status) {
-    return status.error();
-  }
-  port::Acceptor& clients = options.http_addresses.empty() ? gateway : gateway.grpc_only();
-  if (const auto status = member->listen(options.client_addresses, clients, "--listen-client-urls"); !status) {
-    return status.error();
-  }
-  gateway.serve_at(std::exchange(member->listeners_, {}));
+  if (const auto status = member->listen_for_clients(options); !status) return status.error();
   if (const auto status = member->listen(options.metrics_addresses, gateway.pages(), "--listen-metrics-urls");
       !status) {
     return status.error();
@@ -169,6 +176,19 @@ Status<BootError> LocalMember::listen(const std::vector<ListenAddress>& addresse
     }
     listeners_.push_back(std::move(listener).value());
   }
+  return Done{};
+}
+
+Status<BootError> LocalMember::listen_for_clients(const MemberOptions& options) {
+  using enum api::Admission;
+  for (const api::Admission admission : {http, options.http_addresses.empty() ? served : grpc}) {
+    const char* const flag = admission == http ? "--listen-client-http-urls" : "--listen-client-urls";
+    for (const ListenAddress& address : admission == http ? options.http_addresses : options.client_addresses) {
+      port::Acceptor& acceptor = gateway_.acceptor(admission, has_local_clients(address, options.config.client_urls));
+      if (const auto status = listen({address}, acceptor, flag); !status) return status;
+    }
+  }
+  gateway_.serve_at(std::exchange(listeners_, {}));
   return Done{};
 }
 
@@ -249,6 +269,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
   config.seed = drawn[0];
   config.run_id = RunId::drawn(drawn[1]);
+  config.root_password_hash = authenticator_.hash_root_password();
   announce(options, config, recovery);
   exporter_ = std::make_unique<backup::Exporter>(recovery.engine.get(),
                                                  ports_.storage ? ports_.storage->engine_worker.get() : nullptr, host_,
@@ -400,7 +421,26 @@ std::string LocalMember::members() const { return members_json(replica().members
 
 bool LocalMember::is_learner() const { return replica().status().is_learner; }
 
+std::optional<HealthReport> LocalMember::health() const {
+  if (!replica().config().avoids_sick_members) return std::nullopt;
+  HealthReport report = replica().health().report(ports_.loop.now());
+  // Without --auto-rejoin, the replica does not learn of damage.
+  if (scrub_ != nullptr && scrub_->finding()) report.can_lead = false;
+  return report;
+}
+
+bool LocalMember::awaits_peers() const {
+  const Instant now = ports_.loop.now();
+  const auto is_settled = [&](MemberId voter) {
+    return voter == id_ || replica().health().is_reported_down(now, voter) ||
+           (peers_.link->is_connected(voter) && peers_.link->acceptor().is_admitted(voter));
+  };
+  if (has_started() && std::ranges::all_of(replica().raft().conf_state().voters, is_settled)) has_met_peers_ = true;
+  return !has_met_peers_ && gateway_.serves_since() > now - meeting_time;
+}
+
 void LocalMember::measure(Instant now, std::vector<Input>& inputs) {
+  peers_.link->take_reports(inputs);
   const auto report = [&](Use use, std::uint64_t bytes) {
     if (memory().is_outdated(use, bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});
   };

@@ -114,6 +114,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
 
   Status<BootError> listen(const std::vector<ListenAddress>& addresses, port::Acceptor& acceptor,
                            std::string_view flag);
+  Status<BootError> listen_for_clients(const MemberOptions& options);
   Status<BootError> recover(const MemberOptions& options);
   Result<storage::Recovery, BootError> recover_storage(const MemberOptions& options);
   Result<storage::Recovery, BootError> begin_anew(const MemberOptions& options);
@@ -125,6 +126,10 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
+  std::optional<HealthReport> health() const override;
+  bool has_started() const override { return gateway_.serves_since() != Instant::never(); }
+  bool sends_clients_away() const override { return replica().health().sends_clients_away(); }
+  bool awaits_peers() const override;
   bool is_engine_behind() const override { return replica().is_engine_behind(); }
   const Memory& memory() const override { return replica().memory(); }
   void measure(Instant now, std::vector<Input>& inputs) override;
@@ -169,7 +174,8 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   Instant closed_by_;
   Instant drained_by_;
   std::optional<MemoryMeter> meter_;  ///< None without a process.
-  bool is_stopping_ = false;          ///< The replica knows.
+  mutable bool has_met_peers_ = false;
+  bool is_stopping_ = false;  ///< The replica knows.
 };
 
 }  // namespace metastore::server

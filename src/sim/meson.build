@@ -43,7 +43,7 @@ if part != 'threads'
     'oracles/calls/whole_responses.cc',
     'oracles/calls/limit_duties.cc', 'oracles/memory/evictions.cc',
     'oracles/lease/lease_observer.cc', 'oracles/liveness/excuses.cc', 'oracles/liveness/promptness_observer.cc',
-    'oracles/liveness/service_observer.cc', 'oracles/raft/leadership.cc',
+    'oracles/liveness/service_observer.cc', 'oracles/raft/leadership.cc', 'oracles/liveness/false_alarms.cc',
     'oracles/lock/recipe_steps.cc', 'oracles/lock/waiters.cc', 'oracles/membership/starting_process.cc',
     'oracles/memory/memory.cc', 'oracles/models/access_model.cc', 'oracles/raft/raft_observer.cc',
     'oracles/raft/transfers.cc', 'oracles/suite/member_oracles.cc', 'oracles/suite/oracles.cc', 'oracles/suite/twin.cc',
@@ -58,11 +58,11 @@ if part != 'threads'
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'faults/member_moves.cc', 'faults/read_during_install.cc', 'faults/repairs.cc', 'faults/rescues.cc',
-    'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc',
+    'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc', 'faults/sickness.cc',
     'run/final_phase.cc', 'run/liveness_checks.cc', 'run/scenario.cc', 'run/simulation.cc',
     'tools/recovery_table.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
-    override_options: 'unity_size=42')
+    override_options: 'unity_size=44')
   # The oracles of recordings.
   sim_replay_lib = static_library('sim_replay',
     'oracles/kv/recorded_cluster.cc', 'oracles/kv/recorded_replies.cc', 'oracles/lease/countdown.cc',

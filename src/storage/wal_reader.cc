@@ -111,7 +111,7 @@ port::StorageResult<std::optional<Record>> WalReader::read_next() {
   if (is_zero(window_->view(offset_, sizeof(LengthWord)))) {
     if (ordinal_ < head_records) return judge("the segment's head is incomplete");
     if (offset_ < window_->written_end()) return judge("there are bytes after the end that are not zero");
-    if (is_in_first_batch()) return judge("it has lost its first entries");
+    if (is_in_first_batch() && !may_be_empty_) return judge("it has lost its first entries");
     if (current_ + 1 == segments_.size()) {
       if (batch_end_ < offset_) {
         const Result<Frame, Damage> last = window_->frame_at(record_offset_);

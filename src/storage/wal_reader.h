@@ -58,6 +58,8 @@ class WalReader {
 
   /// Requires: `segments` is not empty, and `files` outlives the reader.
   WalReader(port::Files& files, std::string directory, std::vector<Segment> segments);
+  /// etcd writes no first batch until a new member has heard of a leader.
+  void allow_empty() { may_be_empty_ = true; }
 
   /// The next record, or none at the end. Records after the last hard state belong to an incomplete batch.
   port::StorageResult<std::optional<Record>> next();
@@ -92,6 +94,7 @@ class WalReader {
   std::string directory_;
   std::vector<Segment> segments_;
   std::size_t current_ = 0;  ///< The segment that is being read.
+  bool may_be_empty_ = false;
   bool finished_ = false;
   std::optional<SegmentWindow> window_;  ///< None until that segment is opened.
   std::uint64_t offset_ = 0;

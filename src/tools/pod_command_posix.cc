@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include "cli/values.h"
 #include "storage/identity.h"
 #include "storage/posix/file_posix.h"
 #include "storage/posix/files_posix.h"
@@ -120,6 +121,13 @@ StorageStatus keep_trace(const Operands& operands) {
   return StorageError{"the member has not kept its trace", "see its log"};
 }
 
+StorageStatus sleep_for(const std::string& text) {
+  const auto seconds = cli::parse_value(cli::ValueKind::number, text);
+  if (!seconds || seconds.value() > 3'600) return StorageError{"SECONDS is a number from 0 to 3600"};
+  ::sleep(static_cast<unsigned>(seconds.value()));
+  return Done{};
+}
+
 [[noreturn]] void wait_for_signal() {
   // Without a handler, the first process of a container ignores these signals.
   for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { ::_exit(0); });
@@ -134,6 +142,7 @@ StorageStatus run_verb(const cli::Arguments& arguments) {
   if (verb == "remove") return remove_leftover(operands, arguments.writes_json());
   if (verb == "replace") return replace_data(operands, arguments.writes_json());
   if (verb == "keep-trace") return keep_trace(operands);
+  if (verb == "sleep") return sleep_for(operands[0]);
   ASSERT(verb == "wait");
   wait_for_signal();
 }

@@ -37,8 +37,9 @@ class Routes(unittest.TestCase):
             status, body, headers = self.http.request("GET", f"/console/{file.name}?any")
             self.assertEqual((status, headers.get_content_type()), (200, types[file.suffix]), file)
             self.assertEqual(body, file.read_bytes(), file)
-        for path in "/console/none.js", "/console/../console.cc", "/console//main.js", "/consoles":
+        for path in "/console/none.js", "/console/../console.cc", "/consoles":
             self.assertEqual(self.status(path), 404, path)
+        self.assertEqual(self.status("/console//main.js"), 308)
         self.assertEqual([self.status("/console/", method) for method in ("HEAD", "POST")], [200, 405])
         status, _, headers = self.http.request("GET", "/console")
         self.assertEqual((status, headers["Location"]), (308, "console/"))

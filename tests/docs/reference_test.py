@@ -61,8 +61,31 @@ metastore --limits clients_bytes_max=256MiB,client_stall_ms=10s
 
 A step is one piece of work of the event loop. Some defaults are lower under a small `--memory-limit`. The default
 "by memory" means that only the memory limit bounds it. The metric `metastore_limit_reached_total` counts the refusals
-of each limit.
+of each limit. The peak demand is an estimate for Kubernetes with 100,000 nodes, or service discovery with 50,000
+clients.
 """
+
+# The peak demand, and what a client sees beyond the limit if `--help-limits` does not say it.
+DEMANDS = {
+    "admission_bytes_max": "15 MB", "backups_max": "2", "checkpoint_waiting_bytes_max": "25 MB a second",
+    "connections_max": "50,000", "engine_file_bytes_max": "50 GB", "header_bytes_max": "4 KiB",
+    "lock_calls_bytes_max": "10,000 calls", "passwords_pending_max": "2,000", "pinned_bytes_max": "one compaction",
+    "probe_connections_max": "10", "proposals_pending_max": "50,000", "reads_pending_max": "50,000",
+    "resets_a_second": "1,000", "resets_burst_max": "10,000", "streams_max": "100,000", "tokens_max": "50,000",
+    "txn_keys_at_once": "10", "watchers_bytes_max": "300,000 watchers"}
+EFFECTS = {
+    "admission_bytes_max": " with too many requests",
+    "checkpoint_waiting_bytes_max": ". Large writes already wait at half of it",
+    "connections_max": ", at most `ulimit -Hn` minus up to 460; beyond it: `Unavailable` or 503 for five seconds",
+    "header_bytes_max": "; beyond it the call is refused",
+    "pinned_bytes_max": " as compacted, or a get of a current value with too many requests",
+    "ranges_held_bytes": ". Each operation of an unfinished response takes 384 bytes",
+    "reply_bytes_max": "; beyond it: trying to send message larger than max",
+    "request_bytes_max": "; beyond it: request is too large",
+    "streams_max": " with `Unavailable`",
+    "tokens_max": ". A member keeps at most one for each 4 KiB of memory",
+    "txn_ops_max": "; beyond it: too many operations in txn request",
+    "watchers_bytes_max": ". Watchers with keys over 32 KiB get a sixteenth"}
 
 METRICS = """# Metrics
 
@@ -166,8 +189,10 @@ class Reference(unittest.TestCase):
     def test_limits(self):
         lines = output(METASTORE, "--help-limits").splitlines()
         limits = sorted(re.fullmatch(r"(\w+) = (\d+) (\w+): (.*)", line).groups() for line in lines)
-        rows = [(code(name), amount(int(value), unit), prose(meaning)) for name, value, unit, meaning in limits]
-        page = LIMITS + table("All limits", ("limit", "default", "meaning"), rows)
+        self.assertLessEqual({*DEMANDS, *EFFECTS}, {name for name, *_ in limits})
+        rows = [(code(name), amount(int(value), unit), DEMANDS.get(name, ""), prose(meaning) + EFFECTS.get(name, ""))
+                for name, value, unit, meaning in limits]
+        page = LIMITS + table("All limits", ("limit", "default", "peak demand", "meaning"), rows)
         self.check("limits.md", "src/core/base/limits.h", page)
 
     def test_metrics(self):

@@ -10,7 +10,9 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -39,6 +41,7 @@ type service struct {
 
 type application struct {
 	client       *clientv3.Client
+	config       clientv3.Config
 	leaseSeconds int
 	session      *concurrency.Session
 	lock         *concurrency.Mutex
@@ -238,6 +241,44 @@ func (a *application) fill() {
 	writers.Wait()
 }
 
+// spread adds twelve clients, so that each member has some of their leases and watches, and 2 MB of writes a second.
+func (a *application) spread() {
+	for number := range 12 {
+		config := a.config
+		config.Endpoints = config.Endpoints[number%3:][:1]
+		client := must(clientv3.New(config))
+		session := must(concurrency.NewSession(client, concurrency.WithTTL(a.leaseSeconds)))
+		responses := client.Watch(context.Background(), prefix+"writer1", clientv3.WithPrefix())
+		<-responses
+		client.SetEndpoints(a.config.Endpoints...)
+		go func() {
+			<-session.Done()
+			a.locked(func() { a.lost["leases"]++ })
+		}()
+		go func() {
+			for response := range responses {
+				a.record(fmt.Sprint("watcher", number), response.Err())
+			}
+		}()
+	}
+	go a.repeat("large writer", func(ctx context.Context, _ string) error {
+		time.Sleep(80 * time.Millisecond)
+		_, err := a.client.Put(ctx, "/app/large", strings.Repeat("v", 200_000))
+		return err
+	})
+}
+
+// sample ends a measurement at once. A pause that is under way counts with its part within it.
+func (a *application) sample() (taken service) {
+	var activities []string
+	a.locked(func() { activities = slices.Collect(maps.Keys(a.succeededAt)) })
+	for _, activity := range activities {
+		a.record(activity, nil)
+	}
+	a.locked(func() { taken, a.service = a.service, service{Errors: map[string]int{}} })
+	return taken
+}
+
 func (a *application) execute(command string, arguments []string) (response any) {
 	switch command {
 	case "begin", "end":
@@ -250,6 +291,10 @@ func (a *application) execute(command string, arguments []string) (response any)
 		a.client.SetEndpoints(arguments...)
 	case "redial":
 		a.client.ActiveConnection().ResetConnectBackoff()
+	case "spread":
+		a.spread()
+	case "sample":
+		return a.sample()
 	case "fill":
 		a.fill()
 	default:
@@ -260,11 +305,13 @@ func (a *application) execute(command string, arguments []string) (response any)
 
 func main() {
 	files := transport.TLSInfo{TrustedCAFile: "both.pem", CertFile: "client.pem", KeyFile: "client.key"}
+	config := clientv3.Config{
+		Endpoints: os.Args[2:], TLS: must(files.ClientConfig()), Username: "app", Password: "in its file",
+		DialTimeout: checkTimeout,
+		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(withCurrentPassword)}}
 	a := application{
-		client: must(clientv3.New(clientv3.Config{
-			Endpoints: os.Args[2:], TLS: must(files.ClientConfig()), Username: "app", Password: "in its file",
-			DialTimeout: checkTimeout,
-			DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(withCurrentPassword)}})),
+		config:       config,
+		client:       must(clientv3.New(config)),
 		leaseSeconds: must(strconv.Atoi(os.Args[1])),
 		service:      service{Errors: map[string]int{}},
 		succeededAt:  map[string]time.Time{},

@@ -18,6 +18,7 @@ from typing import Any
 
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.integration.switchboard import Switchboard
 
 PATIENCE_SECONDS = 90
 # The operator waits so long after each member. A gRPC client redials only after a second.
@@ -93,6 +94,10 @@ class Deployment(Cluster):
 
     def __exit__(self, *_: object) -> None:
         self.cleanup.close()
+
+    def add_switchboard(self) -> None:
+        """Requires: no member has been started."""
+        self.network = self.cleanup.enter_context(Switchboard(self.members))
 
     def write(self, file: str, text: str) -> None:
         (self.folder / "next").write_text(text)

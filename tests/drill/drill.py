@@ -4,6 +4,7 @@ reported."""
 
 import argparse
 import contextlib
+import dataclasses
 import os
 import random
 import shutil
@@ -51,6 +52,8 @@ def parse_arguments() -> tuple[argparse.Namespace, list[Procedure]]:
     if settings.runs < 1:
         parser.error("--runs must be at least 1")
     procedures = [one for one in PROCEDURES if settings.release or not one.begins_with_release]
+    # A busy machine could cost their short leases. tests/integration/sick_member_test.py is their sample.
+    procedures = [one for one in procedures if not (settings.sample and one.is_fault)]
     for word in settings.only or []:
         if not any(word in one.name for one in procedures):
             parser.error(f"--only={word} matches none of: {'; '.join(one.name for one in procedures)}")
@@ -93,14 +96,20 @@ def run(setup: Setup, procedures: list[Procedure], directory: str,
                 continue
             print(f"  {procedure.name:<32}", end="", flush=True)
             try:
-                if site is None or procedure.begins_with_release or procedure.begins_without_peer_tls:
+                if site is None or procedure.needs_new_cluster:
                     running.close()
                     scheme = "http" if procedure.begins_without_peer_tls else "https"
-                    site = running.enter_context(Deployment(setup, directory, binary, scheme))
+                    leases = procedure.lease_seconds or setup.lease_seconds
+                    fresh = Deployment(dataclasses.replace(setup, lease_seconds=leases), directory, binary, scheme)
+                    if procedure.is_fault:
+                        fresh.add_switchboard()
+                    site = running.enter_context(fresh)
                 procedure.run(site)
                 site.outcome.lost = site.losses()
                 print(describe(site.outcome), flush=True)
                 yield procedure.name, site.outcome
+                if procedure.is_fault:
+                    site = None
             except (Stuck, AssertionError, subprocess.TimeoutExpired) as error:
                 print(f"STUCK: {error}", flush=True)
                 for member in site.members if site else []:

@@ -5,14 +5,16 @@ import dataclasses
 import secrets
 import time
 from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
 
 from tests.bench.distance import Distance
-from tests.drill.deployment import SETTLE_SECONDS, Deployment, wait_for
+from tests.drill.deployment import SETTLE_SECONDS, Deployment, Outcome, wait_for
 from tests.integration.servers import Server, free_ports
 
 # MetaStore compares open connections with changed certificate files every ten seconds.
 RELOAD_SECONDS = 11
 SHORT_LIFE_SECONDS = 8
+REACTION_SECONDS = 15
 
 
 def restart_each(site: Deployment) -> None:
@@ -154,13 +156,38 @@ def power_off(site: Deployment) -> None:
         site.start(*site.members)
 
 
+def lasting(fault: Callable[[Deployment, Server, Server], AbstractContextManager[None] | None],
+            ) -> Callable[[Deployment], None]:
+    """`fault` gets the leader and a follower. No operator comes. Calls and pauses count from 15 s after its start."""
+    def run(site: Deployment) -> None:
+        site.ask_client("spread")
+        leader = site.leader()
+        term = site.status(leader)["raftTerm"]
+        with fault(site, leader, next(one for one in site.members if one is not leader)) or nullcontext():
+            for _ in range(2):
+                time.sleep(REACTION_SECONDS)
+                noticed = site.ask_client("sample")
+        site.network.heal()
+        site.outcome = Outcome(**noticed, elections=site.status(site.leader())["raftTerm"] - term)
+
+    return run
+
+
 @dataclasses.dataclass(frozen=True)
 class Procedure:
     name: str
     run: Callable[[Deployment], None]
-    # A procedure with one of these settings begins on a new cluster.
     begins_with_release: bool = False
     begins_without_peer_tls: bool = False
+    lease_seconds: int | None = None  # The shortest lease that must survive a lasting fault.
+
+    @property
+    def is_fault(self) -> bool:
+        return self.lease_seconds is not None
+
+    @property
+    def needs_new_cluster(self) -> bool:
+        return self.begins_with_release or self.begins_without_peer_tls or self.is_fault
 
 
 PROCEDURES = [
@@ -178,4 +205,11 @@ PROCEDURES = [
     Procedure("backup", back_up),
     Procedure("change of a password", change_password),
     Procedure("power-off of all", power_off),
+    Procedure("sick: leader's links are slow",
+              lasting(lambda site, leader, _: site.network.delays.update({leader.name: 0.3})), lease_seconds=10),
+    Procedure("sick: leader's MTU is wrong",
+              lasting(lambda site, leader, _: site.network.dropping.add(leader.name)), lease_seconds=30),
+    Procedure("sick: follower's disk hangs", lasting(lambda _, __, one: one.slow_syncs(600)), lease_seconds=30),
+    Procedure("sick: leader's disk hangs", lasting(lambda _, leader, __: leader.slow_syncs(600)), lease_seconds=30),
+    Procedure("sick: one link is cut", lasting(lambda site, *pair: site.network.cut(*pair)), lease_seconds=30),
 ]

@@ -82,6 +82,8 @@ test('command line', python_test, args: files('command_line_test.py'), kwargs: q
 test('traces', python_test, args: files('trace_test.py'), kwargs: slow,
   depends: [metastore, metastore_sim, load_client])
 test('older etcd', python_test, args: files('older_etcd_test.py'), kwargs: slow, depends: metastore)
+test('sick member', python_test, args: files('sick_member_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
+test('root password', python_test, args: files('root_password_test.py'), kwargs: slow, depends: metastore)
 test('age', python_test, args: files('age_test.py'), kwargs: slow, depends: [metastore, metastore_sim, load_client])
 test('follow', python_test, args: files('follow_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
 test('shrink, traces', python_test, args: files('shrink_test.py'), kwargs: quick, depends: [metastore, metastore_sim])

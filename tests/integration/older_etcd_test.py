@@ -34,6 +34,20 @@ class OlderEtcd(unittest.TestCase):
         self.assertRegex(member.log(), 'denied a call.*KV/Compact","user":"app","remote":"127')
         self.assertIn(member.log().count("Cluster/MemberList"), range(1, 50))
 
+    def test_a_learner_that_began_as_etcd_joins(self):
+        first = self.enterContext(Server(METASTORE))
+        http = HttpClient(self, first.endpoint)
+        http.put_all(["kept"])
+        learner = Server(etcd_programs(ETCD)[0], ["--initial-cluster-state=existing"], name="m2")
+        self.addCleanup(learner.__exit__)
+        learner.initial_cluster += "," + first.initial_cluster
+        http.call("cluster/member/add", peerURLs=[learner.peer_url], isLearner=True)
+        learner.start(wait=False)
+        wait_until(lambda: learner.process.poll() is not None or "the caller runs etcd" in first.log())
+        learner.kill()
+        learner.binary = METASTORE
+        self.assertIn("kept", etcdctl(learner.start().endpoint, "get", "kept", "--consistency=s")[1])
+
     def test_json_and_paths_with_one_meaning_are_taken(self):
         member = self.enterContext(Server(METASTORE, ["--feature-gates=NonBlockingDefrag=true"]))
         http = HttpClient(self, member.endpoint)
@@ -58,7 +72,7 @@ class OlderEtcd(unittest.TestCase):
                 member.kill()
                 member.peer_port = member.peer_listen_port = port
                 member.start(wait=False)
-            wait_until(lambda: all("advertise the old one" in member.log() for member in moved))
+            wait_until(lambda: all("keep its new --listen-peer-urls" in member.log() for member in moved))
             for member, port in zip(moved, old_ports, strict=True):
                 member.kill()
                 member.peer_port = port

@@ -3,6 +3,7 @@ port is relayed here. A cut drops no connection and reports no error, like a net
 flight arrives when the cut heals."""
 
 import asyncio
+import contextlib
 import os
 import threading
 
@@ -14,6 +15,8 @@ class Switchboard:
         """Takes over the members' peer ports. Requires: no member has been started."""
         self.members = members
         self.cuts = set()
+        self.delays = {}  # In seconds each way, by the name of the member.
+        self.dropping = set()  # At these members, a large packet is lost, and blocks its connection.
         self.servers = []
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever)
@@ -30,6 +33,8 @@ class Switchboard:
 
     def heal(self):
         self.cuts.clear()
+        self.delays.clear()
+        self.dropping.clear()
 
     def caller(self, port):
         """The member whose process owns the socket at this local port."""
@@ -37,7 +42,7 @@ class Switchboard:
         with open("/proc/net/tcp", encoding="ascii") as table:
             rows = [line.split() for line in table.readlines()[1:]]
         sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(local)}
-        for member in self.members:
+        for member in filter(lambda one: one.process, self.members):
             folder = f"/proc/{member.process.pid}/fd"
             try:
                 if any(os.readlink(os.path.join(folder, name)) in sockets for name in os.listdir(folder)):
@@ -47,15 +52,26 @@ class Switchboard:
         return None
 
     async def relay(self, reader, writer, pair):
+        under_way = asyncio.Queue(1_000)
+
+        async def read():
+            with contextlib.suppress(OSError):
+                while data := await reader.read(65536):
+                    await under_way.put((self.loop.time() + max(self.delays.get(name, 0) for name in pair), data))
+            await under_way.put(None)
+
+        reading = asyncio.create_task(read())
         try:
-            while data := await reader.read(65536):
-                while pair in self.cuts:
+            while piece := await under_way.get():
+                due, data = piece
+                while pair in self.cuts or self.loop.time() < due or (len(data) > 9_000 and pair & self.dropping):
                     await asyncio.sleep(0.01)
                 writer.write(data)
                 await writer.drain()
         except OSError:
             pass
         finally:
+            reading.cancel()
             writer.close()
 
     async def connect(self, called, reader, writer):
@@ -65,7 +81,8 @@ class Switchboard:
         except (OSError, asyncio.CancelledError):
             writer.close()
             return
-        await asyncio.gather(self.relay(reader, there[1], pair), self.relay(there[0], writer, pair))
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.gather(self.relay(reader, there[1], pair), self.relay(there[0], writer, pair))
 
     async def listen(self):
         for member in self.members:

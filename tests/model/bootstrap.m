@@ -11,18 +11,30 @@ const
   GROWS: false;  -- The cluster may get a member that --initial-cluster does not name.
 
   -- Rules
+
+  -- A bootstrap needs all initial members, not just a majority.
   WAITS_FOR_ALL: true;
+  -- Only the first member by name decides to bootstrap.
   ONLY_FIRST_DECIDES: true;
+  -- A process announces a data id only after all others have reported empty directories.
   TELLS_AFTER_ALL_WERE_EMPTY: true;
+  -- A process that has contacted its cluster no longer reports an empty directory.
   NOT_EMPTY_AFTER_MEETING: true;
+  -- A process stores its data id before it announces it.
   WRITES_ID_BEFORE_TELLING: true;
+  -- The data id file is deleted before the member runs.
   DROPS_ID_BEFORE_RUNNING: true;
+  -- A process joins only with the data id that the cluster lists.
   JOINS_ONLY_WITH_LISTED_ID: true;
+  -- A process waits for connections from existing members before it bootstraps.
   LISTENS_FOR_CALLERS: true;
 
   -- Assumptions
+
+  -- If all initial members are wiped, a member that was added later connects while they wait for callers.
   LATER_MEMBER_CALLS_IN_TIME: true;
-  ANSWERS_EXPIRE: true;  -- Before their sender has joined a cluster and has lost its data again.
+  -- A response expires before its sender can join and be wiped again. The counterexample needs 4 members.
+  ANSWERS_EXPIRE: true;
 
   FIRST: 0;
 

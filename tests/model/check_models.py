@@ -150,6 +150,18 @@ CASES = [
         "LEARNS_ONLY_NEWER": "a peer never returns to an older URL",
         "REVERSAL_NEEDS_TLS": "no plain connection opens",
     }),
+    Case("handover", "lasting faults", {}, {"VOTERS": 5}, {
+        "KEEPS_ALL_VOTERS": "a handover serves more members",
+        "GAINS_A_VOTER": "a handover serves more members",
+        "NEEDS_DISKS": "the successor can be elected",
+        "NEEDS_CONTACT": "the successor can be elected",
+        "BACKS_OFF": "leadership comes to rest",
+    }),
+    Case("initial_root", "changing leaders", {}, {"ENTRIES": 12}, {
+        "AWAITS_ITS_LOG": "the set-up follows no client",
+        "CHECKS_THE_REVISION": "the set-up follows no client",
+        "SERVES_AFTER_SET_UP": "no member with the flag serves",
+    }),
 ]
 
 

@@ -9,12 +9,19 @@ const
   DIRECTORIES: 4;  -- How many the first member's URL sees.
 
   -- Rules
-  LISTENS_FOR_CALLERS: true;  -- With --auto-rejoin.
+
+  -- With --auto-rejoin, a process waits for connections from existing members before it bootstraps.
+  LISTENS_FOR_CALLERS: true;
+  -- A lone member exits if a peer's member list has another data id at its URL.
   STOPS_FOR_OTHER_DATA_ID: true;
+  -- A lone member reads a peer's member list even if the peer asks for another member id.
   GETS_LIST_WHATEVER_ID_IS_CALLED: true;
+  -- A restored member does not exit because of a peer's member list.
   STOPS_ONLY_IF_FROM_NOTHING: true;
+  -- A member that has ever had a peer does not exit because of a peer's member list.
   STOPS_ONLY_IF_NEVER_HAD_PEER: true;
-  FORCE_NEEDS_DATA: true;  -- Unless the flags name only this member.
+  -- --force-new-cluster refuses an empty directory if the flags name other members.
+  FORCE_NEEDS_DATA: true;
 
 type
   DataId: 0..DIRECTORIES;  -- 0 is none. A cluster is named by the data id that began it.

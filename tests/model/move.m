@@ -9,16 +9,29 @@ const
   UPDATES: 2;
 
   -- Rules
+
+  -- A connection to a former URL stays until the new URL works.
   KEEPS_CONNECTION: true;
+  -- A connection to a former URL stays only if its process has taken part in replication.
   KEEPS_ONLY_IF_REPLICATED: true;
-  FOLLOWS_OWN_URL: true;  -- In a reversal, a process presents the newest URL that it knows, not that of its flags.
+  -- In a reversal, a process presents its newest committed URL instead of its flags.
+  FOLLOWS_OWN_URL: true;
+  -- A process presents a new URL only if it has taken part in replication.
   FOLLOWS_ONLY_IF_REPLICATED: true;
+  -- To present a new URL, a process needs a pong, from that peer or the third voter, which says that it is the last
+  -- process accepted there.
   FOLLOWS_ONLY_IF_CONFIRMED: true;
+  -- When the peer restarts, the process needs a new confirmation.
   CONFIRMATION_IS_FOR_ONE_RUN: true;
+  -- A process gets no reversed connection after a later one has responded to a dial.
   REFUSES_EARLIER_RUN: true;
+  -- When one connection reaches another process, the second connection closes.
   LANES_SWITCH_TOGETHER: true;
+  -- URLs come from member tables, never from a caller's flags.
   LEARNS_ONLY_COMMITTED: true;
+  -- A table counts only if its log index is higher.
   LEARNS_ONLY_NEWER: true;
+  -- A reversed connection to an https member is encrypted.
   REVERSAL_NEEDS_TLS: true;
 
 type

@@ -7,12 +7,19 @@ const
   WIPES: 2;
 
   -- Rules
+
+  -- A member does not bootstrap if a peer already lists a data id for it.
   ASKS_BEFORE_BOOTSTRAP: true;
+  -- Peers reject a member whose data id has changed.
   PEERS_CHECK_DATA_ID: true;
 
   -- Assumptions. The first one is needed, and one of the other two.
-  WIPED_AFTER_PUBLICATION: true;  -- All members have applied the data id of a member before it is wiped.
+
+  -- A member is not wiped before all members know its data id.
+  WIPED_AFTER_PUBLICATION: true;
+  -- Only a minority is wiped.
   MINORITY_IS_WIPED: true;
+  -- A member with data is reachable.
   MEMBER_WITH_DATA_ANSWERS: false;
 
 type

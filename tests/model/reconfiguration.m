@@ -16,21 +16,37 @@ const
   TORN_LOGS: 0;        -- Crashes of a leader that has sent an entry, but not written it.
 
   -- Raft's rules
+
+  -- A member votes for at most one candidate in a term.
   VOTES_ONCE_A_TERM: true;
+  -- A member refuses a candidate whose last entry has an older term.
   VOTE_COMPARES_LAST_TERM: true;
+  -- If the last terms are equal, a member refuses a candidate with a shorter log.
   VOTE_COMPARES_LENGTH: true;
+  -- A member rejects entries from the leader of an older term.
   REJECTS_OLDER_TERM: true;
+  -- A member appends an entry only if the previous entry matches the leader's.
   APPEND_COMPARES_TERM: true;
+  -- A leader counts replicas only for entries of its own term (Figure 8 of the Raft paper). The counterexample needs 4
+  -- terms.
   COMMITS_ONLY_OWN_TERM: true;
 
   -- Rules for changes
+
+  -- The former quorum commits no entry after the change.
   FORMER_QUORUM_ENDS_AT_CHANGE: true;
+  -- A change waits until the previous change is committed.
   ONE_CHANGE_AT_A_TIME: true;
+  -- A change waits for a commit in the leader's term.
   CHANGE_NEEDS_COMMIT_IN_TERM: true;
+  -- The first voter admits the second only if that configuration is committed.
   ADMITS_ONLY_IF_COMMITTED: true;
+  -- The first voter admits a new process only if its log has no data id for the second voter.
   ADMITS_ONLY_IF_UNPUBLISHED: true;
+  -- A set of two voters does not change while one of them has no committed data id.
   TWO_VOTERS_ARE_FROZEN: true;
-  ONLY_NEWCOMER_IS_REMOVED: true;  -- While they are frozen.
+  -- While two voters are frozen, only the voter without a data id may be removed.
+  ONLY_NEWCOMER_IS_REMOVED: true;
 
   NEWCOMER: MEMBERS - 1;
 

@@ -11,20 +11,35 @@ const
   UNPUBLISHED: false;  -- One voter began without the flag, and its data id is not committed yet.
 
   -- Rules
+
+  -- A replacement member has a new member id.
   SUCCESSOR_HAS_NEW_ID: true;
+  -- A process joins only after its membership is committed.
   JOINS_AFTER_COMMIT: true;
+  -- A response counts only for the data id in the request.
   RESPONSE_NAMES_DATA_ID: true;
+  -- The data id file is deleted before the member runs.
   DROPS_ID_BEFORE_RUNNING: true;
+  -- A process with existing files never joins under their member id.
   NEVER_JOINS_AS_FORMER_SELF: true;
+  -- The leader records a data id only if its member table is up to date.
   NOTES_ONLY_WITH_CURRENT_TABLE: true;
+  -- A removal requires that the other reachable voters form a majority.
   NEEDS_MAJORITY_OF_OTHERS: true;
+  -- A leader that removes itself does not count toward the majority for its removal.
   LEAVING_LEADER_DOES_NOT_COUNT: true;
+  -- Only one member is replaced at a time.
   ONE_REPLACEMENT_AT_A_TIME: true;
+  -- After a scrub failure, a member exits only once it is removed.
   SCRUB_WAITS_FOR_REMOVAL: true;
+  -- After a scrub failure, a member sends no snapshot.
   DAMAGED_MEMBER_SENDS_NO_SNAPSHOT: true;
+  -- After a restart, a member no longer trusts a peer's earlier report of its removal.
   REMOVED_IS_NO_MARK: true;
 
   -- Assumptions
+
+  -- A member that started without the flag is not wiped before its data id is known.
   WIPED_AFTER_PUBLICATION: true;
 
 type

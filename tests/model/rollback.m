@@ -9,18 +9,30 @@ const
   ENTRIES: 1;
 
   -- Rules
+
+  -- A member acknowledges only synced entries.
   ACKNOWLEDGES_AFTER_SYNC: true;
-  MEMBER_DECIDES: true;  -- The leader only reminds. Otherwise its reminder is an order to stop.
+  -- The leader only sends a reminder, and the member compares it with its log. Otherwise it is an order to stop.
+  MEMBER_DECIDES: true;
+  -- A member ignores a reminder from an older term.
   IGNORES_REMINDER_OF_OLD_TERM: true;
+  -- The leader never resends acknowledged entries.
   NEVER_RESENDS_ACKNOWLEDGED: true;
+  -- A reversal requires a failed dial that started after the peer connected.
   REVERSES_AFTER_FAILED_CALL: true;
+  -- A reversal requires the registered name and URLs.
   REVERSES_ONLY_WITH_SAME_FLAGS: true;
+  -- While one process of a member responds, all others are rejected.
   REFUSES_OTHER_RUNS: true;
+  -- A process that was rejected gets no reversed connection.
   REFUSED_RUN_NEVER_REVERSES: true;
 
   -- Assumptions
-  LEADER_REMEMBERS: true;   -- It neither changes nor restarts after the lost acknowledgement.
-  CLONE_IS_NOTICED: true;   -- A copy with the same flags is refused once before the original is out of reach.
+
+  -- The leader neither changes nor restarts after the lost acknowledgement.
+  LEADER_REMEMBERS: true;
+  -- A copy with identical flags is rejected once before the original becomes unreachable.
+  CLONE_IS_NOTICED: true;
 
 type
   Index: 0..ENTRIES;

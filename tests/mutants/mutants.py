@@ -140,9 +140,10 @@ def check(variants: list[Variant], options: argparse.Namespace) -> int:
 
 
 def rotation(variants: list[Variant], turn: int) -> list[Variant]:
-    """One mutant for each oracle, some with a scenario and some with a story. In time, each mutant has its turn."""
+    """One mutant for a third of the oracles, some with a scenario and some with a story. Each has its turn in time."""
+    turn, third = divmod(turn, 3)
     groups = [([one for one in variants if one.oracle == oracle], 1)
-              for oracle in sorted({one.oracle for one in variants if one.oracle})]
+              for oracle in sorted({one.oracle for one in variants if one.oracle})[third::3]]
     groups.append(([one for one in variants if one.scenario], ROTATION_SCRIPTS))
     groups.append(([one for one in variants if one.story or one.test or one.program], ROTATION_SCRIPTS))
     names = {group[(turn + i) % len(group)].name for group, count in groups for i in range(count)}

@@ -1,5 +1,5 @@
 """A mutant crashes a real member, and its trace replays on a simulator from another compiler.
-It runs the commands of docs/internals/simulator.md. Requires: build/gcc and build/asan."""
+It runs the commands of tests/docs/production_bug.txt. Requires: build/gcc and build/asan."""
 
 import os
 import re
@@ -17,7 +17,7 @@ class ProductionBug(unittest.TestCase):
         folder = ROOT / "build/mutants/asan"
         build_mutants(IN_REAL_MEMBERS, [PRODUCT, SIMULATOR])
         build_mutants([CRASH], [SIMULATOR], ROOT / "build/asan", folder)
-        done = subprocess.run([RUN, ROOT / "tests/docs/blocks.py", ROOT, "docs/internals/simulator.md"],
+        done = subprocess.run([RUN, ROOT / "tests/docs/blocks.py", ROOT, "tests/docs/production_bug.txt"],
                               text=True, env=turned_on(CRASH) | {"PATH": f"{folder}:{SHARED}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout)

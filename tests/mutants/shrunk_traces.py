@@ -12,7 +12,7 @@ import sys
 import time
 from pathlib import Path
 
-from tests.integration.servers import Cluster, Server
+from tests.integration.servers import Cluster, Server, etcdctl
 from tests.mutants.random_load import SECRET, Load, prefix
 from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
 from tests.mutants.switches import turned_on
@@ -38,6 +38,8 @@ def record(mutant: str, folder: Path, seed: int = 1) -> None:
                 environment={"METASTORE_MUTANT": ""}) as member, contextlib.closing(load):
         load.connect(member.endpoint)
         load.run(1500)
+        # This forces a checkpoint, so that the mutant does not apply those entries again at its start.
+        assert etcdctl(member.endpoint, "--command-timeout=60s", "defrag", seconds=90)[0] == 0
         load.enable_auth()
         member.arguments, member.environment = [], {"METASTORE_MUTANT": mutant}
         try:

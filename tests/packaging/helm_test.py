@@ -1,8 +1,8 @@
 """Helm installs the chart in a real kube-apiserver, with real controllers of StatefulSets and Jobs. Real members run
 from the specs of the pods. This test does the work of the scheduler, the kubelet, the storage and the name server. It
-has its own network, with one address for each pod."""
+has its own network, with one address for each pod. It covers the incidents and refusals, which would take long under
+the real kubelet of tests/systems/cluster_test.py."""
 
-import base64
 import contextlib
 import fcntl
 import http.client
@@ -201,12 +201,7 @@ class Pod:
         for mount in self.container["volumeMounts"]:
             volume, place = volumes[mount["name"]], self.root / mount["mountPath"].lstrip("/")
             place.mkdir(parents=True)
-            if secret := volume.get("secret"):
-                for name, content in self.read("secrets", secret["secretName"])["data"].items():
-                    (place / name).write_bytes(base64.b64decode(content))
-                    os.chown(place / name, 0, group)
-                    os.chmod(place / name, secret["defaultMode"])
-            elif claim := volume.get("persistentVolumeClaim"):
+            if claim := volume.get("persistentVolumeClaim"):
                 uid = self.read("persistentvolumeclaims", claim["claimName"])["metadata"]["uid"]
                 disk = self.volumes[mount["name"]] = WORK / self.namespace / uid
                 (disk / "lost+found").mkdir(0o700, parents=True, exist_ok=True)
@@ -351,8 +346,6 @@ class Chart(unittest.TestCase):
         self.base = f"/api/v1/namespaces/{self.namespace}"
         self.set_path = f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/{RELEASE}"
         self.service = f"{RELEASE}.{self.namespace}.svc.cluster.local"
-        self.peers = f"{RELEASE}-peers.{self.namespace}.svc.cluster.local"
-        self.scheme, self.client_flags = "http", []
         self.folder = WORK / self.namespace
         self.folder.mkdir()
         self.environment = {"PATH": f"{ROOT}/tests/packaging:{os.environ['PATH']}", "HOME": str(WORK),
@@ -441,8 +434,8 @@ class Chart(unittest.TestCase):
 
     def etcdctl(self, *words, host=None):
         """Repeats the command until it succeeds."""
-        endpoint = f"{self.scheme}://{host or self.service}:2379"
-        status, output, errors = eventually(lambda: etcdctl(endpoint, *self.client_flags, *words))
+        endpoint = f"http://{host or self.service}:2379"
+        status, output, errors = eventually(lambda: etcdctl(endpoint, *words))
         self.assertEqual(0, status, errors + self.logs())
         return output
 
@@ -502,37 +495,6 @@ class Chart(unittest.TestCase):
         self.resize(f"replicas={count}", f"shrinkTo={count}")
         self.check_whole(count)
 
-    def make_secret(self, name, hosts):
-        """Each secret has its own authority, which is returned."""
-        authority = Authority(str(WORK), f"{name}-ca")
-        authority.issue(name, [f"DNS:{host}" for host in hosts])
-        files = {"tls.crt": f"{name}.pem", "tls.key": f"{name}.key", "ca.crt": f"{name}-ca.pem"}
-        api("POST", self.base + "/secrets", {
-            "metadata": {"name": name}, "stringData": {key: (WORK / file).read_text() for key, file in files.items()}})
-        return authority
-
-    def test_a_member_with_tls_replaces_itself_after_the_loss_of_its_volume(self):
-        self.make_secret("peers", [f"*.{self.peers}", self.peers])
-        authority = self.make_secret("clients", [f"*.{self.peers}", self.service])
-        authority.issue("user")
-        self.scheme, self.client_flags = "https", authority.client_flags("user")
-        self.begin("tls.client.secretName=clients", "tls.peer.secretName=peers", "memory=512Mi")
-        self.wipe(f"{RELEASE}-0")
-        self.assertEqual([[], [], []], [pod.exits for pod in PODS.values()])
-
-        pod = PODS[f"{RELEASE}-0"]
-        _, metrics = status_of(http.client.HTTPConnection(pod.address, pod.ports["metrics"]), "GET", "/metrics")
-        self.assertEqual(512 << 20, float(re.search(rb"\nmetastore_memory_limit_bytes (.*)", metrics)[1]))
-        context = ssl.create_default_context(cafile=authority.path("clients-ca.pem"))
-        self.assertEqual(0, status_of(http.client.HTTPSConnection(pod.host, 2379, context=context), "GET", "/livez")[0])
-        budget = api("GET", f"/apis/policy/v1/namespaces/{self.namespace}/poddisruptionbudgets/{RELEASE}")["spec"]
-        self.assertEqual({"maxUnavailable": 1, "selector": api("GET", self.set_path)["spec"]["selector"]}, budget)
-
-        self.etcdctl("del", "--prefix", "key/")
-        self.environment |= {"ETCDCTL_CACERT": authority.path("clients-ca.pem"),
-                             "ETCDCTL_CERT": authority.path("user.pem"), "ETCDCTL_KEY": authority.path("user.key")}
-        self.undo("--prefix key/")
-
     def undo(self, flags):
         preview = self.incident(f"run metastore-0 metastore undo {flags}")
         self.incident(f"run metastore-0 metastore undo {flags} " + re.search(r"To write, add: (.*)", preview)[1])
@@ -584,7 +546,10 @@ class Chart(unittest.TestCase):
             return (api("GET", self.set_path)["spec"], self.members(),
                     self.kubectl("get sts,svc,cm,pdb,pvc -o custom-columns=:metadata.name,:metadata.uid"))
         expected = state()
-        expected[0]["template"]["spec"]["containers"][0]["args"].remove("--memory-limit=1Gi")
+        container = expected[0]["template"]["spec"]["containers"][0]
+        container["args"].remove("--memory-limit=1Gi")
+        container["readinessProbe"]["httpGet"]["path"] += "?include=peers"
+        container["lifecycle"] = {"preStop": {"exec": {"command": [ENTRYPOINT, "pod", "sleep", "5"]}}}
         for flags in ("--reuse-values",), values:
             notes = self.install(*flags)
             self.assertIn("global.imageRegistry is ignored. This chart uses image.repository", notes)
@@ -735,18 +700,10 @@ class Chart(unittest.TestCase):
                              set(re.findall(r"\w+_\w+\b(?!\()(\{.*?\})?", alert["expr"])))
             self.assertRegex(alert["annotations"]["runbook_url"], "^https://manual.test/docs/operating/incidents.md#")
 
-    def test_three_members_grow_to_five_and_shrink_again(self):
-        self.begin()
-        # incident.py scales too. That must not keep Helm from changing the number.
-        self.incident(f"restore metastore {self.backup()}")
-        self.grow(5)
-        # It starts with another --initial-cluster than the founders had.
-        self.wipe(f"{RELEASE}-1")
-        self.shrink(3)
-        self.assertEqual([[], [], []], [pod.exits for pod in PODS.values()])
-
     def test_one_member_grows_to_three_also_on_the_volumes_of_removed_members(self):
         self.begin("replicas=1")
+        # incident.py scales too. That must not keep Helm from changing the number.
+        self.incident(f"restore metastore {self.backup()}")
         self.grow(3)
         self.shrink(1)
         self.grow(3)

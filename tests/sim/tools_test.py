@@ -130,7 +130,7 @@ class Page(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(cls.folder.cleanup)
         cls.path = pathlib.Path(cls.folder.name) / "report.html"
-        cls.words = ["--seed", "1", "--members", "3"]
+        cls.words = ["--seed", "1", "--members", "3", "--profile", "users"]
         result = run("report", *cls.words, "-o", cls.path)
         assert result.returncode == 0, result.stderr
         cls.page = cls.path.read_text()

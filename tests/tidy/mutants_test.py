@@ -45,13 +45,13 @@ class Variants(unittest.TestCase):
         variant = read_variant("X", 'fault = "f"\ntrigger = "t"\nchange = []\noracle = "O5"')
         self.assertEqual("watch/no-missed-event", variant.oracle)
 
-    def test_each_rotation_has_every_oracle_and_each_variant_has_its_turn(self):
+    def test_three_rotations_have_every_oracle_and_each_variant_has_its_turn(self):
         # This oracle needs --twice, and the house rules ban the code that it would find.
         oracles = set(oracle_names().values()) - {"run/repeats-exactly"}
         self.assertIn("auth/exact-permissions", oracles)
         seen = set()
         for turn in range(len(VARIANTS)):
-            sample = rotation(VARIANTS, turn)
+            sample = [one for third in range(3) for one in rotation(VARIANTS, 3 * turn + third)]
             self.assertEqual(set(), oracles - {one.oracle for one in sample})
             self.assertTrue(any(one.story for one in sample) and any(one.scenario for one in sample))
             seen |= {one.name for one in sample}

@@ -75,6 +75,14 @@ groups:
             The {{ $labels.kind }} certificate of {{ $labels.instance }} for {{ $labels.use }} traffic has less than
             14 days left.
           runbook_url: docs/operating/incidents.md#a-certificate-expires
+      - alert: MetaStoreSickMember
+        expr: >-
+          max without (action) (metastore_sends_clients_away{job!=""}
+          or increase(metastore_health_actions_total{job!=""}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has sent its clients away or given up leadership. Check its disk and links."
+          runbook_url: docs/operating/incidents.md#a-member-is-sick
       - alert: MetaStoreGuaranteeViolated
         expr: metastore_checker_violations_total{job!=""} > 0
         labels: {severity: critical}

@@ -59,6 +59,12 @@ compaction:
 # Rules such as "/registry/*/=25%,/registry/*/=100000keys". See docs/reference/quotas.md.
 prefixQuotas: ""
 
+# A new cluster creates root with the password in this secret, and enables authentication before it serves. Keep the
+# secret, because each pod mounts it. An empty name means no authentication.
+rootPassword:
+  secretName: ""
+  key: password
+
 # Each secret has tls.crt, tls.key and ca.crt. An empty name means no TLS.
 tls:
   client:

@@ -79,6 +79,11 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     call.prefix = ledger_.prefix_of(key);
     call.key = key_to_log(request, key);
   }
+  // The console needs Status, which asks no other member.
+  if (sends_away(*call.account) && call.method != kv::Method::status) {
+    refuse(id, ErrorCode::no_leader);
+    return false;
+  }
   const bool lacks_leader = call.require_leader && !facts_.has_leader();
   if (lacks_leader && facts_.awaits_leader_until(call.deadline) <= loop_.now()) {
     refuse(id, ErrorCode::no_leader);
@@ -142,6 +147,31 @@ void CallTable::run() {
 
 void CallTable::answer_refused() {
   if (!refused_.empty()) reply(std::exchange(refused_, {}));
+  if (!refused_streams_.empty()) stream({}, std::exchange(refused_streams_, {}));
+}
+
+bool CallTable::turns_away(RequestId id, const Call& stream) {
+  if (!is_away_ || (stream.account->is_local && !stream.require_leader)) return false;
+  // A client with one endpoint would redial in silence. Only "no leader" tells it that its watch is stale.
+  refused_streams_.push_back({id, stream.require_leader ? ErrorCode::no_leader : ErrorCode::stopped});
+  loop_.run_soon(*this);
+  return true;
+}
+
+void CallTable::send_away(bool is_away) {
+  is_away_ = is_away;
+  for (auto& [id, call] : streams_) {
+    if (!call.is_open || kv::kind(call.method) != kv::Kind::stream || call.method == kv::Method::snapshot) continue;
+    if (turns_away(id, call)) inbox_.post(StreamClosed{id});
+  }
+  answer_refused();
+  for (RequestId id = unary_first_; id < unary_first_.plus(unary_.size()); id = id.next()) {
+    const Call call = unary(id);
+    if (call.is_ended || !call.is_submitted || call.sink == nullptr || !sends_away(*call.account)) continue;
+    if (awaited_by(call) == port::Awaited::nothing) continue;
+    cancel(id, StatusCode::unavailable);
+    finish(call, ErrorCode::stopped);
+  }
 }
 
 RequestId CallTable::probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink) {
@@ -155,8 +185,9 @@ void CallTable::open_stream(RequestId id, const port::Credentials& credentials) 
   const auto found = streams_.find(id);
   if (found == streams_.end()) return;
   Call& call = found->second;
-  call.is_open = true;
   call.client = call.account->label.of(credentials, facts_);
+  if (turns_away(id, call)) return;
+  call.is_open = true;
   inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader}, credentials);
 }
 
@@ -202,18 +233,18 @@ CallTable::Call CallTable::take_unary(RequestId id) {
   return taken;
 }
 
-void CallTable::cancel(RequestId id) {
+void CallTable::cancel(RequestId id, StatusCode status) {
   const auto found = streams_.find(id);
   if (found == streams_.end()) {
     Call& call = unary(id);
-    on_end(call, StatusCode::canceled);
+    on_end(call, status);
     call.sink = nullptr;
     call.account = nullptr;
     if (may_be_read(call.method) && call.is_submitted) inbox_.post(RequestCanceled{id});
     return;
   }
   const Call stream = std::move(streams_.extract(found).mapped());
-  on_end(stream, StatusCode::canceled);
+  on_end(stream, status);
   if (stream.is_open) inbox_.post(StreamClosed{id});
 }
 
@@ -264,6 +295,8 @@ void CallTable::log_refusal(const Call& call, ErrorCode error, BytesView detail)
                                      lease_keep_alive};
   constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::invalid_auth_token,
                                    ErrorCode::permission_denied};
+  // Clients log in again when the token of a stream has expired.
+  if (call.method == lease_keep_alive && error == ErrorCode::invalid_auth_token) return;
   const bool is_denied = std::ranges::count(denials, error) > 0 && std::ranges::count(stricter, call.method) > 0;
   if (log_ == nullptr || !call.is_counted || (!is_denied && error != ErrorCode::prefix_full)) return;
   const ClientParts client(call.client.name.view());

@@ -91,8 +91,12 @@ class CallTable final : private port::Task {
   void end_requests(const StreamRequestsEnded& end);
   /// The client has taken a part of an answer.
   void on_drained(const StreamDrained& event);
+  /// While the member sends its clients away, their calls end, and new ones are refused. Backups and other local work
+  /// continue.
+  void send_away(bool is_away);
+  bool sends_away(const Account& client) const { return is_away_ && !client.is_local; }
   /// The client no longer wants an answer.
-  void cancel(RequestId id);
+  void cancel(RequestId id, StatusCode status = StatusCode::canceled);
 
   /// Requires: each reply is the only one to a request that was submitted here.
   void reply(std::vector<Reply> replies);
@@ -143,6 +147,8 @@ class CallTable final : private port::Task {
   /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled.
   Call* find_stream(const Chunk& chunk);
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
+  /// Ends the stream in the next answer_refused(), if it must go to another member.
+  bool turns_away(RequestId id, const Call& stream);
   static void finish(const Call& call, std::optional<ErrorCode> error, BytesView detail = {}) {
     call.sink->finish(call.tag, error, detail);
   }
@@ -171,6 +177,8 @@ class CallTable final : private port::Task {
   /// Streams, and unary calls that are answered in chunks.
   absl::btree_map<RequestId, Call> streams_;
   std::vector<Reply> refused_;
+  std::vector<StreamEnd> refused_streams_;
+  bool is_away_ = false;
   std::vector<Held> held_;
   std::deque<Held> large_;  ///< Large requests that wait for those that the replica has.
   std::uint64_t large_bytes_ = 0;

@@ -146,7 +146,8 @@ class Account {
   [[nodiscard]] Limit open_stream();
   void close_stream();
 
-  ClientLabel label;  ///< Kept by the call table.
+  ClientLabel label;      ///< Kept by the call table.
+  bool is_local = false;  ///< Its client runs on this machine, and is never sent away.
 
  private:
   friend class MemoryBudget;

@@ -148,6 +148,7 @@ bool Transport::is_finished() const {
 bool Transport::write_to(Rope& out, std::size_t bytes) {
   const std::size_t end = out.size() + bytes;
   if (!control_.empty()) out.tail().append(std::exchange(control_, {}));
+  has_written_ = true;
   control_frames_ = acknowledgements_ = 0;
   if (std::exchange(has_other_first_window_, false)) {
     while (!blocked_.empty()) blocked_.front()->move_to(due_);

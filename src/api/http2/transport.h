@@ -87,6 +87,8 @@ class Transport {
   void fail(const Failure& failure);
   bool has_failed() const { return has_failed_; }
 
+  /// Neither side has said more than its settings, and ours are not written yet.
+  bool is_unused() const { return !has_written_ && last_seen_ == 0 && !has_failed_ && !is_shutting_down(); }
   bool has_preface() const { return parser_.has_preface(); }
   /// Frames that wait to be written, without bodies and trailers.
   std::size_t waiting_frames() const { return control_frames_ + heads_owed_; }
@@ -157,6 +159,7 @@ class Transport {
 
   Shutdown shutdown_ = Shutdown::none;
   bool is_client_leaving_ = false;
+  bool has_written_ = false;
   bool has_failed_ = false;
 };
 

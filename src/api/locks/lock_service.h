@@ -47,6 +47,7 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
   void storage_failed(const port::StorageError& error) override { store_.storage_failed(error); }
 
   void serve() override { clients_->serve(); }
+  void send_away(bool is_away) override { clients_->send_away(is_away); }
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override;
 

@@ -26,6 +26,8 @@ std::string_view HealthCheck::name(Check check) {
       return "linearizable_read";
     case Check::non_learner:
       return "non_learner";
+    case Check::peers:
+      return "peers";
   }
   UNREACHABLE();
 }
@@ -35,7 +37,7 @@ std::optional<HealthCheck> HealthCheck::begin(std::string_view target, const por
   if (path == "/health") return begin_health(target, facts);
   constexpr Check livez_checks[] = {Check::serializable_read};
   constexpr Check readyz_checks[] = {Check::data_corruption, Check::serializable_read, Check::linearizable_read,
-                                     Check::non_learner};
+                                     Check::non_learner, Check::peers};
   if (path.starts_with("/livez")) return begin_list("/livez", livez_checks, target, facts);
   if (path.starts_with("/readyz")) return begin_list("/readyz", readyz_checks, target, facts);
   return std::nullopt;
@@ -56,6 +58,8 @@ HealthCheck HealthCheck::begin_health(std::string_view target, const port::Membe
     health.reason_ = "MEMORY FULL";
   } else if (!is_serializable && !facts.has_leader()) {
     health.reason_ = "RAFT NO LEADER";
+  } else if (!is_serializable && facts.sends_clients_away()) {
+    health.reason_ = "CANNOT SERVE";
   } else {
     health.results_.push_back({is_serializable ? Check::serializable_read : Check::linearizable_read, {}});
     health.is_learner_ = facts.is_learner();
@@ -72,6 +76,7 @@ std::optional<HealthCheck> HealthCheck::begin_list(std::string_view page, std::s
   const std::string_view path = path_of(target);
   const std::vector<std::string_view> excluded = parameters(target, "exclude");
   for (const Check check : checks) {
+    if (check == Check::peers && !contains(parameters(target, "include"), name(check))) continue;
     const bool is_path = path == std::string(page) + "/" + std::string(name(check));
     const bool is_included = path == page && !contains(excluded, name(check));
     if (is_path || is_included) health.results_.push_back({check, failure_of(check, facts)});
@@ -86,13 +91,16 @@ std::string HealthCheck::failure_of(Check check, const port::MemberFacts& facts)
     const bool is_raised = std::find(alarms.begin(), alarms.end(), "CORRUPT") != alarms.end();
     return is_raised ? "alarm activated: CORRUPT" : "";
   }
+  if (check == Check::peers) return facts.awaits_peers() ? "not connected to all voters yet" : "";
+  if (check == Check::linearizable_read && facts.sends_clients_away()) return "this member sends its clients away";
+  if (check == Check::linearizable_read && !facts.has_started()) return "this member does not serve clients yet";
   if (!facts.is_learner()) return "";
   if (check == Check::linearizable_read && !facts.has_leader()) return std::string(text(ErrorCode::no_leader));
   return check == Check::non_learner ? "not supported for learner" : "";
 }
 
 std::optional<Bytes> HealthCheck::next_probe() {
-  while (next_ < results_.size() && !probes(results_[next_].check)) ++next_;
+  while (next_ < results_.size() && (!probes(results_[next_].check) || !results_[next_].failure.empty())) ++next_;
   if (next_ == results_.size()) return std::nullopt;
   // RangeRequest: key=1 bytes "health", serializable=7 bool.
   constexpr std::string_view linearizable_probe = "\x0a\x06health";

@@ -48,7 +48,7 @@ class HealthCheck {
   void count(HealthCounts& counts) const;
 
  private:
-  enum class Check : std::uint8_t { data_corruption, serializable_read, linearizable_read, non_learner };
+  enum class Check : std::uint8_t { data_corruption, serializable_read, linearizable_read, non_learner, peers };
   struct CheckResult {
     Check check;
     std::string failure;  ///< Empty if the check passed or is not made yet.

@@ -30,8 +30,7 @@ bool is_address(std::string_view host) {
 
 /// Whether a page from this host is ours, even without TLS.
 bool is_vouched(std::string_view host, const SessionOptions& options) {
-  const bool is_loopback = host == "localhost" || host == "::1" || (host.starts_with("127.") && is_address(host));
-  return is_loopback || (host != "*" && is_listed(options.allowed_hosts, host));
+  return is_loopback(host) || (host != "*" && is_listed(options.allowed_hosts, host));
 }
 
 bool is_private(const HttpRequest& request, const SessionOptions& options) {

@@ -46,6 +46,10 @@ Result<std::vector<Url>, std::string> parse_urls(std::string_view list);
 
 /// Whether a server can listen on `host` without a name lookup.
 bool is_address(std::string_view host);
+inline bool is_loopback(std::string_view host) {
+  return host == "localhost" || host == "::1" || host == "[::1]" || (host.starts_with("127.") && is_address(host));
+}
+inline bool is_wildcard(std::string_view host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
 
 }  // namespace metastore
 

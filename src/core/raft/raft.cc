@@ -251,6 +251,14 @@ void Raft::on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_
   state_->membership.compact(state_->log.compacted());
 }
 
+void Raft::step_down(Instant now, MemberId successor, Output& out) {
+  ASSERT(state_->role == Role::leader);
+  state_->now = now;
+  send(*state_, successor, TimeoutNow{state_->term}, state_->vote_write, out);
+  become_follower(*state_, state_->term, MemberId(), out);
+  state_->election_deadline = state_->election_deadline + state_->config.election_timeout * 2;
+}
+
 bool Raft::transfer_leadership(Instant now, MemberId to, Output& out) {
   state_->now = now;
   if (state_->role != Role::leader || to == state_->config.id || !is_voter(state_->conf(), to)) return false;
@@ -319,6 +327,7 @@ std::uint64_t Raft::unapplied_bytes() const { return state_->log.unapplied_bytes
 LogIndex Raft::commit_index() const { return state_->commit; }
 LogIndex Raft::last_index() const { return state_->log.last_index(); }
 LogIndex Raft::persisted_index() const { return state_->log.persisted(); }
+Instant Raft::disk_busy_since() const { return state_->outbox.stalled_at(Duration()); }
 bool Raft::lacks_committed_entries() const { return state_->leader_commit > last_index(); }
 const ConfState& Raft::conf_state() const { return state_->conf(); }
 LogIndex Raft::conf_index() const { return state_->membership.index(); }

@@ -132,6 +132,9 @@ class Raft {
   /// tells it to campaign. If there is no new leader after an election timeout, this member continues to lead and
   /// transferee() is 0 again. Returns false if this member does not lead, or `to` is not another voter.
   bool transfer_leadership(Instant now, MemberId to, Output& out);
+  /// Ends this leadership at once. `successor` is told to campaign, although it may lack entries. This member lets the
+  /// others campaign first, because it would win with its longer log. Requires: it leads.
+  void step_down(Instant now, MemberId successor, Output& out);
   /// The target of the leader transfer that is under way, or 0.
   MemberId transferee() const;
   /// Until then, this leader needs its connection to the member that it has removed last.
@@ -170,6 +173,8 @@ class Raft {
   bool lacks_committed_entries() const;
   /// The newest log write, unless it is durable.
   std::optional<LogWriteId> unfinished_write() const;
+  /// Since when a write waits for a disk that has finished none. Never if the disk is idle.
+  Instant disk_busy_since() const;
   HardState hard_state() const;
   const ConfState& conf_state() const;
   /// The index of the newest configuration change in the log.

@@ -85,7 +85,9 @@ Replica::Parts::Parts(ReplicaState& state, Calls& calls, Instant now)
       values(state, checkpoints),
       pace(state, changes),
       replacements(state, changes, transfers),
-      quotas(state, calls) {}
+      quotas(state, calls),
+      health(state, calls, changes, publication, replacements),
+      initial_root(state) {}
 
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now),
@@ -103,6 +105,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Woken&) { state_.raft.on_woken(now, state_.raft_output); },
       [&](const Stopping&) {
         is_stopping_ = true;
+        parts_.health.on_stopping();
         parts_.transfers.resign(now);
         for (const RequestId id : calls_.streams.all()) {
           if (calls_.streams.find(id) != kv::Method::snapshot) calls_.end_stream(id, ErrorCode::stopped, effects);
@@ -145,6 +148,7 @@ void Replica::step(const Input& input, Effects& effects) {
         parts_.changes.on_disconnected(event.peer);
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
+      [&](const PeerReported& event) { parts_.health.on_report(now, event); },
       [&](const Expelled&) { parts_.peers.on_expelled(now); },
       [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
@@ -185,10 +189,11 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.space.run(now, effects);
   parts_.comparison.run(now, effects);
   parts_.publication.run(now, effects);
+  parts_.initial_root.run(now, effects);
 
   // Everything that the turn gathered leaves together: one log write, one message per peer, one ReadIndex round.
   parts_.publication.begin_round(now);
-  if (calls_.reads.has_gathered() && state_.has_leader()) {
+  if ((calls_.reads.has_gathered() || parts_.health.needs_read()) && state_.has_leader()) {
     ASSERT(state_.raft.read_index(now, calls_.reads.begin_round(), state_.raft_output).ok());
   }
   parts_.leader_calls.send(now, effects);
@@ -223,7 +228,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   calls_.large_answers.expire(now, effects);
   grant(effects);
   parts_.leader_calls.reply_to_peers(effects);
-  if (parts_.comparison.may_serve()) parts_.publication.serve_if_ready(effects);
+  if (parts_.comparison.may_serve() && !parts_.initial_root.is_pending()) parts_.publication.serve_if_ready(effects);
+  parts_.health.run(now, effects);
   parts_.prefetcher.run();
   parts_.values.run(effects);
   charge_memory();
@@ -283,13 +289,14 @@ Instant Replica::wake_at(Instant now) const {
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-               prefetcher, values, pace, replacements, quotas] = parts_;
+               prefetcher, values, pace, replacements, quotas, health, initial_root] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
-  return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls,
-                            logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-                            transfers, publication, peers, prefetcher, values, pace, replacements, quotas),
-                   state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
-                   calls_.watches.wake_at(), calls_.large_answers.wake_at()});
+  return std::min(
+      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
+                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
+                prefetcher, values, pace, replacements, quotas, health, initial_root),
+       state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
+       calls_.large_answers.wake_at()});
 }
 
 void Replica::on_fetched(const Fetched& event, Effects& effects) {
@@ -315,6 +322,7 @@ void Replica::take_raft_output(Effects& effects) {
   move_to(effects.messages, state_.messages());
   move_to(effects.log_lines, output.log_lines);
   for (const raft::ReadReady& ready : output.reads_ready) calls_.reads.confirm(ready.context, ready.index);
+  if (!output.reads_ready.empty()) parts_.health.on_read_confirmed();
   output.reads_ready.clear();
   // The next leader can still confirm these reads before their deadlines.
   state_.counts.reads_failed += output.reads_failed.size();
@@ -837,7 +845,7 @@ void Replica::on_peer_message(Instant now, const Envelope& envelope, Effects& ef
         open_stream(now, {.id = request->id, .method = request->method, .caller = request->caller}, effects);
         on_stream_request(now, {request->id, request->message}, effects);
       },
-      [&](const LeaderReply& reply) { parts_.leader_calls.on_reply(reply, effects); },
+      [&](const LeaderReply& reply) { parts_.leader_calls.on_reply(now, reply, effects); },
       [&](const StateHash& hash) { parts_.comparison.on_hash(envelope.from, hash); },
       [&](const raft::SnapshotReply& reply) { parts_.snapshots.on_reply(now, envelope.from, reply); },
       [&](const SnapshotPart& part) { parts_.snapshots.on_part(envelope.from, part); },

@@ -21,6 +21,8 @@
 #include "core/replica/maintenance/key_hashes.h"
 #include "core/replica/maintenance/space_alarm.h"
 #include "core/replica/maintenance/state_comparison.h"
+#include "core/replica/members/health.h"
+#include "core/replica/members/initial_root.h"
 #include "core/replica/members/leader_observer.h"
 #include "core/replica/members/leader_transfers.h"
 #include "core/replica/members/peer_list.h"
@@ -79,6 +81,7 @@ class Replica {
   /// See MemberFacts.
   bool is_engine_behind() const;
   const std::string& defragment_failure() const { return parts_.defragmentation.failure(); }
+  const Health& health() const { return parts_.health; }
   const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
@@ -134,9 +137,11 @@ class Replica {
     CatchUpPace pace;
     Replacements replacements;
     PrefixQuotas quotas;
+    Health health;
+    InitialRoot initial_root;
     METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins,
                      leases, space, comparison, key_hashes, backups, compactions, defragmentation, transfers,
-                     publication, peers, prefetcher, values, pace, replacements, quotas);
+                     publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root);
   };
 
   // Requests of clients and peers, as they arrive.

@@ -69,6 +69,8 @@ void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
                      is_stranger ? "this is the peer port of a MetaStore member; clients use --listen-client-urls"
                                  : std::string(describe(frame.error()))});
     }
+    if (hello_.lane == Lane::bulk && is_admitted() && reader_.is_within_message())
+      acceptor_.context_.health.on_part(loop().now());
     if (!frame.value().has_value()) return;
     heard_ = loop().now();
     on_frame(*frame.value());
@@ -90,7 +92,7 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
     if (!std::exchange(has_pinged_, true)) review();
     if (!is_admitted()) return;
     if (ping.number > 0) on_used();
-    acceptor_.context_.learn(ping);
+    acceptor_.context_.learn(hello_.from.member, ping);
     return flush();
   }
   refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
@@ -228,6 +230,8 @@ void PeerAcceptor::IncomingConnection::flush() {
     Ping pong = acceptor_.context_.ping(*number, urls_index_);
     pong.wants_reversal = has_asked_reversal_ = wants_reversal();
     pong.confirms_caller = channel(Lane::urgent).accepted() == hello_.from;
+    if (hello_.lane == Lane::bulk)
+      pong.padding = acceptor_.context_.health.padding_for(loop().now(), hello_.from.member);
     append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
   if (outgoing_.empty()) return;

@@ -67,7 +67,7 @@ void PeerChannel::OutgoingConnection::on_frame(const Frame& frame) {
     const Ping pong = decode_ping(frame.payload);
     answering_.run_id = pong.run_id;
     urls_index_ = pong.urls_index;
-    context_.learn(pong);
+    context_.learn(channel_.peer_, pong);
     return channel_.on_pong(*this, pong);
   }
   const auto refusal = frame.kind == FrameKind::refusal ? decode_refusal(frame.payload) : std::nullopt;

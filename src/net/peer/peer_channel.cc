@@ -387,6 +387,9 @@ void PeerChannel::on_failure(const OutgoingConnection& connection, Ending ending
     queued_bytes_ = 0;
   }
   context_.ports.loop.run_soon(*context_.run_checked);
+  if (lane_ == Lane::bulk && was_connected && ending == Ending::silent &&
+      context_.channels.at({peer_, Lane::urgent})->is_connected())
+    log_line(LogLevel::warn, "lost the connection for large messages to a peer; check the MTU", why, &connection);
   if (lane_ != Lane::urgent) return;
   if (was_connected) {
     ++traffic_.disconnections;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/encoder.h"
+#include "core/base/field_codec.h"
 
 namespace metastore::net {
 namespace {
@@ -92,6 +93,10 @@ std::string encode(const Ping& ping) {
     out.u64(urls.size());
     for (const std::string& url : urls) out.bytes(url);
   }
+  if (ping.report_number == 0) return bytes;
+  out.u64(ping.report_number);
+  write_value(out, ping.report);
+  out.bytes(std::string(ping.padding, '\0'));
   return bytes;
 }
 
@@ -162,6 +167,11 @@ Ping decode_ping(BytesView bytes) {
     for (std::uint64_t count = in.u64(); count > 0 && in.ok(); --count) urls.emplace_back(in.bytes());
   }
   if (!in.ok()) ping.urls = {};
+  if (in.at_end()) return ping;
+  const std::uint64_t number = in.u64();
+  read_value(in, ping.report);
+  ping.padding = in.bytes().size();
+  if (in.ok()) ping.report_number = number;
   return ping;
 }
 

@@ -14,6 +14,7 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/replica/boundary/effects.h"
+#include "core/replica/boundary/health_report.h"
 
 namespace metastore::net {
 
@@ -87,6 +88,10 @@ struct Ping {
   bool has_replicated = false;              ///< See PeerContext.
   bool confirms_caller = false;  ///< In a pong: of the caller's member, this run was the last one to get messages.
   CommittedUrls urls = {};       ///< Empty unless the receiver has reported a lower index.
+  // From 0.7 on.
+  std::uint64_t report_number = 0;  ///< Rises within a run. 0: there is no report.
+  HealthReport report = {};
+  std::size_t padding = 0;  ///< So many zeros follow the report.
 };
 
 enum class RefusalReason : std::uint8_t {

@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
+#include "net/peer/health_exchange.h"
 #include "net/peer/peer_address.h"
 #include "net/peer/peer_codec.h"
 #include "net/peer/peer_frame.h"
@@ -26,6 +27,8 @@ class MemberTable {
   virtual LogIndex applied_index() const = 0;
   virtual bool has_member(MemberId id) const = 0;
   virtual bool has_voter(MemberId id) const = 0;
+  /// None if this member takes no part in the exchange.
+  virtual std::optional<HealthReport> health() const { return std::nullopt; }
 
  protected:
   ~MemberTable() = default;
@@ -85,9 +88,9 @@ class PeerChannel;
 /// Shared by all parts of one link.
 struct PeerContext {
   /// A ping or pong. `known_there`: the urls_index that the receiver has reported.
-  Ping ping(std::uint64_t number, std::optional<LogIndex> known_there) const;
-  /// Takes the URLs in a peer's ping or pong if they are newer.
-  void learn(const Ping& received);
+  Ping ping(std::uint64_t number, std::optional<LogIndex> known_there);
+  /// Takes the health report and the URLs in a peer's ping or pong if they are newer.
+  void learn(MemberId from, const Ping& received);
 
   PeerPorts ports;
   Limits limits;
@@ -119,6 +122,7 @@ struct PeerContext {
   CommittedUrls applied_urls;
   CommittedUrls learned_urls;  ///< From a peer. They count while their index is the higher one.
   port::Task* urls_learned = nullptr;
+  HealthExchange health = {};
 };
 
 }  // namespace metastore::net

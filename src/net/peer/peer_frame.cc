@@ -149,6 +149,11 @@ void FrameReader::take(BytesView& rest, std::size_t size) {
   rest.remove_prefix(taken);
 }
 
+bool FrameReader::is_within_message() const {
+  return is_within_frame() && buffer_.size() >= frame_header_bytes &&
+         Header(buffer_).kind == static_cast<std::uint64_t>(FrameKind::message);
+}
+
 void FrameReader::release() {
   budget_.held_bytes -= reserved_;
   reserved_ = 0;

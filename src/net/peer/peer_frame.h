@@ -72,6 +72,7 @@ class FrameReader {
   Result<std::optional<Frame>, FrameFault> next(BytesView& rest);
   /// A frame has begun and is incomplete.
   bool is_within_frame() const { return !buffer_.empty() && !is_delivered_; }
+  bool is_within_message() const;
 
  private:
   void take(BytesView& rest, std::size_t size);

@@ -45,6 +45,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   const std::optional<Roster>& introduction() const { return introduction_; }
   /// Whether `peer` has answered the last call by refusing this member's data directory.
   bool is_refused_by(MemberId peer) const;
+  void take_reports(std::vector<Input>& inputs) { context_.health.take(inputs); }
   std::uint64_t held_bytes() const;
   /// See PeerChannel::answering().
   const PeerIdentity* answering(MemberId peer) const;

@@ -148,6 +148,10 @@ class AccountingWriter {
     json_.number("connections", sources_.connections);
     json_.number("proposals_pending", replica_.proposals_pending());
     json_.number("memory_limit_bytes", replica_.memory().limit_bytes());
+    const ReplicaCounts counts = replica_.metrics().counts;
+    json_.flag("sends_clients_away", replica_.health().sends_clients_away());
+    json_.number("step_downs", counts.step_downs);
+    json_.number("handovers", counts.handovers);
     json_.flag("is_memory_full", replica_.is_memory_full() || replica_.memory().is_crowded());
     json_.flag("is_filled_by_leases", kv::is_filled_by_leases(replica_.applier()));
     json_.object("memory_bytes", [&] {

@@ -23,7 +23,11 @@ struct AuthPlan {
   std::optional<JwtPlan> jwt;  ///< None: simple tokens.
   Duration token_ttl = Duration::seconds(300);
   std::uint64_t bcrypt_cost = 10;
+  std::string root_password_file;
 };
+
+/// The password in such a file, without a byte order mark and line ends. Errors: a clause about the file.
+Status<std::string> read_password(std::string text, std::string& password);
 
 /// Adds to `warnings` what it ignores. Errors: a sentence that says what to change.
 Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::string>& warnings);

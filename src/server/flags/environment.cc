@@ -56,7 +56,9 @@ class Reader {
       }
     }
     for (const auto& [name, value] : variables_) {
-      flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
+      std::string& warning = flags_.warnings.emplace_back("unrecognized environment variable " + std::string(name));
+      // Bitnami's scripts read it, and create root themselves.
+      if (name.starts_with("ETCD_ROOT_PASSWORD")) warning += "; to create root, give --initial-root-password-file";
     }
     return Done{};
   }
@@ -97,6 +99,7 @@ class Reader {
     if (prefix == own_prefix && !needs_cluster) return true;
     if (flag == "client-cert-allowed-cn" || flag == "enable-keys-routes") return true;
     if (flag == "console" || flag == "auto-rejoin" || flag == "eager-watch-progress") return false;
+    if (flag == "avoid-sick-members" || flag == "initial-root-password-file") return true;
     if (flag == "auto-disarm-nospace" || flag == "metrics-heaviest") return true;
     if (flag == "engine") return value == "lmdb" || value == "memory";
     if (flag == "limits") return is_of_limits(value);

@@ -17,8 +17,7 @@ std::string first_outer_address(std::string_view urls) {
     const auto url = parse_url(text);
     if (!url || url.value().is_unix() || !is_address(url.value().host)) continue;
     const std::string& host = url.value().host;
-    if (host != "localhost" && host != "::1" && host != "::" && host != "0.0.0.0" && !host.starts_with("127."))
-      return host;
+    if (!is_loopback(host) && !is_wildcard(host)) return host;
   }
   return {};
 }
@@ -56,6 +55,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
   config.prefix_quotas = quotas.value();
   config.heals_quota = flags.auto_disarm_nospace;
   config.replaces_members = flags.auto_rejoin;
+  config.avoids_sick_members = flags.avoid_sick_members;
   config.has_eager_progress = flags.eager_watch_progress;
   config.advances_first_election = flags.initial_election_tick_advance;
   config.checkpoint_records = flags.backend_batch_limit;

@@ -56,6 +56,12 @@ void write_server(MetricsPage& page, const MetricsSources& sources, const Replic
       .sample(metrics.proposals_pending);
   page.counter("etcd_server_proposals_failed_total", "Proposals that were lost, or not applied by their deadline.")
       .sample(metrics.counts.proposals_failed);
+  page.gauge("metastore_sends_clients_away", "1 while this member cannot serve, and sends its clients to others.")
+      .sample(sources.replica.health().sends_clients_away() ? 1 : 0);
+  page.counter("metastore_health_actions_total", "How often this member has acted on --avoid-sick-members.")
+      .sample(metrics.counts.handovers, {{"action", "hand_over"}})
+      .sample(metrics.counts.send_aways, {{"action", "send_away"}})
+      .sample(metrics.counts.step_downs, {{"action", "step_down"}});
   page.counter("etcd_server_read_indexes_failed_total", "Rounds of reads that failed because the leader changed.")
       .sample(metrics.counts.reads_failed);
   page.counter("etcd_server_slow_read_indexes_total", "Reads that no leader confirmed by their deadline.")

@@ -48,6 +48,8 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.is_redacted = plan.origin != nullptr && plan.origin->is_redacted;
   options.config.token_ttl = plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = plan.token_ttl};
+  if (tuning.has_root_password) options.logins.root_password = "first password of " + options.config.name;
+  options.config.avoids_sick_members = tuning.avoids_sick_members && start.level == CommandLevel::newest;
   options.config.has_eager_progress = tuning.has_eager_progress;
   options.config.heals_quota = tuning.heals_quota;
   if (start.machine != tuning.without_quotas) options.config.prefix_quotas = quota_rules_of(tuning);

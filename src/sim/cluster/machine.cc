@@ -36,6 +36,8 @@ Machine::Machine(const Surroundings& surroundings, ClientTransport& transport, s
       is_admitted_(number <= surroundings.plan.members),
       is_newcomer_(!is_admitted_),
       disk_oracle_(surroundings.plan.disk.report_max) {
+  // No cut would reach a connection that was dialed before its port has a machine.
+  around_.network.assign(peer_port(number), number);
   message_faults_.damage_snapshots_with(snapshot_damage_);
   const ForkOrigin* const origin = around_.plan.origin;
   if (origin == nullptr) return;
@@ -154,7 +156,9 @@ std::vector<std::vector<MemberId>> Machine::configurations() const {
 
 const PromptnessObserver* Machine::serving() const {
   if (!transport_.is_open() || is_paused() || is_draining() || !replica().has_store()) return nullptr;
-  return around_.plan.uses_sockets && !is_ready() ? nullptr : &member_oracles_.promptness();
+  return around_.plan.uses_sockets && (!is_ready() || replica().health().sends_clients_away())
+             ? nullptr
+             : &member_oracles_.promptness();
 }
 
 bool Machine::knows_all_members() const {
@@ -326,6 +330,8 @@ void Machine::on_effects(const Effects& effects) {
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
   trace_.on_effects(effects);
   disks_.on_turn(replica(), status, effects);
+  if (effects.send_away && !is_draining())
+    around_.history.set(History::Spell::stopping, number_, *effects.send_away, around_.world.now());
   // A removed member may die while it marks its directory, before it is asked to stop.
   if (effects.leave) around_.history.set(History::Spell::stopping, number_, true, around_.world.now());
   if (!effects.image_steps.empty()) run_.has_image_step = true;

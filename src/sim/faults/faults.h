@@ -22,6 +22,7 @@
 #include "sim/faults/repairs.h"
 #include "sim/faults/rescues.h"
 #include "sim/faults/sender_loss.h"
+#include "sim/faults/sickness.h"
 #include "sim/faults/split_brain.h"
 
 namespace metastore::sim {
@@ -55,6 +56,7 @@ struct Faults {
   ReadDuringInstall read_during_install{context};
   Rescues rescues{context};
   Repairs repairs{context, partitions, cluster_operator, disk_losses};
+  Sickness sickness{context};
 };
 
 }  // namespace metastore::sim

@@ -51,6 +51,10 @@ namespace metastore::sim {
     "Two running members connect in bounded time, and lose a connection only after a fault between them.") \
   X(no_self_made_fault, "liveness/no-self-made-fault", "excuses", \
     "A full queue, a slow disk, a snapshot, a space alarm or a removal has a cause in the plan.") \
+  X(avoids_sick_members, "liveness/avoids-sick-members", "sickness", \
+    "From 15 s after one member's disk or links have failed, each member serves or sends its clients away.") \
+  X(no_false_alarm, "liveness/no-false-alarm", "false alarms", \
+    "Clients and leadership are moved only after a lasting fault, to a better place, and with a growing back-off.") \
   X(every_call_works, "liveness/every-call-works", "checkup", \
     "At the end of a run, each kind of call gets the expected response in time, also while the leader stops.") \
   X(one_reply, "calls/one-reply", "law 5", \

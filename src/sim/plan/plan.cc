@@ -290,8 +290,17 @@ void draw_moves(Plan& plan) {
 
 void draw_slow_connects(Plan& plan) {
   Prng prng(plan.seed, "plan slow connects");
-  if (plan.machines() > 1 && prng.chance(1, 10))
+  if (plan.machines() > 1 && !plan.ends_with_sickness && prng.chance(1, 10))
     plan.peers.network.connect_delay_max = prng.between(Duration::milliseconds(200), Duration::seconds(6));
+}
+
+/// No client is served before all members have run once, each as this version.
+void draw_root_password(Plan& plan) {
+  const std::uint64_t hindrances = plan.newcomers + plan.rollbacks + plan.disk_losses + plan.conversions;
+  if (!plan.has_users() || !plan.uses_sockets || hindrances > 0 || Prng(plan.seed, "plan root").chance(1, 4)) return;
+  plan.tuning.has_root_password = true;
+  plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
+  plan.rest_weights = {};
 }
 
 void draw_backups(Plan& plan) {
@@ -442,6 +451,7 @@ void draw_damage(Plan& plan) {
 }
 
 void draw_repairs(Plan& plan) {
+  if (plan.ends_with_sickness) return;
   Prng prng(plan.seed, "plan repairs");
   // Their reports of hashes may come after the leader's timeout.
   if (plan.is_in_memory || plan.has_slow_disks() || plan.peers.network.connect_delay_max > Duration()) return;
@@ -523,7 +533,8 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   profile.shape(plan, prng);
   draw_moves(plan);
   draw_slow_connects(plan);
-  if (prng.chance(1, 3)) fit_requests(plan, prng);
+  draw_root_password(plan);
+  if (prng.chance(1, 3) && !plan.ends_with_sickness) fit_requests(plan, prng);
   if (plan.machines() > 1) fit_timeouts(plan);
   if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
     slow_down_disks(plan, prng, profile.slow_disks_percent < 100);
@@ -561,7 +572,7 @@ Plan without_faults(Plan plan) {
   plan.writes_on = plan.reads_during_install = plan.adds_only_learners = false;
   plan.stalling_groups = 0;
   plan.salvages = plan.short_starts = plan.unsynced_kill_percent = plan.damaged_snapshot_percent = 0;
-  plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = false;
+  plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = plan.ends_with_sickness = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
   plan.quota_bytes = -1;

@@ -210,6 +210,7 @@ struct Plan {
   bool ends_with_scrub = false;  ///< For these three, see faults/repairs.h.
   bool ends_with_second_cluster = false;
   bool ends_with_corruption = false;
+  bool ends_with_sickness = false;  ///< In place of those; see faults/sickness.h.
 
   /// How members that a quorum does not need stay broken, until that quorum has served all clients. All zero: none
   /// does.

@@ -167,6 +167,21 @@ void shape_in_memory(Plan& plan, Prng&) {
   plan.backups = drawn.backups + 1;
 }
 
+/// A short and healthy run with etcd's timeouts, so that the last fault alone explains what members do.
+void shape_sick_member(Plan& plan, Prng&) {
+  plan = without_faults(plan);
+  plan.ends_with_sickness = true;
+  plan.tuning = {.avoids_sick_members = true};
+  plan.operations = 400;
+  plan.heartbeat_interval = Duration::milliseconds(100);
+  plan.election_timeout = Duration::seconds(1);
+  plan.network.piece_bytes_max = plan.peers.network.piece_bytes_max = 0;
+  plan.http1_percent = 0;
+  // The values of that fault count as large, and soon fill the window of a follower.
+  plan.limits.peer_bulk_bytes = 3'000;
+  plan.limits.append_window_bytes_max = 16'000;
+}
+
 /// Draws the features of the other profiles independently, so that they meet.
 void shape_mixed(Plan& plan, Prng& prng) {
   if (plan.has_users()) shape_users(plan, prng);
@@ -204,7 +219,7 @@ void shape_mixed(Plan& plan, Prng& prng) {
 // clang-format off
 constexpr Profile all_profiles[] = {
     // name         percent  sizes          sockets users changes short log
-    {"single",         10, {1},                 10,  10,   0,   0, leave_as_drawn,
+    {"single",          8, {1},                 10,  10,   0,   0, leave_as_drawn,
      "one member"},
     {"small_memory",    4, {1, 0, 2},            0,   0,   0, 100, shape_small_memory,
      "a history that fills `--memory-limit`, and snapshots that do not fit beside the store; unexplained memory, "
@@ -233,7 +248,9 @@ constexpr Profile all_profiles[] = {
      "syncs of 0.4 to 1.5 election timeouts on every member, and the limits of production", 100},
     {"in_memory",       2, {1, 0, 1},           25,  10,   0,  50, shape_in_memory,
      "`--engine=memory`; only the network fails"},
-    {"mixed",          20, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
+    {"sick_member",     4, {0, 1, 8, 1, 2},    100,   0,   0,   0, shape_sick_member,
+     "one lasting fault: hung disks, or links that are slow, cut, or drop large packets"},
+    {"mixed",          18, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
      "features of the other profiles, drawn independently: users beside conversions, slow disks beside lease "
      "checkpoints, snapshots beside reads from disk", 20},
 };

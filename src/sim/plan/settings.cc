@@ -49,6 +49,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("skips_reconfig_check", "`--strict-reconfig-check=false`", tuning.skips_reconfig_check);
   field("defragments_at_start", "members defragment when they start", tuning.defragments_at_start);
   field("max_learners", "`--max-learners`", tuning.max_learners);
+  field("avoid_sick_members", "`--avoid-sick-members`", tuning.avoids_sick_members);
+  field("initial_root_password", "`--initial-root-password-file`; needs users and sockets", tuning.has_root_password);
   field("auto_rejoin", "`--auto-rejoin`", tuning.rejoins);
   field("without_rejoin", "the machine that lacks `--auto-rejoin` when it has data; 0: none", tuning.without_rejoin);
   field("stale_flags", "the machine whose `--initial-cluster` later names only itself; 0: none", tuning.stale_flags);
@@ -181,6 +183,7 @@ void visit_faults(AnyPlan& plan, Field&& field) {
   field("damaged_snapshot_percent", "snapshots that arrive damaged", plan.damaged_snapshot_percent);
   field("salvages", "copies of a log that are damaged and salvaged", plan.salvages);
   field("short_starts", "starts with too little memory, on a copy of a member's data", plan.short_starts);
+  field("ends_with_sickness", "after the checkup, a lasting fault of disks or links", plan.ends_with_sickness);
   field("ends_with_scrub", "after the checkup, a running member's disk is damaged; needs a short `scrub_interval_ms`",
         plan.ends_with_scrub);
   field("ends_with_second_cluster",

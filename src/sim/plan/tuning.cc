@@ -31,6 +31,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   if (prng.chance(1, 8)) tuning.downgraded_boot = tuning.older_boots + 2 + prng.below(2);
   if (tuning.trace_bytes > 0 && prng.chance(1, 4)) tuning.trace_retention = interval();
   if (tuning.trace_bytes > 0 && prng.chance(1, 2)) tuning.trace_fault_percent = prng.below(50);
+  tuning.avoids_sick_members = prng.chance(7, 8);
   return tuning;
 }
 

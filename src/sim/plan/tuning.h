@@ -26,7 +26,9 @@ struct Tuning {
   bool prefers_revocations = false;
   bool has_fast_keep_alives = false;
   bool heals_quota = false;
-  std::uint64_t prefix_keys = 0;  ///< The quota of each prefix of the workload. 0: none.
+  bool avoids_sick_members = false;
+  bool has_root_password = false;  ///< Each member has another one.
+  std::uint64_t prefix_keys = 0;   ///< The quota of each prefix of the workload. 0: none.
   std::uint64_t prefix_bytes = 0;
   std::uint64_t without_quotas = 0;  ///< The machine that lacks --prefix-quotas.
   bool has_eager_progress = false;

@@ -44,7 +44,10 @@ void FinalPhase::begin() {
 void FinalPhase::on_event(bool has_happened) {
   if (auto violation = liveness_.on_event(stage_.world.now(), has_happened))
     stage_.oracles.fail(with_recoverability(*violation));
-  if (checkup_.has_begun()) {
+  if (checkup_.has_begun() && stage_.plan.ends_with_sickness) {
+    if (!faults_.sickness.has_begun() && checkup_.go_on()) faults_.sickness.begin();
+    is_over_ = faults_.sickness.is_over();
+  } else if (checkup_.has_begun()) {
     if (!faults_.repairs.has_begun() && checkup_.go_on()) faults_.repairs.begin(final_bound());
     is_over_ = faults_.repairs.is_over();
   } else if (has_begun()) {

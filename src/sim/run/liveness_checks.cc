@@ -23,6 +23,8 @@ bool must_connect(const Machine& machine, const Machine& peer) {
 }  // namespace
 
 std::optional<Violation> LivenessChecks::on_event() {
+  // That fault has bounds of its own. These follow from the plan's healthy links.
+  if (faults_.sickness.has_begun()) return std::nullopt;
   const Instant now = stage_.world.now();
   ServiceOracle& service = stage_.oracles.service();
   std::uint64_t message_faults = 0;

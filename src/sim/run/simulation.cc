@@ -220,6 +220,7 @@ Counts Simulation::count() const {
   faults_.interventions.count(counts);
   faults_.rescues.count(counts);
   faults_.repairs.count(counts);
+  faults_.sickness.count(counts);
   final_phase_.checkup().count(counts);
   clients_.backup_client.count(counts);
   clients_.stalling.count(counts);

@@ -57,7 +57,15 @@ class NetworkSim::End {
   End& other() const;
   Site site() const;
   bool is_frozen() const;
-  bool is_way_open() const { return network_.is_open(other().site(), site()); }
+  /// Of the way to this side.
+  Impairment impairment() const {
+    const auto found = network_.impairments_.find({other().site(), site()});
+    return found == network_.impairments_.end() ? Impairment() : found->second;
+  }
+  /// Requires: a piece is on its way.
+  bool is_way_open() const {
+    return network_.is_open(other().site(), site()) && incoming_.front().bytes.size() <= impairment().packet_bytes_max;
+  }
   void push(Piece piece);
   void deliver_soon();
   void deliver();
@@ -282,6 +290,7 @@ void NetworkSim::End::write(std::string bytes) {
   for (BytesView rest = bytes; !rest.empty();) {
     std::uint64_t count = rest.size();
     if (piece_max > 0) count = std::min(count, 1 + network_.prng_.below(piece_max));
+    if (other().impairment().trickle > Duration()) count = std::min<std::uint64_t>(count, 100);
     other().arrive(std::string(rest.substr(0, count)));
     rest.remove_prefix(count);
   }
@@ -324,8 +333,9 @@ void NetworkSim::End::arrive_end() {
 }
 
 void NetworkSim::End::push(Piece piece) {
-  piece.at = network_.world_.now() + link_.draw_delay();
+  piece.at = network_.world_.now() + link_.draw_delay() + impairment().delay;
   if (!incoming_.empty()) piece.at = std::max(piece.at, incoming_.back().at);
+  piece.at = piece.at + impairment().trickle * std::ssize(piece.bytes) / 100;
   incoming_.push_back(std::move(piece));
   deliver_soon();
 }
@@ -526,6 +536,7 @@ void NetworkSim::mend_all() {
   for (const auto& [from, to] : cuts_) disturb(from, to);
   if (!cuts_.empty()) ++changes_;
   cuts_.clear();
+  impairments_.clear();
   resume();
 }
 

@@ -38,6 +38,15 @@ struct NetworkFaults {
   Duration connect_delay_max = {};
 };
 
+/// A lasting fault of the way from one machine to another.
+struct Impairment {
+  Duration delay = {};
+  /// A larger write never arrives, and blocks its connection, as with a wrong MTU.
+  std::uint64_t packet_bytes_max = UINT64_MAX;
+  /// The time of each 100 bytes, on each connection.
+  Duration trickle = {};
+};
+
 struct NetworkCounts {
   std::uint64_t connections = 0;
   std::uint64_t refused = 0;
@@ -82,6 +91,8 @@ class NetworkSim final : public port::Network {
     disturb(from, to);
     ++changes_;
   }
+  /// Until mend_all().
+  void impair(Site from, Site to, const Impairment& how) { impairments_[{from, to}] = how; }
   bool is_cut(Site from, Site to) const { return cuts_.contains({from, to}); }
   /// How often the network was cut or mended.
   std::uint64_t changes() const { return changes_; }
@@ -145,6 +156,7 @@ class NetworkSim final : public port::Network {
   std::map<int, Listening> listening_;  ///< By port.
   std::map<int, Site> sites_;           ///< The site that listened last, by port.
   std::set<std::pair<Site, Site>> cuts_;
+  std::map<std::pair<Site, Site>, Impairment> impairments_;
   std::uint64_t changes_ = 0;
   std::map<std::pair<Site, Site>, Instant> disturbed_at_;  ///< The lower site is first.
   std::set<Site> dark_;

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# kubeadm's pod and the chart's pod, under containerd and a kubelet without an apiserver.
+# kubeadm's pod under containerd and a kubelet without an apiserver.
 manifests=/etc/kubernetes/manifests pki=/etc/kubernetes/pki/etcd
 # The kubelet and kubeadm refuse a loopback address. This one is for documentation (RFC 5737).
 node=192.0.2.1
@@ -9,7 +9,7 @@ is_ready() {  # IMAGE [RESTARTS]
     grep -x "localhost/$1:[^ ]* true ${2:-[0-9]*}"
 }
 
-with_our_image() { sed 's|REGISTRY/metastore-etcd:TAG|localhost/metastore-etcd:test|'; }
+with_our_image() { sed 's|REGISTRY/metastore/etcd:0.7.0|localhost/metastore-etcd:test|'; }
 
 test_the_kubelet_starts() {
   local image
@@ -69,16 +69,4 @@ END
   mv etcd.yaml $manifests
   eventually is_ready etcd
   holds migrated
-}
-
-test_the_pod_of_the_chart_is_ready_and_survives_a_kill() {
-  rm -f $manifests/etcd.yaml
-  eventually not pgrep -x etcd
-  cp files/chart.json $manifests
-  eventually is_ready metastore 0
-  put hello
-  eventually grep -r 'archived a base' /var/log/pods
-  kill -KILL "$(pgrep -u 65532 -f name=metastore-0)"
-  eventually is_ready metastore 1
-  holds hello
 }

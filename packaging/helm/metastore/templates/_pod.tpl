@@ -10,6 +10,7 @@
 {{- $retention := .Values.compaction.retention -}}
 {{- $retention = kindIs "string" $retention | ternary $retention (int64 $retention) -}}
 {{- $archive := .Values.archive | default dict -}}
+{{- $root := .Values.rootPassword | default dict -}}
 {{- $labels := include "metastore.selector" . | fromYaml -}}
 {{- $labels = merge $labels (.Values.podLabels | default dict) (.Values.commonLabels | default dict) -}}
 metadata:
@@ -74,6 +75,9 @@ spec:
         - --peer-trusted-ca-file=/etc/metastore/peer/ca.crt
         - --peer-client-cert-auth
         {{- end }}
+        {{- if $root.secretName }}
+        - --initial-root-password-file=/etc/metastore/root/password
+        {{- end }}
         {{- with .Values.prefixQuotas }}
         - {{ printf "--prefix-quotas=%s" . | quote }}
         {{- end }}
@@ -91,8 +95,13 @@ spec:
       livenessProbe:
         httpGet: {path: /livez, port: metrics}
         {{- toYaml .Values.probes.liveness | nindent 8 }}
+      # kube-proxy must drop the pod from the service before the pod's address vanishes.
+      lifecycle:
+        preStop:
+          exec: {command: [/usr/bin/metastore, pod, sleep, "5"]}
+      # A rolling update must wait until the new pods have found each other, because DNS may cache their old addresses.
       readinessProbe:
-        httpGet: {path: /readyz, port: metrics}
+        httpGet: {path: "/readyz?include=peers", port: metrics}
         {{- toYaml .Values.probes.readiness | nindent 8 }}
       resources:
         requests: {cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }}}
@@ -112,14 +121,24 @@ spec:
         - {name: {{ $side }}-tls, mountPath: /etc/metastore/{{ $side }}, readOnly: true}
         {{- end }}
         {{- end }}
+        {{- if $root.secretName }}
+        - {name: root-password, mountPath: /etc/metastore/root, readOnly: true}
+        {{- end }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     {{- with .Values.sidecars }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- if or .Values.tls.client.secretName .Values.tls.peer.secretName .Values.extraVolumes }}
+  {{- if or .Values.tls.client.secretName .Values.tls.peer.secretName .Values.extraVolumes $root.secretName }}
   volumes:
+    {{- if $root.secretName }}
+    - name: root-password
+      secret:
+        secretName: {{ quote $root.secretName }}
+        items: [{key: {{ $root.key | default "password" | quote }}, path: password}]
+        defaultMode: 288
+    {{- end }}
     {{- with .Values.extraVolumes }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -28,14 +28,17 @@ function stateTiles(facts) {
   const used = facts.size_bytes / facts.quota_bytes;
   const tone = used > 0.9 ? 'bad' : used > 0.7 ? 'warn' : '';
   const alarms = [...new Set(facts.alarms.map(({alarm}) => alarm))];
-  const state = !facts.leader_id ? h('span.bad', 'No quorum') : alarms.length ? h('span.bad', alarms.join(', '))
+  const state = facts.sends_clients_away ? h('span.bad', 'Sends clients away')
+    : !facts.leader_id ? h('span.bad', 'No quorum') : alarms.length ? h('span.bad', alarms.join(', '))
     : facts.members.some(member => member.replaces_id) ? h('span.warn', 'Replacing a member')
     : !cluster.isRoot ? 'Serving' : reached < voters.length ? h('span.warn', 'Degraded') : 'Healthy';
   return [
     tile('State', state, plural(alarms.length, 'alarm'),
       cluster.isRoot && ` · ${reached} of ${plural(voters.length, 'voter')} reached`),
     tile('Leader', leader ? memberName(leader) : facts.leader_id ?? 'none', `term ${count(facts.term)}`,
-      cluster.isRoot && ` · ${plural(facts.proposals_pending, 'write')} under way`),
+      cluster.isRoot && ` · ${plural(facts.proposals_pending, 'write')} under way`,
+      facts.step_downs > 0 && ` · stepped down ${plural(facts.step_downs, 'time')}, unable to replicate`,
+      facts.handovers > 0 && ` · handed over ${plural(facts.handovers, 'time')} for a broken link`),
     tile('Size', [size(facts.size_bytes), facts.quota_bytes && bar(used, tone)],
       facts.quota_bytes ? `${percent(used)} of ${size(facts.quota_bytes)}` : 'no quota',
       ` · ${size(facts.size_in_use_bytes)} in use`),

@@ -44,6 +44,8 @@ class ClientExecutor {
   virtual ~ClientExecutor() = default;
   /// Starts to accept clients.
   virtual void serve() = 0;
+  /// See Effects::send_away.
+  virtual void send_away(bool) {}
   virtual void reply(std::vector<Reply> replies) = 0;
   /// Sends `chunks` in their order, then `ends`.
   virtual void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) = 0;
@@ -96,7 +98,7 @@ class Observer {
   virtual void on_effects(const Effects& effects) = 0;
 };
 
-/// Tells the replica of memory that no other part of the host reports. It is asked before each turn.
+/// Adds the inputs that cause no turn of their own: memory, and the health of peers. It is asked before each turn.
 class Meter {
  public:
   virtual void measure(Instant now, std::vector<Input>& inputs) = 0;

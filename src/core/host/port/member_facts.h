@@ -43,6 +43,11 @@ class MemberFacts {
   virtual Instant awaits_leader_until(Instant deadline) const = 0;
   virtual const Memory& memory() const = 0;
   virtual bool is_learner() const = 0;
+  /// Whether the client port answers.
+  virtual bool has_started() const { return true; }
+  virtual bool sends_clients_away() const { return false; }
+  /// For a rolling update: whether this member has just started, and lacks the connections to a voter that may be up.
+  virtual bool awaits_peers() const { return false; }
   /// Whether so many changes wait for the engine, or behind a large entry, that large writes should wait too, before
   /// they must be refused.
   virtual bool is_engine_behind() const = 0;

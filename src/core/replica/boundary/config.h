@@ -84,7 +84,9 @@ struct Config {
   /// Refuse a membership change that leaves too few started or connected voters (etcd: Cluster).
   bool strict_reconfig_check = true;
   std::uint64_t max_learners = 1;
-  bool replaces_members = false;  ///< --auto-rejoin
+  bool replaces_members = false;     ///< --auto-rejoin
+  bool avoids_sick_members = false;  ///< See Health.
+  std::string root_password_hash;    ///< Of --initial-root-password-file; or empty.
   /// The members that other members named at the start. A joining member talks to them until its own member table is up
   /// to date.
   std::vector<Peer> initial_peers;
@@ -116,7 +118,7 @@ struct Config {
                    is_unhealthy_in_defragment, prefers_revocations, has_fast_keep_alives, checkpoint_interval,
                    watch_progress_interval, token_ttl, quota_bytes, heals_quota, retention, strict_reconfig_check,
                    max_learners, initial_peers, limits, unused_file_bytes, has_eager_progress, replaces_members,
-                   prefix_quotas);
+                   prefix_quotas, avoids_sick_members, root_password_hash);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -73,6 +73,7 @@ std::string describe(const Effects& effects) {
     for (const Peer& peer : *effects.peers) lines += describe(peer) + "\n";
   }
   if (effects.serve) lines += "serve\n";
+  if (effects.send_away) lines += *effects.send_away ? "send clients away\n" : "take clients again\n";
   if (effects.stop_as_corrupt != Corruption::none) lines += "stop as corrupt\n";
   if (effects.lost_record.has_value()) lines += "stop for a lost record\n";
   if (effects.log_loss.has_value()) lines += "stop for a log that went back in time\n";

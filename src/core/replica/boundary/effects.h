@@ -141,6 +141,7 @@ struct Effects {
   std::vector<mvcc::Fetch> fetches;            ///< In any order. Answered by Fetched.
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
+  std::optional<bool> send_away;               ///< Send the clients to other members, or take them again.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
   Corruption stop_as_corrupt = Corruption::none;
   /// The engine lacks the row of this record, although it was never erased: stop the member.
@@ -155,7 +156,7 @@ struct Effects {
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
-                   lacks_store, wake_at, log_reads);
+                   lacks_store, wake_at, log_reads, send_away);
 };
 
 std::string describe(const Effects& effects);

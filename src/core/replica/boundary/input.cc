@@ -51,6 +51,11 @@ struct EventDescriber {
   std::string operator()(const PeerUnreachable& event) { return "peer " + raft::describe(event.peer) + " unreachable"; }
 
   std::string operator()(const PeerLost& event) { return "peer " + raft::describe(event.peer) + " lost"; }
+  std::string operator()(const PeerReported& event) {
+    const HealthReport& report = event.report;
+    return "peer " + raft::describe(event.peer) + (report.serves ? " serves" : " does not serve") + ", has applied " +
+           std::to_string(report.applied.value()) + ", and reaches " + std::to_string(report.reached.size());
+  }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }
   std::string operator()(const ImageStaged& event) {

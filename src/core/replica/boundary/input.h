@@ -16,6 +16,7 @@
 #include "core/base/time.h"
 #include "core/base/variant.h"
 #include "core/kv/method.h"
+#include "core/replica/boundary/health_report.h"
 #include "core/replica/boundary/peer_messages.h"
 
 namespace metastore {
@@ -49,6 +50,15 @@ struct PeerLost {
   MemberId peer;
   bool operator==(const PeerLost&) const = default;
   METASTORE_FIELDS(peer);
+};
+
+/// It causes no turn of its own, so it has the time of its arrival.
+struct PeerReported {
+  MemberId peer;
+  Instant at;
+  HealthReport report;
+  bool operator==(const PeerReported&) const = default;
+  METASTORE_FIELDS(peer, at, report);
 };
 
 /// A peer reports that this member has been removed from the cluster.
@@ -236,7 +246,8 @@ struct BatchEnded {
 using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, BatchEnded, StreamOpened, StreamRequest,
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
-                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead>;
+                      RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead,
+                      PeerReported>;
 
 struct Input {
   Instant now;

@@ -65,8 +65,12 @@ struct ReplicaCounts {
   Histogram<long_work_bounds> defragment_nanoseconds;
   std::map<MemberId, SnapshotCounts> snapshots_sent;
   std::map<MemberId, SnapshotCounts> snapshots_received;
+  // The actions of Health.
+  std::uint64_t step_downs = 0;
+  std::uint64_t handovers = 0;
+  std::uint64_t send_aways = 0;
   METASTORE_FIELDS(leader_changes, proposals_failed, reads_failed, reads_late, compaction_milliseconds, compacted_at,
-                   defragment_nanoseconds, snapshots_sent, snapshots_received);
+                   defragment_nanoseconds, snapshots_sent, snapshots_received, step_downs, handovers, send_aways);
 };
 
 struct ReplicaMetrics {

@@ -16,8 +16,8 @@ void Publication::run(Instant now, Effects& effects) {
   if (!state_.is_published() && !calls_.waiting.contains(proposed_)) {
     proposed_ = proposals_.propose_own(
         now,
-        kv::encode_member_attributes(state_.next_proposal_id(),
-                                     {config.member, config.name, config.client_urls, config.data_id, config.version}),
+        kv::encode_member_attributes(state_.next_proposal_id(), {config.member, config.name, config.client_urls,
+                                                                 config.data_id, state_.version()}),
         effects);
   }
   decide_cluster_version(now);

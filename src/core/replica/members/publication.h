@@ -32,6 +32,7 @@ class Publication {
   void begin_round(Instant now);
   void advance_round(Instant now);
   void serve_if_ready(Effects& effects);
+  bool serves() const { return serves_; }
   void on_attributes(kv::MemberAttributes attributes, Effects& effects);
   void on_cluster_version(std::string version, Effects& effects);
   Instant wake_at(Instant now) const { return needs_round() ? now : Instant::never(); }

@@ -24,6 +24,7 @@ class Replacements {
   void run(Instant now, Effects& effects);
   /// Never, because heartbeats wake a leader that has peers.
   Instant wake_at(Instant) const { return Instant::never(); }
+  bool is_damaged() const { return is_damaged_; }
 
  private:
   RejoinVerdict judge(Instant now, const RejoinAsked& asked, const Member& member) const;

@@ -25,14 +25,33 @@ Bytes without_keys(BytesView time_to_live) {
   return kv::build_message([&](auto& out) { out.varint(proto::LeaseTimeToLiveRequest::ID, request.id); });
 }
 
+/// A client counts a time to live from its receipt. None if nothing remains of it.
+std::optional<Bytes> shortened(const Bytes& response, Duration waited) {
+  constexpr auto field = proto::LeaseKeepAliveResponse::TTL;
+  static_assert(std::uint32_t{field} == std::uint32_t{proto::LeaseTimeToLiveResponse::TTL});
+  std::int64_t seconds = 0;
+  if (!kv::read_fields(response.view(), kv::field(field, seconds)) || seconds <= 0) return response;
+  seconds -= waited.milliseconds() / 1'000;
+  if (seconds <= 0) return std::nullopt;
+  // Of a field that occurs twice, the last one counts.
+  return kv::build_message([&](auto& out) {
+    out.raw(response.view());
+    out.varint(field, seconds);
+  });
+}
+
 }  // namespace
 
 void LeaderCalls::send(Instant now, Effects& effects) {
   if (!state_.is_leader()) newest_of_.clear();
   const std::pair leader(state_.raft.leader(), state_.raft.term());
   const bool is_other = std::exchange(asked_, leader) != leader;
+  if (is_other) repeated_.clear();
+  while (!repeated_.empty() && !calls_.waiting.contains(repeated_.begin()->second.key))
+    repeated_.erase(repeated_.begin());
   std::erase_if(sent_, [&](auto& call) {
     if (!is_other && now < call.second.asked_at + state_.config.election_timeout) return false;
+    if (!is_other) repeated_.insert(call);
     unsent_.push_back(std::move(call.second));
     return true;
   });
@@ -62,20 +81,28 @@ void LeaderCalls::send(Instant now, Effects& effects) {
   }
 }
 
-void LeaderCalls::on_reply(const LeaderReply& reply, Effects& effects) {
+void LeaderCalls::on_reply(Instant now, const LeaderReply& reply, Effects& effects) {
+  if (const auto late = repeated_.extract(reply.id); late && reply.ok && reply.term == state_.raft.term()) {
+    if (const auto response = shortened(reply.message, now - late.mapped().asked_at))
+      respond(late.mapped(), *response, effects);
+  }
   const auto found = sent_.find(reply.id);
   if (found == sent_.end()) return;
   // The leader could not tell the outcome, so the call is sent again.
   if (!reply.ok && outcome(reply.error) == Outcome::unknown) return;
   Call call = std::move(found->second);
   sent_.erase(found);
-  const std::optional<RequestId> id = calls_.waiting.find(call.key);
-  if (!id.has_value()) return;
   if (!reply.ok && reply.error == ErrorCode::reply_too_large && !std::exchange(call.leaves_keys_out, true)) {
     return ask(std::move(call));
   }
   if (!reply.ok) return calls_.answer(call.key, reply.error, effects);
-  Bytes message = kv::with_member(reply.message.view(), state_.config.member);
+  respond(call, reply.message, effects);
+}
+
+void LeaderCalls::respond(const Call& call, const Bytes& response, Effects& effects) {
+  const std::optional<RequestId> id = calls_.waiting.find(call.key);
+  if (!id.has_value()) return;
+  Bytes message = kv::with_member(response.view(), state_.config.member);
   if (call.method == kv::Method::lease_keep_alive) {
     return calls_.keep_alives.answer(*id, call.key, std::move(message));
   }

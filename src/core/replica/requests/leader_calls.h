@@ -36,7 +36,7 @@ class LeaderCalls {
   /// As a follower: queues the call. It is sent at the end of the turn, or as soon as a leader is known.
   void ask(Call call) { unsent_.push_back(std::move(call)); }
   void send(Instant now, Effects& effects);
-  void on_reply(const LeaderReply& reply, Effects& effects);
+  void on_reply(Instant now, const LeaderReply& reply, Effects& effects);
 
   /// Adds the keys of the lease to `Read::leaders_answer`.
   Bytes with_keys(const Read& read) const;
@@ -53,12 +53,15 @@ class LeaderCalls {
   Instant wake_at(Instant now) const;
 
  private:
+  void respond(const Call& call, const Bytes& response, Effects& effects);
   void reply(RequestId id, const Variant<Bytes, ErrorCode>& result, Effects& effects);
 
   ReplicaState& state_;
   Calls& calls_;
   std::vector<Call> unsent_;
   std::map<std::uint64_t, Call> sent_;  ///< By id, which is the order of sending.
+  /// By their former ids. On a slow link, each response arrives after its call was repeated.
+  std::map<std::uint64_t, Call> repeated_;
   std::uint64_t last_call_;
   std::pair<MemberId, Term> asked_;  ///< The leader that received the last calls.
   struct PeerCall {
@@ -70,7 +73,7 @@ class LeaderCalls {
   std::map<RequestId, PeerCall> peer_calls_;  ///< Calls that were accepted and not answered yet.
   std::uint64_t last_peer_call_ = 0;
   std::map<std::uint64_t, std::uint64_t> newest_of_;  ///< As the leader: the newest call id, by kv::sender_of().
-  METASTORE_FIELDS(unsent_, sent_, last_call_, asked_, peer_calls_, last_peer_call_, newest_of_);
+  METASTORE_FIELDS(unsent_, sent_, repeated_, last_call_, asked_, peer_calls_, last_peer_call_, newest_of_);
 };
 
 }  // namespace metastore

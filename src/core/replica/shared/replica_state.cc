@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/kv/authorization.h"
+#include "core/replica/stored/root_set_up.h"
 
 namespace metastore {
 namespace {
@@ -57,7 +58,12 @@ bool ReplicaState::is_learner() const {
 bool ReplicaState::is_published() const {
   const Member* self = members.find(config.member);
   return self != nullptr && self->name == config.name && self->client_urls == config.client_urls &&
-         self->data_id == config.data_id && self->version == config.version;
+         self->data_id == config.data_id && self->version == version();
+}
+
+std::string ReplicaState::version() const {
+  if (config.root_password_hash.empty()) return config.version;
+  return config.version + std::string(is_new_cluster(*applier, members) ? awaits_root_mark : past_root_mark);
 }
 
 bool ReplicaState::is_behind(const auth::Caller& caller) const {

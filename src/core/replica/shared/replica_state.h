@@ -37,6 +37,8 @@ struct ReplicaState {
   bool is_learner() const;
   /// Whether the member table holds this member's current name, client URLs, data id and version.
   bool is_published() const;
+  /// What this member publishes as its version (stored/root_set_up.h).
+  std::string version() const;
 
   /// Whether commands of the Auth service may be proposed.
   bool can_change_accounts() const { return accounts().is_used() || do_all_know(members, CommandLevel::auth); }

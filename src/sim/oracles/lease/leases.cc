@@ -244,7 +244,11 @@ class LeaseCheck {
     const std::int64_t ttl_seconds = ttl_of(story);
     for (const Sign& sign : story.alive) check_life(id, story, sign, ttl_seconds);
     for (const Promise& promise : story.promises) {
-      if (promise.ttl_seconds != ttl_seconds) fail(promise.returned, id, "it was promised two times to live");
+      // A follower subtracts the time that it has waited for the leader.
+      const Duration took = promise.returned - promise.asked;
+      const std::int64_t waited = terms_.is_alone ? 0 : floor_seconds(took + terms_.drift(took));
+      if (promise.ttl_seconds > ttl_seconds || promise.ttl_seconds < ttl_seconds - waited)
+        fail(promise.returned, id, "it was promised two times to live");
     }
     for (const Operation* operation : story.times) check_time(id, story, *operation, ttl_seconds);
     for (const Operation* revoke : story.revokes) {
@@ -271,7 +275,8 @@ class LeaseCheck {
   }
 
   std::int64_t ttl_of(const Story& story) const {
-    if (!story.promises.empty()) return story.promises.front().ttl_seconds;
+    if (!story.promises.empty() && (terms_.is_alone || story.grants.size() > 1))
+      return story.promises.front().ttl_seconds;
     return std::max(get_as<Grant>(story.grants.front()->request).ttl_seconds, terms_.ttl_seconds_min);
   }
 

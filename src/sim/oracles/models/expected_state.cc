@@ -103,7 +103,7 @@ port::StorageStatus ExpectedState::adopt(const Replica& replica, const explain::
     }
   };
   append_news();
-  const port::StorageStatus status = visit_messages(store, disk, [&](mvcc::Record record, BytesView message) {
+  port::StorageStatus status = visit_messages(store, disk, [&](mvcc::Record record, BytesView message) {
     Model::Change change = change_of(record.tombstone(), message);
     const std::int64_t revision = change.kv.mod_revision;
     if (!news.contains(revision)) append_news();

@@ -51,13 +51,13 @@ TEST_CASE("bounds leave keys out, but the count includes them") {
   CHECK(get_as<GetReply>(response.reply).more);
 }
 
-TEST_CASE("keys without values show their leases only if the list is sorted by value") {
+TEST_CASE("keys without values show their leases") {
   const Model model = three_keys();
   const auto lease_of_c = [&model](SortBy by) {
     const Response response = model.read({.keys = {"c", ""}, .is_keys_only = true, .sorted_by = by});
     return get_as<GetReply>(response.reply).kvs.front().lease;
   };
-  CHECK(lease_of_c(SortBy::key) == 0);
+  CHECK(lease_of_c(SortBy::key) == 7);
   CHECK(lease_of_c(SortBy::value) == 7);
 }
 

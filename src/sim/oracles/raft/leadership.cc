@@ -9,7 +9,10 @@ void LeadershipOracle::on_input(const Input& input, const Allegiance& before) {
   now_ = input.now;
   const Event& event = input.event;
   cause_ = !leads() && now_ >= leader_heard_at_ + terms_.election_timeout ? Cause::silence : Cause::none;
-  if (const auto* envelope = get_if<Envelope>(&event)) {
+  is_report_ = holds_alternative<PeerReported>(event);
+  if (is_report_ && leads()) {
+    cause_ = Cause::other;
+  } else if (const auto* envelope = get_if<Envelope>(&event)) {
     if (hear(*envelope)) cause_ = Cause::other;
   } else if (holds_alternative<Woken>(event)) {
     if (leads()) cause_ = cause_to_step_down(before.voters);
@@ -74,7 +77,7 @@ void LeadershipOracle::see(const Allegiance& current) {
     led_since_ = now_;
     sent_at_.clear();
   }
-  if (current.is_transferring && !last_.is_transferring && !is_leaving_ && transfers_asked_.empty())
+  if (current.is_transferring && !last_.is_transferring && !is_leaving_ && transfers_asked_.empty() && !is_report_)
     wrong_ = "transfers leadership without a request";
   may_name_successor_ = may_name_successor_ || current.is_transferring;
   last_ = {current.term, current.leader, current.is_transferring};

@@ -67,6 +67,7 @@ class LeadershipOracle {
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
   std::set<RequestId> transfers_asked_;
   bool is_leaving_ = false;  ///< It stops, or its files are damaged.
+  bool is_report_ = false;   ///< The last input. liveness/no-false-alarm checks what follows from it.
   bool has_left_for_silence_ = false;
   // Of this turn.
   bool may_name_successor_ = false;

@@ -5,6 +5,7 @@
 
 #include "core/kv/request.h"
 #include "core/mvcc/store.h"
+#include "core/replica/stored/root_set_up.h"
 #include "sim/oracles/kv/plain_hash.h"
 #include "sim/transport/wire.h"
 #include "storage/wal_segment.h"
@@ -43,6 +44,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
       ChangeOracle(subject_.id, Duration::milliseconds(static_cast<std::int64_t>(settings.limits.peer_settled_ms)));
   streams_expired_ += streams_.expired();
   streams_ = StreamOracle();
+  false_alarms_ = {};
   hashes_asked_.clear();
   refusals_.emplace(subject_.replica(), subject_.plan.origin != nullptr);
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
@@ -81,6 +83,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   waiters_.on_input(input);
   handover_.on_input(input);
   promptness_.on_input(input);
+  false_alarms_.on_input(input);
   if (leadership_) leadership_->on_input(input, allegiance());
   if (excuses_) excuses_->on_input(input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
@@ -209,10 +212,15 @@ void MemberOracles::check_causes(const ReplicaStatus& status, const Effects& eff
   };
   report(Oracle::no_needless_election, leadership_->on_turn(effects, allegiance()));
   report(Oracle::no_self_made_fault, excuses_->on_turn(status, effects));
+  report(Oracle::no_false_alarm, false_alarms_.on_turn(subject_.replica(), effects));
   if (leadership_->take_silence()) oracles_.service().on_silence(now, subject_.id);
 }
 
 void MemberOracles::check_readiness(const ReplicaStatus& status) {
+  // Only root can disable authentication, and only after the set-up.
+  const auth::Accounts& accounts = subject_.replica().accounts();
+  if (subject_.plan.tuning.has_root_password && !accounts.is_enabled() && accounts.revision() <= set_up_revision)
+    oracles_.fail({Oracle::exact_permissions, subject_.world.now(), "a new cluster accepts clients without a login"});
   if (status.applied_index >= committed_at_boot_) return;
   oracles_.fail({Oracle::no_lost_write, subject_.world.now(),
                  "a member accepts clients before it has applied what was committed at its start"});

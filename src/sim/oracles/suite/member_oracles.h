@@ -16,6 +16,7 @@
 #include "sim/oracles/calls/streams.h"
 #include "sim/oracles/calls/whole_responses.h"
 #include "sim/oracles/lease/lease_observer.h"
+#include "sim/oracles/liveness/false_alarms.h"
 #include "sim/oracles/liveness/promptness_observer.h"
 #include "sim/oracles/liveness/service_observer.h"
 #include "sim/oracles/lock/recipe_steps.h"
@@ -93,6 +94,7 @@ class MemberOracles {
   // A forked member has neither, because its causes lie in the recording.
   std::optional<LeadershipOracle> leadership_;
   std::optional<ExcuseOracle> excuses_;
+  FalseAlarmOracle false_alarms_;
   LogIndex committed_at_boot_;
   LeaderlessOracle leaderless_;
   ChangeOracle changes_{MemberId(), Duration()};

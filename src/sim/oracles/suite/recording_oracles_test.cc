@@ -286,7 +286,7 @@ TEST_CASE("a replay finds an entry that changes other keys than the model, or th
   Recorded member(cluster);
   member.enable_authentication();
   ExpectedState expected_state;
-  expected_state.adopt(member.replica, {});
+  REQUIRE(expected_state.adopt(member.replica, {}, nullptr).ok());
   ExpectedState::Result result;
   SUBCASE("keys") {
     member.ask(Put{"a", "old"});

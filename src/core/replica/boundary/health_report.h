@@ -1,0 +1,29 @@
+// What a member tells its peers about itself, twice a second (members/health.h). It travels in the pings of the peer
+// link, so its fields and their order are part of the wire format.
+#ifndef METASTORE_CORE_REPLICA_BOUNDARY_HEALTH_REPORT_H_
+#define METASTORE_CORE_REPLICA_BOUNDARY_HEALTH_REPORT_H_
+
+#include <vector>
+
+#include "core/base/fields.h"
+#include "core/base/tagged.h"
+
+namespace metastore {
+
+struct HealthReport {
+  bool serves = false;
+  bool can_vote = false;  ///< Its disk works, and it is not stopping.
+  bool can_lead = false;  ///< It is also undamaged, and has not stepped down recently.
+  bool is_stuck = false;  ///< It leads, and its entries are not being committed.
+  LogIndex applied;
+  std::vector<MemberId> reached;  ///< The peers that it is connected to and has reports from.
+  // The peer link sets these two.
+  bool is_receiving = false;     ///< Bytes of an unfinished message arrive.
+  std::vector<MemberId> probed;  ///< While the leader is stuck: the peers whose large packets arrive here.
+  bool operator==(const HealthReport&) const = default;
+  METASTORE_FIELDS(serves, can_vote, can_lead, is_stuck, applied, reached, is_receiving, probed);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_BOUNDARY_HEALTH_REPORT_H_

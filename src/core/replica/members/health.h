@@ -1,0 +1,109 @@
+// Keeps clients and leadership away from a member that is half alive. Raft does not notice such a member, because it
+// still responds to heartbeats. So members exchange a HealthReport twice a second, and three rules follow:
+//
+// 1. A leader that cannot replicate steps down, if the other voters could form a quorum without it.
+// 2. A member that cannot serve sends its clients away, while a peer does serve.
+// 3. A leader hands over to a voter that reaches more voters than it does.
+//
+// A rule acts only when its evidence has held for five election timeouts, and only if there is a better place. No
+// rule affects safety: the first and the third begin ordinary elections. Each election prolongs all leases, so a member
+// that has caused one backs off. Meanwhile it causes no other, and is not chosen. tests/model/handover.m shows that
+// leadership comes to rest.
+#ifndef METASTORE_CORE_REPLICA_MEMBERS_HEALTH_H_
+#define METASTORE_CORE_REPLICA_MEMBERS_HEALTH_H_
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/base/fields.h"
+#include "core/replica/boundary/input.h"
+#include "core/replica/members/publication.h"
+#include "core/replica/members/replacements.h"
+#include "core/replica/requests/calls.h"
+#include "core/replica/requests/reconfiguration.h"
+#include "core/replica/shared/replica_state.h"
+
+namespace metastore {
+
+class Health {
+ public:
+  Health(ReplicaState& state, const Calls& calls, const Reconfiguration& changes, const Publication& publication,
+         const Replacements& replacements)
+      : state_(state), calls_(calls), changes_(changes), publication_(publication), replacements_(replacements) {}
+
+  HealthReport report(Instant now) const;
+  /// Applies the rules for leaders.
+  void on_report(Instant now, const PeerReported& event);
+  void on_read_confirmed() { read_waits_since_ = Instant::never(); }
+  void on_stopping() { is_stopping_ = true; }
+  /// Applies the rule for clients, at the end of a turn.
+  void run(Instant now, Effects& effects);
+
+  bool sends_clients_away() const { return is_away_; }
+  /// Whether a ReadIndex round must show that reads work again, because the clients have given theirs up.
+  bool needs_read() const { return read_waits_since_ != Instant::never() && !is_reading(); }
+  /// Whether peers report, and none of them reaches `member`.
+  bool is_reported_down(Instant now, MemberId member) const;
+  /// Never: heartbeats and election timeouts bring enough turns.
+  Instant wake_at(Instant) const { return Instant::never(); }
+
+ private:
+  struct Reporter {
+    HealthReport report;
+    Instant at;
+    // What a leader knew at that report.
+    Term term;
+    LogIndex match;
+    LogIndex commit;
+    Instant starved_since = Instant::never();  ///< It lacks entries and could write them, but nothing arrives.
+    Instant better_since = Instant::never();
+    METASTORE_FIELDS(report, at, term, match, commit, starved_since, better_since);
+  };
+
+  /// An election timeout, but no less than the time of two reports.
+  Duration timeout() const { return std::max(state_.config.election_timeout, Duration::seconds(1)); }
+  bool has_lasted(Instant now, Instant since) const { return since <= now - timeout() * 5; }
+  bool is_fresh(Instant now, Instant at) const { return now < at + timeout() * 2; }
+  bool has_report(Instant now, MemberId peer) const;
+  bool is_reading() const { return calls_.reads.has_gathered() || calls_.reads.confirmed() < calls_.reads.begun(); }
+
+  /// The voters that `peer` reaches and this leader does not. Empty if the reverse is true for any voter.
+  std::vector<MemberId> gained_by(Instant now, MemberId peer) const;
+  /// Starved voters that exchange large packets, with `first` among them and none ahead of it.
+  std::vector<MemberId> starved_with(Instant now, MemberId first) const;
+  void back_off(Instant now);
+  void watch_leadership(Instant now, Effects& effects);
+
+  ReplicaState& state_;
+  const Calls& calls_;
+  const Reconfiguration& changes_;
+  const Publication& publication_;
+  const Replacements& replacements_;
+  std::map<MemberId, Reporter> peers_;
+  bool is_stopping_ = false;
+
+  std::optional<PeerReported> serving_;  ///< The last report of a peer that serves, until it expires.
+  Instant served_since_ = Instant::never();
+  LogIndex applied_;
+  Instant stuck_since_ = Instant::never();
+  Instant read_waits_since_ = Instant::never();
+  Instant leaderless_since_ = Instant::never();
+  bool is_away_ = false;
+
+  Term led_;  ///< In the last turn, or 0.
+  LogIndex commit_;
+  Instant uncommitted_since_ = Instant::never();
+  bool has_warned_ = false;
+  Instant declines_until_;
+  Instant backs_off_until_;
+  Duration back_off_;
+  METASTORE_FIELDS(peers_, is_stopping_, serving_, served_since_, applied_, stuck_since_, read_waits_since_,
+                   leaderless_since_, is_away_, led_, commit_, uncommitted_since_, has_warned_, declines_until_,
+                   backs_off_until_, back_off_);
+};
+
+}  // namespace metastore
+
+#endif  // METASTORE_CORE_REPLICA_MEMBERS_HEALTH_H_

@@ -1,0 +1,208 @@
+#include "sim/faults/sickness.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace metastore::sim {
+
+struct Sickness::Kind {
+  enum Id : std::uint8_t {
+    slow_leader,
+    leaders_mtu,
+    followers_disk,
+    leaders_disk,
+    cut_link,
+    flapping_link,
+    followers_disks,
+    all_mtus,
+    slow_disks,
+    narrow_links,
+    one_down,
+    followers_apart,
+  };
+
+  Id id;
+  std::string_view name;
+  bool can_serve;  ///< With three members or more.
+  // The most that all members together may do.
+  std::uint64_t step_downs;
+  std::uint64_t handovers;
+  std::uint64_t send_aways;
+  std::int64_t seconds = 30;
+};
+
+namespace {
+
+// clang-format off
+constexpr Sickness::Kind sicknesses[] = {
+    {Sickness::Kind::slow_leader,     "the leader's links are slow",                         true,  0, 0, 0},
+    {Sickness::Kind::leaders_mtu,     "the leader's port drops large packets",               true,  1, 0, 1},
+    {Sickness::Kind::followers_disk,  "a follower's disk hangs",                             true,  0, 0, 1},
+    {Sickness::Kind::leaders_disk,    "the leader's disk hangs",                             true,  0, 0, 1},
+    {Sickness::Kind::cut_link,        "one link of the leader is cut",                       true,  0, 1, 1},
+    {Sickness::Kind::flapping_link,   "a cut follows the leader",                            false, 0, 9, 9, 90},
+    {Sickness::Kind::followers_disks, "all followers' disks hang",                           false, 0, 0, 0},
+    {Sickness::Kind::all_mtus,        "all links drop large packets",                        false, 0, 0, 0},
+    {Sickness::Kind::slow_disks,      "all disks are slow",                                  false, 0, 0, 0},
+    {Sickness::Kind::narrow_links,    "all links are narrow",                                false, 0, 0, 0},
+    {Sickness::Kind::one_down,        "one is cut off, and the leader drops large packets",  false, 1, 0, 1},
+    {Sickness::Kind::followers_apart, "followers are apart, and get no large packets",       false, 0, 0, 0},
+};
+// clang-format on
+
+constexpr std::int64_t reaction_seconds = 15;
+constexpr Impairment wrong_mtu{.packet_bytes_max = 3'500};
+
+}  // namespace
+
+void Sickness::begin() {
+  kind_ = &sicknesses[prng_.below(std::size(sicknesses))];
+  run();
+}
+
+void Sickness::fail(Oracle oracle, const std::string& what) {
+  stage_.oracles.fail(
+      {oracle, world_.now(), std::string(kind_->name) + ", second " + std::to_string(second_) + ": " + what});
+}
+
+void Sickness::run() {
+  timer_ = world_.after(Duration::seconds(1) + Duration::nanoseconds(1), *this);
+  is_over_ = machines_.size() == 1 || !plan_.uses_sockets || second_ == kind_->seconds + reaction_seconds + 10;
+  if (is_over_) return;
+  // The checkup may have stopped a member.
+  const bool is_at_rest = std::ranges::all_of(machines_, [](const auto& one) {
+    return one->is_ready() && !one->is_draining() && one->status().leader != MemberId();
+  });
+  if (second_ < 0 && !is_at_rest) return;
+  if (second_ == -2) {
+    calls_.emplace_back(transports_.first(), machine_at(1).id(), "lease_grant ID: 0xb000000001 TTL: 500 => {*}", true);
+    for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
+      watches_.emplace_back(transports_.of(number), machine_at(number).id(),
+                            "watch create_request { key: '~w' } => {*} etcdserver: server stopped", CallTerms());
+    }
+  }
+  const bool is_repeated = kind_->id == Kind::slow_disks || (kind_->id == Kind::flapping_link && second_ % 10 == 0);
+  if (second_ == 0 || (second_ > 0 && second_ < kind_->seconds && is_repeated)) inject();
+  if (second_ == kind_->seconds) {
+    check_actions();
+    network_.mend_all();
+    for (const auto& machine : machines_) machine->stall(Duration(), false);
+  }
+  check_calls();
+  for (std::uint64_t number = 1; second_ >= 0 && number <= machines_.size(); ++number) call(number);
+  ++second_;
+}
+
+void Sickness::impair(bool is_only_at_leader, const Impairment& how) {
+  for (Site from = 1; from <= machines_.size(); ++from) {
+    for (Site to = 1; to <= machines_.size(); ++to) {
+      if (!is_only_at_leader || from == leader_ || to == leader_) network_.impair(from, to, how);
+    }
+  }
+}
+
+void Sickness::cut(std::uint64_t one, std::uint64_t other) {
+  network_.cut(one, other);
+  network_.cut(other, one);
+}
+
+void Sickness::inject() {
+  trace_.add(world_.now(), "nemesis", std::string(kind_->name));
+  leader_ = leading_machine(machines_).value_or(1);
+  followers_ = draw_order(plan_, prng_);
+  std::erase(followers_, leader_);
+  const Duration length = Duration::seconds(kind_->seconds);
+  switch (kind_->id) {
+    case Kind::slow_leader:
+      return impair(true, {.delay = Duration::milliseconds(300)});
+    case Kind::one_down:
+    case Kind::followers_apart:
+      for (const std::uint64_t one : followers_) {
+        for (const std::uint64_t other : followers_) {
+          if (kind_->id == Kind::followers_apart || one == followers_.front()) cut(one, other);
+        }
+      }
+      if (kind_->id == Kind::one_down) cut(leader_, followers_.front());
+      [[fallthrough]];
+    case Kind::leaders_mtu:
+    case Kind::all_mtus:
+      return impair(kind_->id != Kind::all_mtus, wrong_mtu);
+    case Kind::followers_disk:
+      return machine_at(followers_.front()).stall(length, false);
+    case Kind::leaders_disk:
+      return machine_at(leader_).stall(length, false);
+    case Kind::cut_link:
+    case Kind::flapping_link:
+      network_.mend_all();
+      return cut(leader_, followers_.front());
+    case Kind::followers_disks:
+      for (const std::uint64_t one : followers_) machine_at(one).stall(length, false);
+      return;
+    case Kind::slow_disks:
+      for (const auto& machine : machines_) machine->stall(Duration::seconds(7), false);
+      return;
+    case Kind::narrow_links:
+      return impair(false, {.trickle = Duration::milliseconds(20)});
+  }
+}
+
+void Sickness::call(std::uint64_t number) {
+  const Machine& machine = machine_at(number);
+  const bool is_healed = second_ >= kind_->seconds + reaction_seconds;
+  bool is_owed = is_healed || (kind_->can_serve && machines_.size() >= 3 && second_ >= reaction_seconds &&
+                               second_ < kind_->seconds - 7);
+  const auto send = [&](std::string line) {
+    calls_.emplace_back(transports_.of(number), machine.id(), std::move(line), is_owed);
+  };
+  if (machine.replica().health().sends_clients_away()) {
+    if (is_healed) fail(Oracle::no_false_alarm, "a member does not take its clients again");
+    return send("GET /readyz => 503 *sends its clients away*");
+  }
+  // On narrow links, one write takes eight seconds.
+  const bool is_narrow = kind_->id == Kind::narrow_links;
+  if (!is_narrow || (number == leader_ && second_ % 10 == 0))
+    send("put key: '~s' value: '" + std::string(is_narrow ? 40'000 : 4'000, 'x') + "' => { }");
+  // These faults leave reads and keep-alives working, unless a member acts.
+  is_owed |= kind_->id == Kind::all_mtus || kind_->id == Kind::followers_disks || kind_->id == Kind::followers_apart;
+  send("range key: '~w' => { }");
+  send("lease_keep_alive ID: 0xb000000001 ; END => { ID: * TTL: * }");
+}
+
+void Sickness::check_calls() {
+  calls_.remove_if([this](const Call& call) {
+    const Probe& probe = call.probe;
+    const bool has_failed = probe.has_failed() || world_.now() > probe.sent_at() + Duration::seconds(6);
+    if (call.is_owed && has_failed)
+      fail(Oracle::avoids_sick_members, probe.line().substr(0, 30) + " has got: " + probe.answer());
+    served_ += call.is_owed && probe.has_passed();
+    return probe.has_passed() || has_failed;
+  });
+}
+
+void Sickness::check_actions() {
+  ReplicaCounts all;
+  auto watch = watches_.begin();
+  for (const auto& machine : machines_) {
+    const ReplicaCounts counts = machine->replica().metrics().counts;
+    all.step_downs += counts.step_downs;
+    all.handovers += counts.handovers;
+    all.send_aways += counts.send_aways;
+    if (!watch++->has_passed() && counts.send_aways > 0 && kind_->can_serve)
+      fail(Oracle::avoids_sick_members, "a stale watch stays open");
+  }
+  const std::size_t others = machines_.size() - (kind_->id == Kind::one_down ? 2 : 1);
+  const bool has_other_quorum = others * 2 > machines_.size();
+  if (all.step_downs > (has_other_quorum ? kind_->step_downs : 0)) fail(Oracle::no_false_alarm, "a leader steps down");
+  if (all.handovers > kind_->handovers) fail(Oracle::no_false_alarm, "a leader hands over");
+  if (all.send_aways > kind_->send_aways) fail(Oracle::no_false_alarm, "a member sends its clients away");
+  if (kind_->id == Kind::cut_link && has_other_quorum && all.handovers == 0)
+    fail(Oracle::avoids_sick_members, "the leader does not hand over");
+}
+
+void Sickness::count(Counts& counts) const {
+  if (!has_begun()) return;
+  counts.add("fault: lasting, " + std::string(kind_->name), 1);
+  counts.add("judged: calls during and after a lasting fault", served_);
+}
+
+}  // namespace metastore::sim

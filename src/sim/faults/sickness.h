@@ -1,0 +1,60 @@
+// One lasting fault of disks or links, after the checkup, when nothing else fails. So each fault has one right
+// reaction, which may be none (liveness/no-false-alarm). Meanwhile clients call each member that does not send them
+// away, and must be served after 15 seconds (liveness/avoids-sick-members).
+#ifndef METASTORE_SIM_FAULTS_SICKNESS_H_
+#define METASTORE_SIM_FAULTS_SICKNESS_H_
+
+#include <cstdint>
+#include <list>
+#include <string>
+#include <vector>
+
+#include "sim/clients/probe.h"
+#include "sim/faults/fault_context.h"
+
+namespace metastore::sim {
+
+class Sickness final : private FaultContext, private port::Task {
+ public:
+  struct Kind;
+
+  explicit Sickness(const FaultContext& context) : FaultContext(context) {}
+
+  void begin();
+  bool has_begun() const { return kind_ != nullptr; }
+  bool is_over() const { return is_over_; }
+  void count(Counts& counts) const;
+
+ private:
+  struct Call {
+    Call(ClientTransport& transport, MemberId id, std::string line, bool is_owed_)
+        : probe(transport, id, std::move(line), {}), is_owed(is_owed_) {}
+    Probe probe;
+    bool is_owed;
+  };
+
+  /// Once a second.
+  void run() override;
+  void inject();
+  void impair(bool is_only_at_leader, const Impairment& how);
+  void cut(std::uint64_t one, std::uint64_t other);
+  void call(std::uint64_t number);
+  void check_calls();
+  void check_actions();
+  void fail(Oracle oracle, const std::string& what);
+
+  Prng prng_{plan_.seed, "sickness"};
+  Timer timer_;
+  const Kind* kind_ = nullptr;
+  std::int64_t second_ = -5;  ///< The fault begins at 0.
+  std::uint64_t leader_ = 0;
+  std::vector<std::uint64_t> followers_;
+  std::list<Call> calls_;
+  std::list<Probe> watches_;  ///< One at each member, in their order.
+  std::uint64_t served_ = 0;
+  bool is_over_ = false;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_FAULTS_SICKNESS_H_

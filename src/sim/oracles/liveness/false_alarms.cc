@@ -1,0 +1,50 @@
+#include "sim/oracles/liveness/false_alarms.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace metastore::sim {
+
+void FalseAlarmOracle::on_input(const Input& input) {
+  now_ = input.now;
+  const auto* reported = get_if<PeerReported>(&input.event);
+  if (reported == nullptr) return;
+  if (reported->report.serves) peer_served_at_ = std::max(peer_served_at_, reported->at);
+  reporters_.push_back(reported->peer);
+}
+
+std::string_view FalseAlarmOracle::check_leader(const Replica& replica, bool steps_down, Duration timeout) {
+  const std::vector<MemberId>& voters = replica.raft().conf_state().voters;
+  const Duration quiet = now_ - std::exchange(acted_at_, now_);
+  if (quiet < back_off_) return "causes an election during its back-off";
+  back_off_ = quiet > timeout * 1'280 ? timeout * 20 : std::clamp(back_off_ * 2, timeout * 20, timeout * 1'280);
+  if (steps_down) return now_ < committed_at_ + timeout * 5 ? "steps down, although it commits" : "";
+  const auto is_silent = [&](MemberId id) {
+    return id != replica.config().member && now_ >= heard_at_[id] + timeout * 5;
+  };
+  return std::ranges::any_of(voters, is_silent) ? "" : "hands over, although it reaches all voters";
+}
+
+std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects& effects) {
+  const Duration timeout = std::max(replica.config().election_timeout, Duration::seconds(1));
+  std::string_view wrong;
+  for (const LogLine& line : effects.log_lines) {
+    const bool steps_down = line.message.starts_with("entries do not reach");
+    if (steps_down || line.message.ends_with("-> hand over")) wrong = check_leader(replica, steps_down, timeout);
+  }
+  for (const MemberId id : std::exchange(reporters_, {})) heard_at_[id] = now_;
+  const LogIndex applied = replica.progress().applied;
+  if (std::exchange(applied_, applied) != applied) applied_at_ = now_;
+  if (std::exchange(commit_, replica.raft().commit_index()) != replica.raft().commit_index()) committed_at_ = now_;
+  if (replica.raft().leader() != MemberId()) led_at_ = now_;
+  const Reads& reads = replica.calls().reads;
+  if (!replica.health().needs_read() && !reads.has_gathered() && reads.confirmed() == reads.begun()) read_at_ = now_;
+
+  if (replica.health().sends_clients_away() && now_ >= peer_served_at_ + timeout * 2)
+    return "sends its clients away, although no peer serves";
+  if (effects.send_away == true && now_ < std::min({applied_at_, led_at_, read_at_}) + timeout * 5)
+    return "sends its clients away, although it makes progress";
+  return wrong;
+}
+
+}  // namespace metastore::sim

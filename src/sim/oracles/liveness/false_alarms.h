@@ -1,0 +1,40 @@
+// The oracle liveness/no-false-alarm, as far as one run of one member shows it: each action of --avoid-sick-members
+// follows five election timeouts of trouble. faults/sickness.h knows the real fault, and checks the rest.
+#ifndef METASTORE_SIM_ORACLES_LIVENESS_FALSE_ALARMS_H_
+#define METASTORE_SIM_ORACLES_LIVENESS_FALSE_ALARMS_H_
+
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "core/replica/replica.h"
+
+namespace metastore::sim {
+
+class FalseAlarmOracle {
+ public:
+  void on_input(const Input& input);
+  /// Returns what is wrong, or "".
+  std::string_view on_turn(const Replica& replica, const Effects& effects);
+
+ private:
+  std::string_view check_leader(const Replica& replica, bool steps_down, Duration timeout);
+
+  // By the member's clock.
+  Instant now_;
+  Instant peer_served_at_;
+  Instant applied_at_;
+  Instant committed_at_;
+  Instant led_at_;
+  Instant read_at_;
+  Instant acted_at_;
+  std::map<MemberId, Instant> heard_at_;
+  std::vector<MemberId> reporters_;  ///< Of this turn.
+  LogIndex applied_;
+  LogIndex commit_;
+  Duration back_off_;
+};
+
+}  // namespace metastore::sim
+
+#endif  // METASTORE_SIM_ORACLES_LIVENESS_FALSE_ALARMS_H_

@@ -1,0 +1,86 @@
+"""--initial-root-password-file on real members. The simulator adds the crashes."""
+
+import contextlib
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.options import METASTORE
+
+IGNORED = "--initial-root-password-file is ignored"
+
+
+class RootPassword(unittest.TestCase):
+    def flags(self, content):
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "password")
+        file.write_bytes(content)
+        return ["--bcrypt-cost=4", f"--initial-root-password-file={file}"]
+
+    def logs_in(self, member, password):
+        login = {"name": "root", "password": password}
+        return HttpClient(self, member.endpoint).attempt("auth/authenticate", login)[0] == 200
+
+    def is_open(self, member):
+        return HttpClient(self, member.endpoint).attempt("kv/range", {"key": b64("a")})[0] == 200
+
+    def restart(self, member):
+        member.terminate()
+        member.start()
+
+    def test_members_await_each_other_and_agree_on_one_password(self):
+        cluster = Cluster(METASTORE)
+        self.enterContext(contextlib.ExitStack()).push(cluster)
+        first, second, last = cluster.members
+        probes = f"{HOST}:{free_ports(1)[0]}"
+        for member in first, second:
+            member.arguments += self.flags(f"secret of {member.name}".encode())
+        first.arguments.append(f"--listen-metrics-urls=http://{probes}")
+        for member in cluster.members:
+            member.start(wait=False)
+        wait_until(lambda: "m3 (lacks the flag)" in first.log())
+        statuses = [HttpClient(self, probes).request("GET", page)[0] for page in ("/livez", "/readyz")]
+        self.assertEqual(statuses, [200, 503])
+        last.arguments += self.flags(b"secret of m3")
+        self.restart(last)
+        self.assertFalse(any(map(self.is_open, cluster.members)))
+        losers = [one for one in cluster.members if not self.logs_in(first, f"secret of {one.name}")]
+        self.assertEqual(len(losers), 2)
+        wait_until(lambda: losers == [one for one in cluster.members if "another password" in one.log()])
+        for member in cluster.members:
+            member.terminate()
+            self.assertEqual(subprocess.call(["grep", "-rq", "secret of", member.directory]), 1)
+
+    def test_a_new_password_and_auth_disable_are_never_undone(self):
+        member = self.enterContext(Server(METASTORE, self.flags(b"first")))
+        self.assertEqual(etcdctl(member.endpoint, "--user=root:first", "role", "list")[1], "root\n")
+        etcdctl(member.endpoint, "--user=root:first", "user", "passwd", "root", "--interactive=false", stdin="next\n")
+        self.restart(member)
+        self.assertEqual(etcdctl(member.endpoint, "--user=root:next", "auth", "disable")[0], 0)
+        for count in 1, 2:
+            self.restart(member)
+            self.assertTrue(self.is_open(member))
+            self.assertEqual(member.log().count(IGNORED), count)
+
+    def test_a_cluster_that_has_taken_a_write_is_not_changed(self):
+        for route, request in (("kv/put", {"key": b64("a")}), ("auth/user/add", {"name": "root", "password": "own"}),
+                               ("lease/grant", {"ID": 7, "TTL": 600})):
+            with self.subTest(route), Server(METASTORE, environment={"ETCD_ROOT_PASSWORD": "hidden"}) as member:
+                http = HttpClient(self, member.endpoint)
+                http.call(route, **request)
+                self.assertIn("to create root, give --initial-root-password-file", member.log())
+                member.arguments += self.flags(b"first")
+                for _ in range(2):
+                    self.restart(member)
+                    http.attempt("lease/revoke", {"ID": 7})
+                    self.assertTrue(self.is_open(member))
+                self.assertIn(IGNORED, member.log())
+
+    def test_files_as_editors_save_them(self):
+        for encoding in "utf-8", "utf-8-sig", "utf-16":
+            with Server(METASTORE, self.flags("a word\r\n".encode(encoding))) as member:
+                self.assertTrue(self.logs_in(member, "a word"), encoding)
+        for content, words in (b"\n", "is empty"), (b"a\nb", "one line"), (b"a" * 73, "72 bytes"), (b"p\xff", "UTF-8"):
+            self.assertRaisesRegex(AssertionError, words, Server(METASTORE, self.flags(content)).__enter__)

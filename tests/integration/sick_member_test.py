@@ -1,0 +1,101 @@
+"""What clients and operators see of a member that is half alive. The simulator covers the rules and false alarms."""
+
+import socket
+import subprocess
+import unittest
+
+from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.servers import HOST, Cluster, etcdctl, eventually, free_ports
+from tests.integration.switchboard import Switchboard
+from tests.options import METASTORE, SIMULATOR
+
+PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
+SETTINGS, GOAWAY = 4, 7
+
+
+def frame_types(connection):
+    with connection.makefile("rb") as stream:
+        while head := stream.read(9):
+            stream.read(int.from_bytes(head[:3]))
+            yield head[3]
+
+
+class SickMember(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(METASTORE, arguments=["--console", "--limits=append_window_bytes_max=100000"])
+        self.network = self.enterContext(Switchboard(self.cluster.members))
+        self.local = dict(zip(self.cluster.members, (f"{HOST}:{port}" for port in free_ports(3)), strict=True))
+        for member, local in self.local.items():
+            member.arguments.append(f"--listen-client-urls=http://{member.endpoint},http://{local}")
+        self.leader = self.enterContext(self.cluster).leader()
+        self.follower, self.third = (one for one in self.cluster.members if one is not self.leader)
+
+    def watch(self, endpoint, requires_leader):
+        headers = {"Grpc-Metadata-Hasleader": "true"} if requires_leader else {}
+        stream = HttpClient(self, endpoint, headers).open("POST", "/v3/watch", {"create_request": {"key": b64("k")}})
+        self.assertIn(b"created", stream.readline())
+        return stream
+
+    def dial(self):
+        connection = self.enterContext(socket.create_connection((HOST, self.follower.client_port), 60))
+        connection.sendall(PREFACE)
+        return connection
+
+    def elections(self):
+        for member in self.cluster.members:
+            member.terminate(30)
+        return subprocess.check_output([SIMULATOR, "explain", "--elections",
+                                        *(member.data_directory for member in self.cluster.members)], text=True)
+
+    def test_a_member_with_a_hung_disk_sends_its_clients_away_until_it_has_caught_up(self):
+        sick, local = self.follower, self.local[self.follower]
+        http, earlier = HttpClient(self, sick.endpoint), self.dial()
+        ends = [(self.watch(sick.endpoint, True), b"no leader"), (self.watch(sick.endpoint, False), b"server stopped"),
+                (self.watch(local, True), b"no leader")]
+        spared = self.watch(local, False)
+        with sick.slow_syncs(600):
+            for key in "abck":
+                HttpClient(self, self.leader.endpoint).put_all([key], "v" * 100_000)
+            for stream, words in ends:
+                self.assertIn(words, stream.read())
+            wait_until(lambda: "the disk finishes no write" in sick.log())
+            self.assertIn(GOAWAY, frame_types(earlier))
+            later = self.dial()
+            self.assertEqual(http.attempt("kv/range", {"key": b64("a"), "serializable": True})[0], 503)
+            for page, status in ("readyz", 503), ("health", 503), ("livez", 200), ("console/", 200):
+                self.assertEqual(http.request("GET", f"/{page}")[0], status, page)
+            self.assertIn(b'"sends_clients_away":true', http.request("GET", "/accounting/cluster")[1])
+            self.assertIn("\nmetastore_sends_clients_away 1", subprocess.check_output(
+                ["curl", "-s", "--http2-prior-knowledge", f"{sick.endpoint}/metrics"], text=True))
+            self.assertEqual(etcdctl(local, "get", "a", "--consistency=s")[0], 0)
+            later.setblocking(False)
+            self.assertRaises(BlockingIOError, later.recv, 1)
+        later.settimeout(60)
+        self.assertEqual(SETTINGS, next(frame_types(later)))
+        self.assertIn(b"events", spared.readline())
+        self.assertIn("cannot serve, and sends its clients away", self.elections())
+
+    def test_a_leader_that_cannot_replicate_steps_down(self):
+        self.network.dropping.add(self.leader.name)
+        etcdctl(self.leader.endpoint, "put", "large", stdin="v" * 100_000)
+        self.assertEqual(eventually(lambda: etcdctl(self.follower.endpoint, "put", "small", "v"))[0], 0)
+        self.assertIn("entries do not reach a healthy quorum", self.elections())
+
+    def test_a_leader_with_a_cut_link_hands_over(self):
+        self.network.cut(self.leader, self.follower)
+        wait_until(lambda: "-> hand over" in self.leader.log())
+        self.assertIs(self.cluster.leader(), self.third)
+        self.assertIn("another member reaches more voters", self.elections())
+
+    def test_a_restarted_member_is_ready_for_the_chart_once_it_has_met_the_running_voters(self):
+        def status(query):
+            return HttpClient(self, self.follower.endpoint).request("GET", "/readyz" + query)[0]
+
+        self.follower.kill()
+        self.network.cut(self.follower, self.third)
+        self.follower.start()
+        self.assertEqual((status(""), status("?include=peers")), (200, 503))
+        self.third.kill()
+        wait_until(lambda: status("?include=peers") == 200)
+        self.third.start()
+        self.assertEqual(status("?include=peers"), 200)
