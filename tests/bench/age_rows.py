@@ -3,12 +3,11 @@ store never holds more than 10 MB. A member is young after three compactions."""
 
 import json
 import re
-import sys
 import time
 from pathlib import Path
 from typing import Any
 
-from tests.bench.process_figures import bytes_to_disk, cpu_seconds
+from tests.bench.process_figures import bytes_to_device, cpu_seconds
 from tests.integration.servers import Server, etcdctl
 
 WRITES_A_DAY = 1_100_000
@@ -31,12 +30,14 @@ def status_of(server: Server) -> Any:
 
 def live(bench: Any, server: Server, rounds: int) -> Figures:
     pid = server.process.pid
-    written, cpu = bytes_to_disk(pid), cpu_seconds(pid)
+    before, cpu = bytes_to_device(server.directory, [pid]), cpu_seconds(pid)
     for number in range(rounds):
-        print(f"compaction {number + 1} of {rounds}", end="\r", file=sys.stderr, flush=True)
+        if number % 100 == 0:
+            print(f"  compaction {number + 1} of {rounds}", flush=True)
         bench.client(server, "fill", keys=KEYS, value=VALUE_BYTES, in_flight=1)
         ctl(server, "compact", "--physical", str(status_of(server)["header"]["revision"]))
-    return {("bytes to disk for a write", "bytes"): (bytes_to_disk(pid) - written) / (rounds * KEYS),
+    written = bytes_to_device(server.directory, [pid]) - before
+    return {("bytes to disk for a write", "bytes"): written / (rounds * KEYS),
             ("CPU for a write", "µs"): (cpu_seconds(pid) - cpu) * 1e6 / (rounds * KEYS)}
 
 

@@ -461,6 +461,8 @@ class Bench:
         return syncs
 
     def run(self):
+        if not self.settings.smoke:
+            os.sync()  # Else the disk would write the build's files during a round.
         syncs = {side: self.see_fsync(side) for side in self.binaries}
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
         print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))

@@ -10,11 +10,11 @@ from typing import Any
 
 # A pattern for each row's metric, and its label.
 LOADS = {
-    r"range, 64 in flight, [\d,]+ keys": "linearizable reads",
-    r"put, 64 in flight, [\d,]+ keys": "puts",
+    r"linearizable range, 64 in flight, \d+ random keys": "linearizable reads",
+    r"put, 64 in flight, \d+ random keys": "puts",
     r"three members: put at the leader, 64 in flight": "puts, three members",
     r"put, 64 in flight, a sync takes 2 ms": "puts, slow disk",
-    r"watch fan-out to 1,?000, events": "events to 1,000 watchers",
+    r"watch fan-out to 1000, events": "events to 1,000 watchers",
     r"put of 12 KB, 64 in flight on 8 connections": "puts of 12 KB",
     r"12 KB: list of 500, 8 in flight": "lists of 500 × 12 KB",
 }

@@ -10,7 +10,7 @@ from typing import Any
 
 from tests.bench.calibration import highest_rate
 from tests.bench.cluster_rows import end
-from tests.bench.process_figures import bytes_to_disk, cpu_seconds, megabytes_on_disk
+from tests.bench.process_figures import bytes_to_device, cpu_seconds, megabytes_on_disk
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, free_ports
 
@@ -116,7 +116,7 @@ class KubernetesRows:
         before: list[float] = []
 
         def begin() -> None:
-            before.extend((sum(map(cpu_seconds, pids)), sum(map(bytes_to_disk, pids))))
+            before.extend((sum(map(cpu_seconds, pids)), bytes_to_device(self.bench.scratch, pids)))
 
         # Only a trial of a rate gives up when it is far behind.
         seen = self.succeeding(endpoints, "run", begin, rate=FIXED_RATE, milliseconds=int(self.fixed_seconds * 1000),
@@ -125,7 +125,7 @@ class KubernetesRows:
                    for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"),
                                       ("consistent gets", "gets"))
                    for percentile, milliseconds in seen[kind].items()}
-        written = (sum(map(bytes_to_disk, pids)) - before[1]) / len(members)
+        written = (bytes_to_device(self.bench.scratch, pids) - before[1]) / len(members)
         disks = [megabytes_on_disk(member.data_directory, has_recorder=False) for member in members]
         return figures | {
             "CPU of all members": (sum(map(cpu_seconds, pids)) - before[0]) / self.fixed_seconds,

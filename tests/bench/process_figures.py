@@ -48,6 +48,17 @@ def bytes_to_disk(pid: int) -> int:
         return int(re.findall(r"^write_bytes: (\d+)", lines.read(), re.M)[0])
 
 
+def bytes_to_device(directory: str, pids: list[int]) -> int:
+    """What the directory's device has written. Linux charges a process for a whole folio when it dirties one page,
+    which can double the figure. So the processes' counts serve only where the file system names no device."""
+    device = os.stat(directory).st_dev
+    try:
+        with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat", encoding="ascii") as counts:
+            return int(counts.read().split()[6]) * 512
+    except FileNotFoundError:
+        return sum(map(bytes_to_disk, pids))
+
+
 def resident_megabytes(pid: int) -> float:
     with open(f"/proc/{pid}/status", encoding="ascii", errors="replace") as lines:
         status = lines.read()

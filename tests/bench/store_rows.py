@@ -14,7 +14,7 @@ from typing import Any
 
 from tests.bench.kubernetes_rows import FIXED_RATE
 from tests.bench.memory_cap import memory_cap
-from tests.bench.process_figures import AnonymousPeak, bytes_to_disk, cpu_seconds, megabytes_on_disk
+from tests.bench.process_figures import AnonymousPeak, bytes_to_device, cpu_seconds, megabytes_on_disk
 from tests.integration.servers import Server, etcdctl
 
 POD_BYTES = 15_000
@@ -143,12 +143,13 @@ class StoreRows:
         pid = member.process.pid
         # The first run lets the work end that the fill has left.
         self.seen_by(self.load(member, "run", milliseconds=int(self.seconds * 250)))
-        before = cpu_seconds(pid), bytes_to_disk(pid)
+        before = cpu_seconds(pid), bytes_to_device(member.directory, [pid])
         seen = self.seen_by(self.load(member, "run", milliseconds=int(self.seconds * 1000)))
         for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists")):
             self.figures |= {f"{name}: {percentile}": value for percentile, value in seen[kind].items()}
         self.figures["CPU"] = (cpu_seconds(pid) - before[0]) / self.seconds
-        self.figures["bytes written for a byte of values"] = (bytes_to_disk(pid) - before[1]) / seen["value_bytes"]
+        written = bytes_to_device(member.directory, [pid]) - before[1]
+        self.figures["bytes written for a byte of values"] = written / seen["value_bytes"]
         self.figures["disk without the recorder"] = disk = megabytes_on_disk(member.data_directory, has_recorder=False)
         self.figures["disk for the recorder"] = megabytes_on_disk(member.data_directory) - disk
 
