@@ -20,6 +20,8 @@ class EngineReader {
   EngineReader& operator=(const EngineReader&) = delete;
   ~EngineReader() { end_child(); }
 
+  /// A read does this if needed. But the child keeps a copy of this process's memory, so an early start costs less.
+  port::StorageStatus start_child();
   /// Passes all records to `visitor`, in slices. Later slices may show a later state of the file.
   port::StorageStatus read(const std::string& path, port::RowVisitor& visitor);
   /// Passes the whole rows of these keys to `visitor`. In place of a key without a row, it passes the next row.
@@ -32,7 +34,6 @@ class EngineReader {
   /// From each key on: the rows up to `bytes`, and at least one. Returns their keys and values, encoded.
   port::StorageResult<std::string> ask(const std::string& path, std::span<const std::string> keys, std::uint64_t bytes,
                                        bool wants_outlines);
-  port::StorageStatus start_child();
   void end_child();
 
   pid_t child_ = -1;

@@ -135,6 +135,8 @@ StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) 
   const auto numbers = trace.numbers();
   if (!numbers) return numbers.error();
   if (is_tool && numbers.value().empty()) return StorageError{path + " holds no trace"};
+  if (const auto status = user == User::observer ? trace.engine_reader_->start_child() : Done{}; !status)
+    return status.error();
   return trace;
 }
 

@@ -48,6 +48,16 @@ class Follow(unittest.TestCase):
             self.assertRegex(checker.finish(), r"\d{3} responses, \d+ events, (no|0) violations")
             self.assertEqual(checker.metric("skipped"), 0, checker.log())
 
+    def test_its_reader_process_starts_before_it_could_inherit_a_store(self):
+        with Server(METASTORE) as member:
+            checker = self.follow(member)
+            self.put_and_await(member, checker)
+            children = []
+            for status in Path("/proc").glob("[0-9]*/status"):
+                with contextlib.suppress(OSError):
+                    children += [status] * status.read_bytes().count(b"\nPPid:\t%d\n" % checker.process.pid)
+            self.assertEqual(len(children), 1)
+
     def test_what_it_misses_counts_as_skipped_and_a_restart_keeps_the_figures(self):
         with Server(METASTORE, ["--trace-size=1MiB", "--limits=wal_segment_bytes=131072"]) as member:
             checker, http = self.follow(member), HttpClient(self, member.endpoint)

@@ -50,7 +50,7 @@ Replayer::Found Replayer::next() {
     begin_checking();
   }
   if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
-  if (found == Found::cut) say("the turns end without a note, by a kill or a gap: " + place());
+  if (found == Found::cut) say("the turns end without a note, by a kill, a gap or a snapshot: " + place());
   if ((found == Found::skipped || found == Found::damage) && !options_.follows) omissions_.push_back(playback_->text());
   if (found == Found::skipped) say("skipped " + playback_->text());
   if (found == Found::damage) {
