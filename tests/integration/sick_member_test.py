@@ -81,6 +81,12 @@ class SickMember(unittest.TestCase):
         self.assertEqual(eventually(lambda: etcdctl(self.follower.endpoint, "put", "small", "v"))[0], 0)
         self.assertIn("entries do not reach a healthy quorum", self.elections())
 
+    def test_a_leader_that_gets_no_large_writes_steps_down_and_sends_its_clients_away(self):
+        self.network.dropping.add(self.leader.name)
+        done = eventually(lambda: etcdctl(self.follower.endpoint, "put", "large", stdin="v" * 100_000))
+        self.assertEqual(done[0], 0)
+        wait_until(lambda: "sending its clients away" in self.leader.log())
+
     def test_a_leader_with_a_cut_link_hands_over(self):
         self.network.cut(self.leader, self.follower)
         wait_until(lambda: "-> hand over" in self.leader.log())

@@ -1,17 +1,17 @@
-// Carries health reports in pings and pongs. These travel on four connections between two members, so a report gets
-// through while large messages block some of them. The newest report of each peer waits here for the replica's next
-// turn.
+// Carries health reports in pings and pongs, and adds what only the peer link can see. Two members have four
+// connections, so a report gets through while some of them are blocked. The newest report of each peer waits here for
+// the replica's next turn.
 //
-// If all links drop large packets, a new leader could not commit its first entry, and reads would stop too. So the
-// followers of a stuck leader test their own links, with padded pongs. A lost pong blocks no message, because messages
-// travel in the other direction.
+// With a wrong MTU, small packets arrive, but a large one is lost and blocks its connection. A member whose connection
+// falls silent after a large message cannot tell which end is at fault. So it asks for probes: while a link is blocked,
+// all members pad some pongs on the bulk connections. Their reports then show which links carry large packets. A lost
+// pong blocks no message, because messages travel in the other direction.
 #ifndef METASTORE_NET_PEER_HEALTH_EXCHANGE_H_
 #define METASTORE_NET_PEER_HEALTH_EXCHANGE_H_
 
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "core/replica/boundary/input.h"
@@ -21,59 +21,64 @@ namespace metastore::net {
 
 class HealthExchange {
  public:
+  void on_sent(Instant now, MemberId to, Lane lane, std::uint64_t bytes) {
+    if (bytes > small_packet_bytes) links_[to].connection(lane).sent_large_at = now;
+  }
+  /// Bytes have arrived on a connection that carries this member's messages.
+  void on_response(Instant now, MemberId from, Lane lane) { links_[from].connection(lane).progressed_at = now; }
   /// A part of a large message has arrived.
-  void on_part(Instant now) { receives_until_ = now + evidence_time; }
-  /// For a pong on the connection for large messages. It exceeds a jumbo frame.
-  std::size_t padding_for(Instant now, MemberId to) const {
-    return now < probes_until_ && now >= receives_until_ && to != stuck_leader_ ? 10'000 : 0;
-  }
+  void on_part(Instant now, MemberId from) { links_[from].receives_until = now + evidence_time; }
+  void on_ping(Instant now, MemberId from, const Ping& ping);
 
-  void attach(Instant now, std::optional<HealthReport> report, Ping& ping) {
-    if (!report) return;
-    ping.report_number = ++sent_;
-    ping.report = *std::move(report);
-    ping.report.is_receiving = now < receives_until_;
-    for (const auto& [id, sender] : senders_) {
-      if (now < sender.probed_until) ping.report.probed.push_back(id);
-    }
-  }
-
-  void on_ping(Instant now, MemberId from, const Ping& ping) {
-    if (sent_ == 0 || ping.report_number == 0) return;
-    Sender& sender = senders_[from];
-    if (ping.padding > 0) sender.probed_until = now + evidence_time;
-    if (sender.run == ping.run_id && ping.report_number <= sender.number) return;
-    sender.run = ping.run_id;
-    sender.number = ping.report_number;
-    if (ping.report.is_stuck) {
-      stuck_leader_ = from;
-      probes_until_ = now + evidence_time;
-    }
-    if (now < sender.due_at) return;
-    sender.due_at = now + Duration::milliseconds(400);
-    waiting_[from] = {from, now, ping.report};
-  }
-
-  void take(std::vector<Input>& inputs) {
-    while (!waiting_.empty()) inputs.push_back({{}, std::move(waiting_.extract(waiting_.begin()).mapped())});
-  }
+  void attach(Instant now, MemberId to, std::optional<HealthReport> report, Ping& ping);
+  /// Makes a pong a probe, if one is due.
+  void pad(Instant now, MemberId to, Ping& pong);
+  void take(std::vector<Input>& inputs);
 
  private:
   /// Three pings.
   static constexpr Duration evidence_time = Duration::milliseconds(1'500);
+  /// With its headers, it fits the smallest MTU of IPv6.
+  static constexpr std::uint64_t small_packet_bytes = 1'100;
 
-  struct Sender {
-    RunId run;
-    std::uint64_t number = 0;
-    Instant probed_until;
-    Instant due_at;  ///< Under load, pings are more frequent than the replica and its trace need.
+  struct Connection {
+    bool is_silent(Instant now) const { return now >= progressed_at + evidence_time; }
+    /// Pongs for earlier pings may arrive after the message was sent.
+    bool has_lost_message(Instant now) const {
+      return is_silent(now) && sent_large_at && *sent_large_at + evidence_time > progressed_at;
+    }
+
+    Instant progressed_at;
+    std::optional<Instant> sent_large_at;
   };
 
+  struct Link {
+    Connection& connection(Lane lane) { return lane == Lane::bulk ? bulk : urgent; }
+    bool is_fresh(Instant now) const { return now < reported_at + evidence_time; }
+    bool is_blocked() const { return is_blocked_here || is_blocked_there; }
+
+    Connection urgent;
+    Connection bulk;
+    // Of the peer's newest report.
+    RunId run;
+    std::uint64_t report_number = 0;
+    Instant reported_at;
+    bool is_blocked_there = false;
+
+    bool is_blocked_here = false;
+    Instant receives_until;
+    Instant probed_until;
+    Instant next_probe_at;
+    Instant next_input_at;
+  };
+
+  bool wants_probes(Instant now) const;
+  void check_connections(Instant now, const Ping& ping, Link& link);
+
   std::uint64_t sent_ = 0;
-  Instant receives_until_;
-  MemberId stuck_leader_;
+  Instant wants_probes_until_;
   Instant probes_until_;
-  std::map<MemberId, Sender> senders_;
+  std::map<MemberId, Link> links_;
   std::map<MemberId, PeerReported> waiting_;
 };
 

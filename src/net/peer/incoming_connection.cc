@@ -69,8 +69,8 @@ void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
                      is_stranger ? "this is the peer port of a MetaStore member; clients use --listen-client-urls"
                                  : std::string(describe(frame.error()))});
     }
-    if (hello_.lane == Lane::bulk && is_admitted() && reader_.is_within_message())
-      acceptor_.context_.health.on_part(loop().now());
+    if (is_admitted() && reader_.is_within_message())
+      acceptor_.context_.health.on_part(loop().now(), hello_.from.member);
     if (!frame.value().has_value()) return;
     heard_ = loop().now();
     on_frame(*frame.value());
@@ -227,11 +227,10 @@ void PeerAcceptor::IncomingConnection::leave(State state) {
 void PeerAcceptor::IncomingConnection::flush() {
   if (is_writing_ || connection_ == nullptr) return;
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
-    Ping pong = acceptor_.context_.ping(*number, urls_index_);
+    Ping pong = acceptor_.context_.ping(hello_.from.member, *number, urls_index_);
     pong.wants_reversal = has_asked_reversal_ = wants_reversal();
     pong.confirms_caller = channel(Lane::urgent).accepted() == hello_.from;
-    if (hello_.lane == Lane::bulk)
-      pong.padding = acceptor_.context_.health.padding_for(loop().now(), hello_.from.member);
+    if (hello_.lane == Lane::bulk) acceptor_.context_.health.pad(loop().now(), hello_.from.member, pong);
     append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
   if (outgoing_.empty()) return;

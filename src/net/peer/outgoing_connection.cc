@@ -31,7 +31,7 @@ void PeerChannel::OutgoingConnection::greet(std::unique_ptr<port::Connection> co
   connection_->set_user(*this);
   state_ = State::greeting;
   context_.ports.loop.run_at(*this, channel_.now() + call_patience(context_.limits));
-  Ping ping = context_.ping(0, std::nullopt);
+  Ping ping = context_.ping(channel_.peer_, 0, std::nullopt);
   ping.token = context_.flags.token;
   std::string out;
   append_frame(out, FrameKind::hello, encode(Hello{context_.self, channel_.peer_, channel_.lane_}));
@@ -50,6 +50,7 @@ void PeerChannel::OutgoingConnection::write(Rope bytes) {
 
 void PeerChannel::OutgoingConnection::on_bytes(BytesView bytes) {
   context_.counts.received_bytes += bytes.size();
+  context_.health.on_response(channel_.now(), channel_.peer_, channel_.lane_);
   const bool is_http = state_ == State::greeting && bytes.starts_with("HTTP/");
   while (state_ == State::greeting || state_ == State::welcomed) {
     const auto frame = reader_.next(bytes);

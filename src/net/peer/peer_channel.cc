@@ -88,13 +88,15 @@ void PeerChannel::queue(Envelope message) {
   }
   const bool knows_reminders = is_connected() && answering()->run_id.is_known();
   if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
+  const std::uint64_t bytes = size_bytes(message);
+  // A wrong MTU can also break the TLS handshake.
+  if (!is_connected()) context_.health.on_sent(now(), peer_, lane_, bytes);
   // Raft repeats its messages, and these would be stale once there is a connection. A forwarded proposal is not
   // repeated, and its peer has been heard from as the leader. So it waits for a call that is made at once.
   if (!is_connected() && call_ == nullptr) {
     if (!holds_alternative<ProposalForward>(message.message) || addresses_.empty()) return count_dropped(1);
     call_soon();
   }
-  const std::uint64_t bytes = size_bytes(message);
   const std::uint64_t bytes_max =
       lane_ == Lane::bulk ? context_.limits.peer_bulk_bytes_max : context_.limits.peer_urgent_bytes_max;
   // One message always fits, however large. When the queue is full, the newest message is dropped: the first entries
@@ -144,17 +146,19 @@ void PeerChannel::flush() {
   if (lane_ == Lane::bulk && has_messages && std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
+    // Also without messages. On a slow link, entries then stay on the bulk connection, and delay no heartbeat.
     settling_ping_ = next_ping_++;
     if (lane_ == Lane::urgent && timed_ping_ <= answered_ping_) {
       timed_ping_ = settling_ping_;
       pinged_at_ = now();
     }
-    append_frame(out.tail(), FrameKind::ping, encode(context_.ping(settling_ping_, current_->urls_index())));
+    append_frame(out.tail(), FrameKind::ping, encode(context_.ping(peer_, settling_ping_, current_->urls_index())));
   } else if (has_messages) {
     // No ping behind these messages has been sent yet; the next one will settle them.
     settling_ping_ = next_ping_;
   }
   if (out.empty()) return;
+  context_.health.on_sent(now(), peer_, lane_, out.size());
   context_.counts.sent_bytes += out.size();
   traffic_.sent_bytes += out.size();
   current_->write(std::move(out));

@@ -96,6 +96,8 @@ std::string encode(const Ping& ping) {
   if (ping.report_number == 0) return bytes;
   out.u64(ping.report_number);
   write_value(out, ping.report);
+  write_value(out, ping.is_receiving);
+  write_value(out, ping.wants_probes);
   out.bytes(std::string(ping.padding, '\0'));
   return bytes;
 }
@@ -170,6 +172,8 @@ Ping decode_ping(BytesView bytes) {
   if (in.at_end()) return ping;
   const std::uint64_t number = in.u64();
   read_value(in, ping.report);
+  read_value(in, ping.is_receiving);
+  read_value(in, ping.wants_probes);
   ping.padding = in.bytes().size();
   if (in.ok()) ping.report_number = number;
   return ping;

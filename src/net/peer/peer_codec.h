@@ -91,7 +91,9 @@ struct Ping {
   // From 0.7 on.
   std::uint64_t report_number = 0;  ///< Rises within a run. 0: there is no report.
   HealthReport report = {};
-  std::size_t padding = 0;  ///< So many zeros follow the report.
+  bool is_receiving = false;  ///< Bytes of an unfinished large message arrive from the receiver of this ping.
+  bool wants_probes = false;  ///< A large message of the sender is lost.
+  std::size_t padding = 0;    ///< So many zeros follow the report.
 };
 
 enum class RefusalReason : std::uint8_t {

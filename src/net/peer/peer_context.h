@@ -88,7 +88,7 @@ class PeerChannel;
 /// Shared by all parts of one link.
 struct PeerContext {
   /// A ping or pong. `known_there`: the urls_index that the receiver has reported.
-  Ping ping(std::uint64_t number, std::optional<LogIndex> known_there);
+  Ping ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there);
   /// Takes the health report and the URLs in a peer's ping or pong if they are newer.
   void learn(MemberId from, const Ping& received);
 

@@ -9,15 +9,19 @@ struct Sickness::Kind {
   enum Id : std::uint8_t {
     slow_leader,
     leaders_mtu,
+    one_writers_mtu,
+    one_ways_mtu,
     followers_disk,
     leaders_disk,
     cut_link,
     flapping_link,
     followers_disks,
+    mtu_and_disks,
     all_mtus,
     slow_disks,
     narrow_links,
     one_down,
+    sick_successor,
     followers_apart,
   };
 
@@ -37,15 +41,19 @@ namespace {
 constexpr Sickness::Kind sicknesses[] = {
     {Sickness::Kind::slow_leader,     "the leader's links are slow",                         true,  0, 0, 0},
     {Sickness::Kind::leaders_mtu,     "the leader's port drops large packets",               true,  1, 0, 1},
+    {Sickness::Kind::one_writers_mtu, "the leader drops the large writes of one member",     true,  1, 0, 2},
+    {Sickness::Kind::one_ways_mtu,    "a follower's large packets do not reach the leader",  true,  0, 0, 1, 60},
     {Sickness::Kind::followers_disk,  "a follower's disk hangs",                             true,  0, 0, 1},
     {Sickness::Kind::leaders_disk,    "the leader's disk hangs",                             true,  0, 0, 1},
     {Sickness::Kind::cut_link,        "one link of the leader is cut",                       true,  0, 1, 1},
     {Sickness::Kind::flapping_link,   "a cut follows the leader",                            false, 0, 9, 9, 90},
     {Sickness::Kind::followers_disks, "all followers' disks hang",                           false, 0, 0, 0},
+    {Sickness::Kind::mtu_and_disks,   "followers hang, and the leader drops large packets",  false, 0, 0, 0},
     {Sickness::Kind::all_mtus,        "all links drop large packets",                        false, 0, 0, 0},
     {Sickness::Kind::slow_disks,      "all disks are slow",                                  false, 0, 0, 0},
     {Sickness::Kind::narrow_links,    "all links are narrow",                                false, 0, 0, 0},
     {Sickness::Kind::one_down,        "one is cut off, and the leader drops large packets",  false, 1, 0, 1},
+    {Sickness::Kind::sick_successor,  "a follower's MTU is wrong, then the leader is lost",  false, 1, 0, 3},
     {Sickness::Kind::followers_apart, "followers are apart, and get no large packets",       false, 0, 0, 0},
 };
 // clang-format on
@@ -83,6 +91,11 @@ void Sickness::run() {
   }
   const bool is_repeated = kind_->id == Kind::slow_disks || (kind_->id == Kind::flapping_link && second_ % 10 == 0);
   if (second_ == 0 || (second_ > 0 && second_ < kind_->seconds && is_repeated)) inject();
+  // A member knows that its disk hangs only once it has something to write.
+  if (second_ == 1 && kind_->id == Kind::mtu_and_disks) impair(true, wrong_mtu);
+  if (second_ == 12 && kind_->id == Kind::sick_successor) {
+    for (const std::uint64_t one : followers_) cut(leader_, one);
+  }
   if (second_ == kind_->seconds) {
     check_actions();
     network_.mend_all();
@@ -99,6 +112,12 @@ void Sickness::impair(bool is_only_at_leader, const Impairment& how) {
       if (!is_only_at_leader || from == leader_ || to == leader_) network_.impair(from, to, how);
     }
   }
+}
+
+Impairment Sickness::draw_mtu() {
+  // The smaller value travels with the heartbeats, and the larger one on the bulk connection.
+  value_bytes_ = prng_.below(2) == 0 ? 2'500 : 4'000;
+  return {.packet_bytes_max = 2'400};
 }
 
 void Sickness::cut(std::uint64_t one, std::uint64_t other) {
@@ -135,6 +154,15 @@ void Sickness::inject() {
     case Kind::flapping_link:
       network_.mend_all();
       return cut(leader_, followers_.front());
+    case Kind::one_writers_mtu:
+      only_writer_ = 1 + prng_.below(machines_.size());
+      return impair(true, draw_mtu());
+    case Kind::one_ways_mtu:
+      return network_.impair(followers_.front(), leader_, draw_mtu());
+    case Kind::sick_successor:
+      for (Site to = 1; to <= machines_.size(); ++to) network_.impair(followers_.front(), to, wrong_mtu);
+      return;
+    case Kind::mtu_and_disks:
     case Kind::followers_disks:
       for (const std::uint64_t one : followers_) machine_at(one).stall(length, false);
       return;
@@ -142,6 +170,7 @@ void Sickness::inject() {
       for (const auto& machine : machines_) machine->stall(Duration::seconds(7), false);
       return;
     case Kind::narrow_links:
+      value_bytes_ = 40'000;
       return impair(false, {.trickle = Duration::milliseconds(20)});
   }
 }
@@ -161,7 +190,8 @@ void Sickness::call(std::uint64_t number) {
   // On narrow links, one write takes eight seconds.
   const bool is_narrow = kind_->id == Kind::narrow_links;
   if (!is_narrow || (number == leader_ && second_ % 10 == 0))
-    send("put key: '~s' value: '" + std::string(is_narrow ? 40'000 : 4'000, 'x') + "' => { }");
+    send("put key: '~s' value: '" + std::string(only_writer_.value_or(number) == number ? value_bytes_ : 1, 'x') +
+         "' => { }");
   // These faults leave reads and keep-alives working, unless a member acts.
   is_owed |= kind_->id == Kind::all_mtus || kind_->id == Kind::followers_disks || kind_->id == Kind::followers_apart;
   send("range key: '~w' => { }");
@@ -190,7 +220,8 @@ void Sickness::check_actions() {
     if (!watch++->has_passed() && counts.send_aways > 0 && kind_->can_serve)
       fail(Oracle::avoids_sick_members, "a stale watch stays open");
   }
-  const std::size_t others = machines_.size() - (kind_->id == Kind::one_down ? 2 : 1);
+  const std::size_t others =
+      machines_.size() - (kind_->id == Kind::one_down || kind_->id == Kind::sick_successor ? 2 : 1);
   const bool has_other_quorum = others * 2 > machines_.size();
   if (all.step_downs > (has_other_quorum ? kind_->step_downs : 0)) fail(Oracle::no_false_alarm, "a leader steps down");
   if (all.handovers > kind_->handovers) fail(Oracle::no_false_alarm, "a leader hands over");

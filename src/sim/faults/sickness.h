@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ class Sickness final : private FaultContext, private port::Task {
   void run() override;
   void inject();
   void impair(bool is_only_at_leader, const Impairment& how);
+  /// Also sets a size of values that exceeds it.
+  Impairment draw_mtu();
   void cut(std::uint64_t one, std::uint64_t other);
   void call(std::uint64_t number);
   void check_calls();
@@ -49,6 +52,8 @@ class Sickness final : private FaultContext, private port::Task {
   std::int64_t second_ = -5;  ///< The fault begins at 0.
   std::uint64_t leader_ = 0;
   std::vector<std::uint64_t> followers_;
+  std::uint64_t value_bytes_ = 4'000;
+  std::optional<std::uint64_t> only_writer_;  ///< Of such values. The other members take small ones.
   std::list<Call> calls_;
   std::list<Probe> watches_;  ///< One at each member, in their order.
   std::uint64_t served_ = 0;

@@ -14,14 +14,13 @@ struct HealthReport {
   bool serves = false;
   bool can_vote = false;  ///< Its disk works, and it is not stopping.
   bool can_lead = false;  ///< It is also undamaged, and has not stepped down recently.
-  bool is_stuck = false;  ///< It leads, and its entries are not being committed.
   LogIndex applied;
   std::vector<MemberId> reached;  ///< The peers that it is connected to and has reports from.
-  // The peer link sets these two.
-  bool is_receiving = false;     ///< Bytes of an unfinished message arrive.
-  std::vector<MemberId> probed;  ///< While the leader is stuck: the peers whose large packets arrive here.
+  // The peer link sets these (net/peer/health_exchange.h).
+  bool is_blocked = false;       ///< Between sender and receiver, reports arrive, but a connection carries nothing.
+  std::vector<MemberId> probed;  ///< After the loss of a large message: the peers whose large packets arrive here.
   bool operator==(const HealthReport&) const = default;
-  METASTORE_FIELDS(serves, can_vote, can_lead, is_stuck, applied, reached, is_receiving, probed);
+  METASTORE_FIELDS(serves, can_vote, can_lead, applied, reached, is_blocked, probed);
 };
 
 }  // namespace metastore

@@ -54,7 +54,8 @@ struct EventDescriber {
   std::string operator()(const PeerReported& event) {
     const HealthReport& report = event.report;
     return "peer " + raft::describe(event.peer) + (report.serves ? " serves" : " does not serve") + ", has applied " +
-           std::to_string(report.applied.value()) + ", and reaches " + std::to_string(report.reached.size());
+           std::to_string(report.applied.value()) + ", and reaches " + std::to_string(report.reached.size()) +
+           (report.is_blocked ? "; a connection is blocked" : "");
   }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }

@@ -52,7 +52,7 @@ struct PeerLost {
   METASTORE_FIELDS(peer);
 };
 
-/// It causes no turn of its own, so it has the time of its arrival.
+/// A report waits for the next turn, so that it wakes no idle member. `at` is when it arrived.
 struct PeerReported {
   MemberId peer;
   Instant at;

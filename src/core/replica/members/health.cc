@@ -1,7 +1,6 @@
 #include "core/replica/members/health.h"
 
 #include <string>
-#include <utility>
 
 #include "core/raft/quorum.h"
 
@@ -50,7 +49,6 @@ HealthReport Health::report(Instant now) const {
   const bool is_current = made.applied >= raft.compacted_index() && raft.mark_at(made.applied).term == raft.term();
   made.serves = publication_.serves() && !is_stopping_ && !is_away_ && !state_.is_learner() && state_.has_leader() &&
                 is_current && std::min(stuck_since_, read_waits_since_) > now - timeout() * 2;
-  made.is_stuck = uncommitted_since_ <= now - timeout() * 2;
   made.can_vote = !is_stopping_ && raft.disk_busy_since() > now - timeout();
   const bool is_damaged = replacements_.is_damaged() || state_.applier->alarms().is_raised(kv::AlarmType::corrupt);
   made.can_lead = made.can_vote && !is_damaged && now >= std::max(declines_until_, backs_off_until_);
@@ -67,57 +65,75 @@ void Health::on_report(Instant now, const PeerReported& event) {
     if (!serving_ || !is_fresh(event.at, serving_->at)) served_since_ = now;
     serving_ = event;
   }
-  raft::Raft& raft = state_.raft;
   Reporter& peer = peers_[event.peer];
-  const Reporter former = std::exchange(peer, {event.report, event.at, raft.term(), {}, raft.commit_index()});
-  // A follower serves on without its disk, but the cluster tolerates one failure less. One peer's reports time this.
-  const Instant busy_since = raft.disk_busy_since();
-  if (event.peer == peers_.begin()->first && has_lasted(event.at, busy_since) && !has_lasted(former.at, busy_since))
-    state_.raft_output.log_lines.push_back({LogLevel::warn, "the disk finishes no write", {disk_field(now, raft)}});
-  if (!raft.accepts_proposals()) return;
-  const std::vector<raft::PeerStatus> followers = raft.peers();
-  const auto follower = std::ranges::find(followers, event.peer, &raft::PeerStatus::id);
-  if (!raft::is_voter(raft.conf_state(), event.peer) || follower->is_snapshotted) return;
-  peer.match = follower->match_index;
-  if (former.term != peer.term || !is_fresh(now, event.at)) return;
+  peer.report = event.report;
+  peer.at = event.at;
+  track(peer.blocked_since, event.report.is_blocked, now);
 
-  const bool lacks_entries = peer.match == former.match && peer.match < raft.last_index();
-  if (lacks_entries && peer.report.can_vote && !peer.report.is_receiving)
-    peer.starved_since = std::min(former.starved_since, now);
-  const std::vector<MemberId> gained = gained_by(now, event.peer);
-  if (peer.match >= former.commit && peer.report.serves && !gained.empty())
-    peer.better_since = std::min(former.better_since, now);
-  if (!peer.report.can_lead || now < backs_off_until_) return;
-
-  std::vector<LogLine>& lines = state_.raft_output.log_lines;
-  const std::vector<MemberId> starved = starved_with(now, event.peer);
-  if (starved.size() * 2 > raft.conf_state().voters.size()) {
-    ++state_.counts.step_downs;
-    back_off(now);
-    lines.push_back({LogLevel::warn,
-                     "entries do not reach a healthy quorum -> step down",
-                     {{"starved-voters", ids_text(starved)},
-                      {"commit-index", raft.commit_index().value()},
-                      {"last-index", raft.last_index().value()},
-                      {"back-off-ms", back_off_.milliseconds()}}});
-    raft.step_down(now, event.peer, state_.raft_output);
-  } else if (has_lasted(now, peer.better_since)) {
-    ++state_.counts.handovers;
-    back_off(now);
-    lines.push_back({LogLevel::warn,
-                     "another member reaches more voters -> hand over",
-                     {{"to", raft::describe(event.peer)},
-                      {"unreached-voters", ids_text(gained)},
-                      {"back-off-ms", back_off_.milliseconds()}}});
-    raft.transfer_leadership(now, event.peer, state_.raft_output);
+  const raft::Raft& raft = state_.raft;
+  if (!raft.accepts_proposals() || !raft::is_voter(raft.conf_state(), event.peer) || !is_fresh(now, event.at)) {
+    peer.better_since = Instant::never();
+    return;
   }
+  const Followers followers = raft.peers();
+  const auto follower = std::ranges::find(followers, event.peer, &raft::PeerStatus::id);
+  ASSERT(follower != followers.end());
+  if (!try_step_down(now, *follower, followers)) try_hand_over(now, *follower, followers);
 }
 
-std::vector<MemberId> Health::gained_by(Instant now, MemberId peer) const {
+bool Health::try_step_down(Instant now, const raft::PeerStatus& successor, const Followers& followers) {
+  raft::Raft& raft = state_.raft;
+  // Evidence from before the election may count on the former leader, which may be dead.
+  const auto would_elect = [&](const raft::PeerStatus& one) {
+    if (!has_report(now, one.id) || !changes_.is_connected(one.id, now)) return false;
+    const Reporter& peer = peers_.at(one.id);
+    return has_lasted(now, std::max(peer.blocked_since, leads_since_)) && peer.report.can_vote &&
+           raft::is_voter(raft.conf_state(), one.id) && one.match_index <= successor.match_index;
+  };
+  if (!would_elect(successor) || successor.is_snapshotted || !may_choose(now, successor.id)) return false;
+  std::vector<MemberId> electors;
+  for (const raft::PeerStatus& one : followers) {
+    if (would_elect(one)) electors.push_back(one.id);
+  }
+  const std::vector<MemberId> quorum = probed_quorum(now, successor.id, electors);
+  if (quorum.empty()) return false;
+  ++state_.counts.step_downs;
+  back_off(now);
+  state_.raft_output.log_lines.push_back({LogLevel::warn,
+                                          "entries do not reach a healthy quorum -> step down",
+                                          {{"blocked-voters", ids_text(quorum)},
+                                           {"commit-index", raft.commit_index().value()},
+                                           {"last-index", raft.last_index().value()},
+                                           {"back-off-ms", back_off_.milliseconds()}}});
+  raft.step_down(now, successor.id, state_.raft_output);
+  return true;
+}
+
+void Health::try_hand_over(Instant now, const raft::PeerStatus& successor, const Followers& followers) {
+  raft::Raft& raft = state_.raft;
+  Reporter& peer = peers_.at(successor.id);
+  // Under load a follower always lags a little. It must have what was committed at its previous report.
+  const bool is_caught_up = peer.term == raft.term() && successor.match_index >= peer.commit;
+  peer.term = raft.term();
+  peer.commit = raft.commit_index();
+  const std::vector<MemberId> gained = gained_by(now, successor.id, followers);
+  track(peer.better_since, is_caught_up && peer.report.serves && !gained.empty(), now);
+  if (!has_lasted(now, peer.better_since) || !may_choose(now, successor.id)) return;
+  ++state_.counts.handovers;
+  back_off(now);
+  state_.raft_output.log_lines.push_back({LogLevel::warn,
+                                          "another member reaches more voters -> hand over",
+                                          {{"to", raft::describe(successor.id)},
+                                           {"unreached-voters", ids_text(gained)},
+                                           {"back-off-ms", back_off_.milliseconds()}}});
+  raft.transfer_leadership(now, successor.id, state_.raft_output);
+}
+
+std::vector<MemberId> Health::gained_by(Instant now, MemberId peer, const Followers& followers) const {
   const HealthReport& report = peers_.at(peer).report;
   if (!reaches(report, state_.config.member)) return {};
   std::vector<MemberId> gained;
-  for (const raft::PeerStatus& other : state_.raft.peers()) {
+  for (const raft::PeerStatus& other : followers) {
     if (other.id == peer || !raft::is_voter(state_.raft.conf_state(), other.id)) continue;
     const bool is_reached = has_report(now, other.id) || is_fresh(now, other.heard);
     if (is_reached && !reaches(report, other.id)) return {};
@@ -126,21 +142,16 @@ std::vector<MemberId> Health::gained_by(Instant now, MemberId peer) const {
   return gained;
 }
 
-std::vector<MemberId> Health::starved_with(Instant now, MemberId first) const {
-  const Reporter& candidate = peers_.at(first);
-  if (!has_lasted(now, std::max(candidate.starved_since, uncommitted_since_))) return {};
+std::vector<MemberId> Health::probed_quorum(Instant now, MemberId first, const std::vector<MemberId>& others) const {
   std::vector<MemberId> group = {first};
-  for (const MemberId id : state_.raft.conf_state().voters) {
-    if (id == first || !has_report(now, id)) continue;
-    const Reporter& peer = peers_.at(id);
+  for (const MemberId id : others) {
     const auto is_in_contact = [&](MemberId other) {
-      return std::ranges::count(peer.report.probed, other) > 0 &&
+      return std::ranges::count(peers_.at(id).report.probed, other) > 0 &&
              std::ranges::count(peers_.at(other).report.probed, id) > 0;
     };
-    if (has_lasted(now, peer.starved_since) && peer.match <= candidate.match &&
-        std::ranges::all_of(group, is_in_contact))
-      group.push_back(id);
+    if (id != first && has_report(now, id) && std::ranges::all_of(group, is_in_contact)) group.push_back(id);
   }
+  if (group.size() * 2 <= state_.raft.conf_state().voters.size()) group.clear();
   return group;
 }
 
@@ -150,41 +161,51 @@ void Health::back_off(Instant now) {
   backs_off_until_ = now + back_off_;
 }
 
-void Health::watch_leadership(Instant now, Effects& effects) {
-  const raft::Raft& raft = state_.raft;
-  const bool leads = state_.is_leader();
-  const Term led = std::exchange(led_, leads ? raft.term() : Term());
-  if (led == Term()) return;
-  if (!leads && led == raft.term()) declines_until_ = now + timeout() * back_off_min;
-  const LogIndex commit = raft.commit_index();
-  track(uncommitted_since_, std::exchange(commit_, commit) == commit && leads && commit < raft.last_index(), now);
-  // By then it would have stepped down.
-  const bool stays = has_lasted(now - timeout() * 3, uncommitted_since_);
-  if (std::exchange(has_warned_, stays) || !stays) return;
-  std::vector<MemberId> stalled;
-  for (const auto& [id, peer] : peers_) {
-    if (!peer.report.can_vote) stalled.push_back(id);
-  }
-  effects.log_lines.push_back({LogLevel::warn,
-                               "this leader commits nothing, and no other member is known to do better; staying",
-                               {{"commit-index", commit.value()},
-                                {"last-index", raft.last_index().value()},
-                                disk_field(now, raft),
-                                {"peers-with-stalled-disks", ids_text(stalled)}}});
-}
-
 void Health::run(Instant now, Effects& effects) {
   if (peers_.empty()) return;
-  watch_leadership(now, effects);
+  track_leadership(now);
+  track_service(now);
+  direct_clients(now, effects);
+  warn(now, effects);
+}
+
+void Health::track_leadership(Instant now) {
+  const raft::Raft& raft = state_.raft;
+  const bool leads = state_.is_leader();
+  const bool has_stepped_down = !leads && led_ != Term() && led_ == raft.term();
+  if (has_stepped_down) declines_until_ = now + timeout() * back_off_min;
+  led_ = leads ? raft.term() : Term();
+  track(leads_since_, leads, now);
+  if (!leads) {
+    uncommitted_since_ = Instant::never();
+    return;
+  }
+  const LogIndex commit = raft.commit_index();
+  track(uncommitted_since_, commit == commit_ && commit < raft.last_index(), now);
+  commit_ = commit;
+}
+
+void Health::track_service(Instant now) {
   if (serving_ && !is_fresh(now, serving_->at)) serving_.reset();
-  const bool has_applied = std::exchange(applied_, state_.applied_index) != state_.applied_index;
-  const bool is_behind = serving_ && applied_ < serving_->report.applied;
-  track(stuck_since_, !has_applied && (is_behind || applied_ < state_.raft.commit_index()), now);
+  const bool has_applied = applied_ != state_.applied_index;
+  applied_ = state_.applied_index;
+  track(stuck_since_, !has_applied && (is_behind() || applied_ < state_.raft.commit_index()), now);
   track(leaderless_since_, !state_.has_leader(), now);
   if (is_reading()) read_waits_since_ = std::min(read_waits_since_, now);
-  const Instant sick_since = std::min({stuck_since_, read_waits_since_, leaderless_since_});
+}
 
-  if (is_away_ && (!serving_ || (!is_behind && state_.has_leader() && is_fresh(now, std::min(sick_since, now))))) {
+Instant Health::left_out_since(Instant now) const {
+  const auto leader = peers_.find(state_.raft.leader());
+  if (leader == peers_.end() || !leader->second.report.is_blocked || !is_fresh(now, leader->second.at))
+    return Instant::never();
+  const bool has_quorum = !probed_quorum(now, leader->first, state_.raft.conf_state().voters).empty();
+  return has_quorum ? leader->second.blocked_since : Instant::never();
+}
+
+void Health::direct_clients(Instant now, Effects& effects) {
+  const Instant blocked_since = left_out_since(now);
+  const Instant sick_since = std::min({stuck_since_, read_waits_since_, leaderless_since_, blocked_since});
+  if (is_away_ && (!serving_ || (!is_behind() && state_.has_leader() && is_fresh(now, std::min(sick_since, now))))) {
     effects.send_away = is_away_ = false;
     const std::string reason = serving_ ? "it has caught up" : "no peer serves";
     effects.log_lines.push_back({LogLevel::info, "this member takes clients again", {{"reason", reason}}});
@@ -192,9 +213,10 @@ void Health::run(Instant now, Effects& effects) {
              !state_.is_learner()) {
     effects.send_away = is_away_ = true;
     ++state_.counts.send_aways;
-    const std::string reason = !state_.has_leader()         ? "it has no leader"
-                               : sick_since == stuck_since_ ? "it applies nothing, although it is behind"
-                                                            : "no read is confirmed";
+    const std::string reason = !state_.has_leader()          ? "it has no leader"
+                               : sick_since == blocked_since ? "its link to the leader drops large packets"
+                               : sick_since == stuck_since_  ? "it applies nothing, although it is behind"
+                                                             : "no read is confirmed";
     effects.log_lines.push_back({LogLevel::warn,
                                  "this member cannot serve; sending its clients away",
                                  {{"reason", reason},
@@ -204,6 +226,31 @@ void Health::run(Instant now, Effects& effects) {
                                   {"serving-peer", raft::describe(serving_->peer)},
                                   {"peer-applied-index", serving_->report.applied.value()}}});
   }
+}
+
+void Health::warn(Instant now, Effects& effects) {
+  const raft::Raft& raft = state_.raft;
+  // A follower serves on without its disk, but the cluster tolerates one failure less.
+  const bool is_disk_hung = has_lasted(now, raft.disk_busy_since());
+  if (is_disk_hung && !has_warned_of_disk_)
+    effects.log_lines.push_back({LogLevel::warn, "the disk finishes no write", {disk_field(now, raft)}});
+  has_warned_of_disk_ = is_disk_hung;
+
+  // A leader that has a successor steps down sooner than this.
+  const bool stays = uncommitted_since_ <= now - timeout() * 10;
+  if (stays && !has_warned_of_staying_) {
+    std::vector<MemberId> stalled;
+    for (const auto& [id, peer] : peers_) {
+      if (!peer.report.can_vote) stalled.push_back(id);
+    }
+    effects.log_lines.push_back({LogLevel::warn,
+                                 "this leader commits nothing, and no other member is known to do better; staying",
+                                 {{"commit-index", commit_.value()},
+                                  {"last-index", raft.last_index().value()},
+                                  disk_field(now, raft),
+                                  {"peers-with-stalled-disks", ids_text(stalled)}}});
+  }
+  has_warned_of_staying_ = stays;
 }
 
 }  // namespace metastore

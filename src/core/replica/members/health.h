@@ -53,14 +53,14 @@ class Health {
   struct Reporter {
     HealthReport report;
     Instant at;
+    Instant blocked_since = Instant::never();
     // What a leader knew at that report.
     Term term;
-    LogIndex match;
     LogIndex commit;
-    Instant starved_since = Instant::never();  ///< It lacks entries and could write them, but nothing arrives.
     Instant better_since = Instant::never();
-    METASTORE_FIELDS(report, at, term, match, commit, starved_since, better_since);
+    METASTORE_FIELDS(report, at, blocked_since, term, commit, better_since);
   };
+  using Followers = std::vector<raft::PeerStatus>;
 
   /// An election timeout, but no less than the time of two reports.
   Duration timeout() const { return std::max(state_.config.election_timeout, Duration::seconds(1)); }
@@ -69,12 +69,27 @@ class Health {
   bool has_report(Instant now, MemberId peer) const;
   bool is_reading() const { return calls_.reads.has_gathered() || calls_.reads.confirmed() < calls_.reads.begun(); }
 
+  /// A quorum of `first` and some of `others` that exchange large packets with each other. Empty if there is none.
+  std::vector<MemberId> probed_quorum(Instant now, MemberId first, const std::vector<MemberId>& others) const;
+  /// Since when the link to the leader loses large packets, if the leader's quorum exchanges them.
+  Instant left_out_since(Instant now) const;
   /// The voters that `peer` reaches and this leader does not. Empty if the reverse is true for any voter.
-  std::vector<MemberId> gained_by(Instant now, MemberId peer) const;
-  /// Starved voters that exchange large packets, with `first` among them and none ahead of it.
-  std::vector<MemberId> starved_with(Instant now, MemberId first) const;
+  std::vector<MemberId> gained_by(Instant now, MemberId peer, const Followers& followers) const;
+
+  // The three rules.
+  bool try_step_down(Instant now, const raft::PeerStatus& successor, const Followers& followers);
+  void direct_clients(Instant now, Effects& effects);
+  void try_hand_over(Instant now, const raft::PeerStatus& successor, const Followers& followers);
+
+  bool may_choose(Instant now, MemberId peer) const {
+    return peers_.at(peer).report.can_lead && now >= backs_off_until_;
+  }
   void back_off(Instant now);
-  void watch_leadership(Instant now, Effects& effects);
+  void track_leadership(Instant now);
+  void track_service(Instant now);
+  bool is_behind() const { return serving_ && applied_ < serving_->report.applied; }
+  /// Logs the faults that no rule can avoid.
+  void warn(Instant now, Effects& effects);
 
   ReplicaState& state_;
   const Calls& calls_;
@@ -93,15 +108,18 @@ class Health {
   bool is_away_ = false;
 
   Term led_;  ///< In the last turn, or 0.
+  Instant leads_since_ = Instant::never();
   LogIndex commit_;
   Instant uncommitted_since_ = Instant::never();
-  bool has_warned_ = false;
   Instant declines_until_;
   Instant backs_off_until_;
   Duration back_off_;
+
+  bool has_warned_of_disk_ = false;
+  bool has_warned_of_staying_ = false;
   METASTORE_FIELDS(peers_, is_stopping_, serving_, served_since_, applied_, stuck_since_, read_waits_since_,
-                   leaderless_since_, is_away_, led_, commit_, uncommitted_since_, has_warned_, declines_until_,
-                   backs_off_until_, back_off_);
+                   leaderless_since_, is_away_, led_, leads_since_, commit_, uncommitted_since_, declines_until_,
+                   backs_off_until_, back_off_, has_warned_of_disk_, has_warned_of_staying_);
 };
 
 }  // namespace metastore

@@ -11,6 +11,13 @@ void FalseAlarmOracle::on_input(const Input& input) {
   if (reported == nullptr) return;
   if (reported->report.serves) peer_served_at_ = std::max(peer_served_at_, reported->at);
   reporters_.push_back(reported->peer);
+  blocked_since_.try_emplace(reported->peer, now_);
+  if (!reported->report.is_blocked) blocked_since_.erase(reported->peer);
+}
+
+bool FalseAlarmOracle::loses_large_messages(Duration timeout) const {
+  const auto has_lasted = [&](const auto& link) { return now_ >= link.second + timeout * 5; };
+  return may_drop_large_packets_ && std::ranges::any_of(blocked_since_, has_lasted);
 }
 
 std::string_view FalseAlarmOracle::check_leader(const Replica& replica, bool steps_down, Duration timeout) {
@@ -18,7 +25,9 @@ std::string_view FalseAlarmOracle::check_leader(const Replica& replica, bool ste
   const Duration quiet = now_ - std::exchange(acted_at_, now_);
   if (quiet < back_off_) return "causes an election during its back-off";
   back_off_ = quiet > timeout * 1'280 ? timeout * 20 : std::clamp(back_off_ * 2, timeout * 20, timeout * 1'280);
-  if (steps_down) return now_ < committed_at_ + timeout * 5 ? "steps down, although it commits" : "";
+  if (now_ < followed_at_ + timeout * 5) return "causes an election right after its own";
+  const bool replicates = now_ < committed_at_ + timeout * 5 && !loses_large_messages(timeout);
+  if (steps_down) return replicates ? "steps down, although it commits" : "";
   const auto is_silent = [&](MemberId id) {
     return id != replica.config().member && now_ >= heard_at_[id] + timeout * 5;
   };
@@ -37,12 +46,14 @@ std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects
   if (std::exchange(applied_, applied) != applied) applied_at_ = now_;
   if (std::exchange(commit_, replica.raft().commit_index()) != replica.raft().commit_index()) committed_at_ = now_;
   if (replica.raft().leader() != MemberId()) led_at_ = now_;
+  if (replica.raft().leader() != replica.config().member) followed_at_ = now_;
   const Reads& reads = replica.calls().reads;
   if (!replica.health().needs_read() && !reads.has_gathered() && reads.confirmed() == reads.begun()) read_at_ = now_;
 
   if (replica.health().sends_clients_away() && now_ >= peer_served_at_ + timeout * 2)
     return "sends its clients away, although no peer serves";
-  if (effects.send_away == true && now_ < std::min({applied_at_, led_at_, read_at_}) + timeout * 5)
+  if (effects.send_away == true && now_ < std::min({applied_at_, led_at_, read_at_}) + timeout * 5 &&
+      !loses_large_messages(timeout))
     return "sends its clients away, although it makes progress";
   return wrong;
 }

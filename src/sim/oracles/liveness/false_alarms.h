@@ -13,22 +13,29 @@ namespace metastore::sim {
 
 class FalseAlarmOracle {
  public:
+  explicit FalseAlarmOracle(bool may_drop_large_packets = false) : may_drop_large_packets_(may_drop_large_packets) {}
+
   void on_input(const Input& input);
   /// Returns what is wrong, or "".
   std::string_view on_turn(const Replica& replica, const Effects& effects);
 
  private:
   std::string_view check_leader(const Replica& replica, bool steps_down, Duration timeout);
+  /// Small writes may then make progress while all large ones fail.
+  bool loses_large_messages(Duration timeout) const;
 
+  bool may_drop_large_packets_;
   // By the member's clock.
   Instant now_;
   Instant peer_served_at_;
   Instant applied_at_;
   Instant committed_at_;
   Instant led_at_;
+  Instant followed_at_;
   Instant read_at_;
   Instant acted_at_;
   std::map<MemberId, Instant> heard_at_;
+  std::map<MemberId, Instant> blocked_since_;
   std::vector<MemberId> reporters_;  ///< Of this turn.
   LogIndex applied_;
   LogIndex commit_;
