@@ -30,6 +30,11 @@ raft::Recovered recovered_log(Recovered& recovered) {
   return std::move(recovered.log);
 }
 
+std::string_view version_mark(const ReplicaState& state) {
+  if (state.config.root_password_hash.empty()) return {};
+  return is_new_cluster(*state.applier, state.members) ? awaits_root_mark : past_root_mark;
+}
+
 }  // namespace
 
 ReplicaState::ReplicaState(const Config& config_, Recovered recovered, Instant now)
@@ -58,13 +63,11 @@ bool ReplicaState::is_learner() const {
 bool ReplicaState::is_published() const {
   const Member* self = members.find(config.member);
   return self != nullptr && self->name == config.name && self->client_urls == config.client_urls &&
-         self->data_id == config.data_id && self->version == version();
+         self->data_id == config.data_id && self->version.starts_with(config.version) &&
+         std::string_view(self->version).substr(config.version.size()) == version_mark(*this);
 }
 
-std::string ReplicaState::version() const {
-  if (config.root_password_hash.empty()) return config.version;
-  return config.version + std::string(is_new_cluster(*applier, members) ? awaits_root_mark : past_root_mark);
-}
+std::string ReplicaState::version() const { return config.version + std::string(version_mark(*this)); }
 
 bool ReplicaState::is_behind(const auth::Caller& caller) const {
   if (caller.kind == auth::Caller::Kind::token) return caller.proven_at > applied_index.value();
