@@ -83,7 +83,8 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
     if (welcome) inquiry_.waiting_ = welcome->from;
     if (welcome && inquiry_.subject_.is_one_process) return inquiry_.end();
     auto roster = frame.value()->kind == FrameKind::roster ? decode_roster(frame.value()->payload) : std::nullopt;
-    if (!roster) return inquiry_.on_failed();
+    // A member lists nobody before its first turn. That must not look like a removal.
+    if (!roster || roster->peers.empty()) return inquiry_.on_failed();
     inquiry_.on_answered(*std::move(roster), url_);
   }
   void on_drained() override {}
@@ -166,7 +167,7 @@ void PeerInquiry::on_answered(Roster roster, const std::string& url) {
 }
 
 void PeerInquiry::on_members_page(Roster roster) {
-  if (!has_ended_ && !is_helpful(page_)) page_ = std::move(roster);
+  if (!has_ended_ && !is_helpful(page_) && !roster.peers.empty()) page_ = std::move(roster);
 }
 
 void PeerInquiry::on_failed() {

@@ -68,6 +68,11 @@ TEST_CASE("an inquiry is answered with the members, without removed ones") {
   CHECK(roster->peers == std::vector<Peer>{peer(2, 102), peer(1, 101)});
 }
 
+TEST_CASE("an answer without members counts as no answer") {
+  Asked asked;
+  CHECK(!asked.ask({.urls = {url(1)}, .wanted = {url(2)}, .patience = Duration::seconds(1)}).has_value());
+}
+
 TEST_CASE("an inquiry repeats until the wanted member is in the answer, or until its timeout") {
   Asked asked;
   asked.link.set_peers({peer(2, 102)});
@@ -97,6 +102,8 @@ TEST_CASE("an answer of another cluster counts only if the wanted cluster gives 
                   {asked.loop, asked.network, other, other});
   const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, second.acceptor())).value();
   listener->accept();
+  asked.link.set_peers({peer(1, 101)});
+  second.set_peers({peer(2, 102)});
   PeerInquiry::Subject subject{
       .urls = {url(1), url(2)}, .wanted = {}, .patience = Duration::seconds(3), .asks_again = false};
   for (const std::uint64_t cluster : {8, 9, 8, 9}) {
