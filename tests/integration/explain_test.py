@@ -274,7 +274,7 @@ class OneMember(Case):
 
     def test_a_long_page_says_what_it_leaves_out_and_shows_it_on_request(self):
         server = self.start()
-        run(LOAD_CLIENT, server.endpoint, "watch", "requests=450", "watchers=500", "in_flight=1")
+        run(LOAD_CLIENT, server.endpoint, "watch", "requests=600", "watchers=500", "in_flight=1")
         server.terminate()
         chromium = self.open_page(self.trace)
         self.assertIn("are left out", chromium.evaluate("element('omitted').textContent"))

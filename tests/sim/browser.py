@@ -81,6 +81,9 @@ class Browser:
         self.call("Page.navigate", url=address)
         if not self._heard("Page.loadEventFired"):
             self._wait(lambda told: told.get("method") == "Page.loadEventFired")
+        # That event may have been the former page's.
+        self.evaluate("document.readyState === 'complete' || new Promise(done => addEventListener('load', done))"
+                      ".then(() => true)")
 
     def evaluate(self, expression):
         """Return the value of the expression. Waits for it if it is a promise."""
