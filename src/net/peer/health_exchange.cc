@@ -53,7 +53,7 @@ void HealthExchange::check_connections(Instant now, const Ping& ping, Link& link
 void HealthExchange::attach(Instant now, MemberId to, std::optional<HealthReport> report, Ping& ping) {
   if (!report) return;
   const Link& link = links_[to];
-  // A member without clients sends no large messages, and would take the end of the losses for a repair.
+  // A member without clients sends no large messages, so only probes show whether the fault lasts.
   if (!report->serves && link.is_blocked() && now < probes_until_) wants_probes_until_ = now + probing_time;
   ping.report_number = ++sent_;
   ping.is_receiving = now < link.receives_until;

@@ -146,7 +146,7 @@ void PeerChannel::flush() {
   if (lane_ == Lane::bulk && has_messages && std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
-    // Also without messages. On a slow link, entries then stay on the bulk connection, and delay no heartbeat.
+    // Any unanswered ping keeps entries on the bulk connection. On a slow link, they then delay no heartbeat.
     settling_ping_ = next_ping_++;
     if (lane_ == Lane::urgent && timed_ping_ <= answered_ping_) {
       timed_ping_ = settling_ping_;

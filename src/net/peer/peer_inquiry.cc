@@ -83,7 +83,7 @@ class PeerInquiry::Question final : private port::Connector, private port::Conne
     if (welcome) inquiry_.waiting_ = welcome->from;
     if (welcome && inquiry_.subject_.is_one_process) return inquiry_.end();
     auto roster = frame.value()->kind == FrameKind::roster ? decode_roster(frame.value()->payload) : std::nullopt;
-    // A member lists nobody before its first turn. That must not look like a removal.
+    // A peer's roster is empty before its first turn. That does not mean that this member was removed.
     if (!roster || roster->peers.empty()) return inquiry_.on_failed();
     inquiry_.on_answered(*std::move(roster), url_);
   }
