@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs a script of this package: `tests/run.py SCRIPT ARGUMENT...`. For a NAME_test.py, it then runs the test cases.
-options.py has the options that all tests share.
+options.py has the options that all tests share. leftovers.py cleans up after the script.
 
 unittest counts a skipped case as a success. Here each gets a line `SKIPPED NAME: REASON`, which `./dev test` counts. If
 all cases were skipped, the exit status is 77, which Meson reports as a skip."""
@@ -44,6 +44,8 @@ def main() -> None:
     del sys.argv[0]
     path = Path(sys.argv[0]).resolve()
     sys.path[0] = str(Path(__file__).resolve().parents[1])
+    sys.dont_write_bytecode = True
+    importlib.import_module("tests.leftovers").supervise()
     if not is_measurement(path, set(sys.argv)):
         importlib.import_module("tests.host").isolate()
     script = sys.modules["__main__"] = types.ModuleType("__main__")

@@ -121,7 +121,9 @@ tests_in() {  # BUILD NAME...: suites or tests
   build_for "$@"
   lines=$(python3 tests/meson_selection.py tests "build/$1" "${@:2}")
   mapfile -t tests <<<"$lines"
-  TMPDIR=$(test_directory) meson test -C "build/$1" --no-rebuild --print-errorlogs --setup all \
+  # A test in C++ that crashes cannot remove its own files.
+  TMPDIR=$(test_directory) python3 -B -m tests.leftovers \
+    meson test -C "build/$1" --no-rebuild --print-errorlogs --setup all \
     --logbase "$current_stage" --num-processes "${processes:-$((test_jobs + 1))}" "${tests[@]}" |
     sed -u 's/^/  /' || status=$?
   python3 tests/meson_results.py "build/$1/meson-logs/$current_stage-all.json"
@@ -474,7 +476,5 @@ command_test() {
     want_packages "${deep_packages[@]}"
     want_prometheus
   fi
-  # Some quick tests use it if it is there.
-  [[ ${CI:-} != true ]] || want_packages chromium
   run_stages "${stages[@]}"
 }

@@ -22,6 +22,7 @@ from tests.bench.floor import FLOOR
 from tests.bench.kubernetes_rows import FIXED_RATE, KubernetesRows
 from tests.bench.process_figures import cpu_seconds
 from tests.integration.servers import HOST, free_ports
+from tests.waiting import wait_until
 
 RATE = FIXED_RATE // 5
 CLIENTS = 10
@@ -154,11 +155,10 @@ class ApiserverRows(KubernetesRows):
         with log.open("wb") as out, subprocess.Popen(
                 ["kube-apiserver", *(f"--{name}={value}" for name, value in flags.items())], stderr=out) as process:
             try:
-                deadline = time.monotonic() + READY_SECONDS
-                while not self.is_ready():
-                    if process.poll() is not None or time.monotonic() > deadline:
-                        raise SystemExit(f"bench: kube-apiserver is not ready:\n{log.read_text()[-2_000:]}")
-                    time.sleep(0.2)
+                wait_until(lambda: process.poll() is not None or self.is_ready(), READY_SECONDS, interval=0.2,
+                           describe=lambda: f"kube-apiserver is not ready:\n{log.read_text()[-2_000:]}")
+                if process.poll() is not None:
+                    raise SystemExit(f"bench: kube-apiserver has exited:\n{log.read_text()[-2_000:]}")
                 yield process.pid
             finally:
                 process.kill()

@@ -16,6 +16,7 @@ from tests.bench.cluster_rows import end
 from tests.bench.kubernetes_rows import FIXED_RATE, KubernetesRows
 from tests.bench.process_figures import cpu_seconds
 from tests.integration.servers import Cluster
+from tests.waiting import wait_until
 
 ARCHIVE_SIDES = ON, OFF = ("archive on", "archive off")
 COMPACTION_MS = 300_000  # As kube-apiserver's.
@@ -42,8 +43,8 @@ class ArchiveRows(KubernetesRows):
         cluster.__enter__()
         self.say(f"{side}: filling the store")
         self.succeeding(endpoints, "fill")
-        while side == ON and not all(archive_metric(member, "bases_total") for member in cluster.members):
-            time.sleep(0.1)
+        if side == ON:
+            wait_until(lambda: all(archive_metric(one, "bases_total") for one in cluster.members), 3_600, interval=0.1)
         return cluster, endpoints
 
     def cost(self) -> None:

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from tests.bench.memory_cap import memory_cap
 from tests.bench.noise import Median
 from tests.bench.process_figures import cpu_seconds
+from tests.cgroup import memory_cgroup
 from tests.integration.servers import Server, etcdctl
 
 
@@ -87,7 +87,8 @@ class BacklogRows:
                 raise SystemExit(f"bench: {error}")
             server.terminate(seconds=60)
             return {"": seconds}
-        with memory_cap(256 << 20) as cap, self.bench.servers() as servers:
+        with memory_cgroup(256 << 20) as group, self.bench.servers() as servers:
+            cap = group.wrapper if group else []
             for server in servers.values():
                 # etcd loads its log from the last snapshot on. The whole log would not fit into the cap.
                 server.arguments.append("--snapshot-count=10")

@@ -49,6 +49,7 @@ from tests.bench.store_rows import StoreRows
 from tests.bench.table import are_numbers, print_head, print_row
 from tests.bench.tls_rows import add_tls_rows
 from tests.integration.servers import Server
+from tests.leftovers import remove_directory, temporary_directory
 
 VALUE_BYTES = 256
 OURS, ETCD = "ours", "etcd"
@@ -174,7 +175,7 @@ class Bench:
         finally:
             for server in servers.values():
                 server.kill()
-                shutil.rmtree(server.directory, ignore_errors=True)
+                remove_directory(server.directory)
 
     @staticmethod
     def listen_with_tls(server: Server, encrypted: str, is_http_apart: bool) -> None:
@@ -455,7 +456,7 @@ class Bench:
         with open(summary, encoding="utf-8") as lines:
             syncs = sum(int(count) for count in re.findall(r"^\s*\S+\s+\S+\s+\S+\s+(\d+)\s.*f(?:data)?sync$",
                                                            lines.read(), re.M))
-        shutil.rmtree(server.directory, ignore_errors=True)
+        remove_directory(server.directory)
         if syncs < puts:
             raise SystemExit(f"bench: {side} acknowledged {puts} puts after {syncs} syncs: nothing to compare")
         return syncs
@@ -492,7 +493,7 @@ def main():
     settings = Settings(sys.argv[4:])
     os.makedirs(os.path.dirname(os.path.abspath(settings.json)), exist_ok=True)
     # Next to the JSON file: the system's temporary directory may be in memory, where a sync costs nothing.
-    with tempfile.TemporaryDirectory(prefix="bench-", dir=os.path.dirname(os.path.abspath(settings.json))) as scratch:
+    with temporary_directory(prefix="bench-", dir=os.path.dirname(os.path.abspath(settings.json))) as scratch:
         binaries = {OURS: metastore, settings.against or ETCD: etcd}
         if settings.part == "growth":
             binaries = {f"{keys:,} keys": metastore for keys in settings.growth}

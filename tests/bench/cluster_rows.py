@@ -1,12 +1,13 @@
 """The benchmark's rows for three members: MetaStore and etcd on one machine, in turns."""
 
 import os
-import shutil
 import tempfile
 import time
 
 from tests.bench.noise import Median
 from tests.integration.servers import Cluster
+from tests.leftovers import remove_directory
+from tests.waiting import wait_until
 
 AWAY_PUTS = 100_000
 
@@ -94,13 +95,11 @@ class ClusterRows:
             seen = self.bench.client(leader, "put", **probe)
             found[name][side] = seen["p999_us"] / 1e3
             found["slowest " + name][side] = seen["max_us"] / 1e3
-        while (cluster.status(away) or {}).get("raftAppliedIndex", 0) < behind:
-            if time.monotonic() - began > 120:
-                raise AssertionError(f"{side}: not back after 120 s:\n{away.log()[-2000:]}")
-            time.sleep(0.05)
+        wait_until(lambda: (cluster.status(away) or {}).get("raftAppliedIndex", 0) >= behind, 120, interval=0.05,
+                   describe=lambda: f"{side} is not back:\n{away.log()[-2000:]}")
         found["seconds"][side] = time.monotonic() - began
 
 
 def end(cluster):
     cluster.__exit__()
-    shutil.rmtree(os.path.dirname(cluster.members[0].directory), ignore_errors=True)
+    remove_directory(os.path.dirname(cluster.members[0].directory))

@@ -14,8 +14,8 @@ from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import VALUE_BYTES
 from tests.bench.process_figures import thread_cpu_seconds
 from tests.bench.table import are_numbers
-from tests.integration.http_client import wait_until
 from tests.integration.servers import Server
+from tests.waiting import wait_until
 
 IO_THREADS = 4  # The default on eight cores.
 Threads = dict[tuple[int, str], float]  # By id and name.

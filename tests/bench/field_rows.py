@@ -16,10 +16,12 @@ from typing import Any
 
 from tests.bench.backlog_rows import BacklogRows
 from tests.bench.cluster_rows import ClusterRows, end
-from tests.bench.distance import Distance
 from tests.bench.noise import Median
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.integration.switchboard import Switchboard
+from tests.leftovers import remove_directory
+from tests.waiting import seconds_until
 
 ROUND_TRIP = 0.08
 # More than 5,000 entries would make etcd's joining member spin on "too many requests" until it has the snapshot.
@@ -40,15 +42,6 @@ def succeeds(member: Server, path: str, **request: object) -> bool:
 
 def put(member: Server) -> bool:
     return succeeds(member, "kv/put", key=KEY, value=KEY)
-
-
-def seconds_until(is_done: Callable[[], object], most: int = 30) -> float:
-    began = time.monotonic()
-    while not is_done():
-        if time.monotonic() - began > most:
-            raise SystemExit(f"bench: a member does not serve after {most} s")
-        time.sleep(0.02)
-    return time.monotonic() - began
 
 
 class FieldRows:
@@ -84,9 +77,7 @@ class FieldRows:
     @contextlib.contextmanager
     def cluster(self, side: str, round_trip: float = 0) -> Iterator[Cluster]:
         cluster = ClusterRows(self.bench).cluster(side)
-        with Distance(round_trip) as distance:
-            if round_trip > 0:
-                distance.between(cluster.members)
+        with Switchboard(cluster.members if round_trip > 0 else [], round_trip):
             try:
                 yield cluster.__enter__()
             finally:
@@ -103,7 +94,7 @@ class FieldRows:
             raise
         finally:
             server.kill()
-            shutil.rmtree(server.directory)
+            remove_directory(server.directory)
 
     def on_slow_disks(self, side: str) -> float:
         count = 3 if self.smoke else 100
@@ -126,9 +117,7 @@ class FieldRows:
         with (self.server(side, arguments=SHORT_LOG, ports=ports[:2]) as leader,
               self.server(side, arguments=["--initial-cluster-state=existing"], name="m2", ports=ports[2:],
                           wrapper=delay if sync_seconds > 0 else []) as joining,
-              Distance(round_trip) as distance):
-            if round_trip > 0:
-                distance.between([leader, joining])
+              Switchboard([leader, joining] if round_trip > 0 else [], round_trip)):
             self.bench.client(leader.start(), "put", requests=self.pods, keys=10**9, value=POD_BYTES, in_flight=16)
             seconds_until(lambda: succeeds(leader, "cluster/member/add", peerURLs=[joining.peer_url], isLearner=True))
             self.bench.await_quiet()
@@ -164,7 +153,7 @@ class FieldRows:
     def connect_and_get(self, has_tls: bool, side: str) -> float:
         """The whole run of etcdctl."""
         *ports, port = free_ports(3)
-        with self.server(side, ports=ports) as server, Distance(ROUND_TRIP) as distance:
+        with self.server(side, ports=ports) as server, Switchboard([], ROUND_TRIP) as distance:
             if has_tls:
                 server.arguments += self.authority.flags("member")
                 self.bench.listen_with_tls(server, f"https://{HOST}:{port}", self.bench.has_http_port(side))

@@ -12,10 +12,10 @@ import re
 import signal
 import subprocess
 import sys
-import tempfile
 
 from tests.bench.calibration import requests_for
 from tests.integration.servers import Server
+from tests.leftovers import temporary_directory
 
 LOADS = ("put", "range", "txn_read", "txn_write", "list", "watch", "grant", "keep_alive")
 SECONDS = 4
@@ -74,7 +74,7 @@ def main() -> None:
         raise SystemExit(f"usage: ./dev profile LOAD [name=number]...\nLOAD is one of {', '.join(LOADS)}")
     metastore, load_client, picture = map(os.path.abspath, sys.argv[1:4])
     # Next to the picture: the system's temporary directory may be in memory, where a sync costs nothing.
-    with tempfile.TemporaryDirectory(prefix="profile-", dir=os.path.dirname(picture)) as directory:
+    with temporary_directory(prefix="profile-", dir=os.path.dirname(picture)) as directory:
         stacks = stacks_of(record(metastore, load_client, directory, sys.argv[4], sys.argv[5:]))
     own: collections.Counter[str] = collections.Counter()
     for stack, count in stacks.items():

@@ -1,9 +1,9 @@
 """Starts the floor, a server that does no work (floor_server.cc), as it would start a member."""
 
 import socket
-import time
 
-from tests.integration.servers import HOST, READY_SECONDS, Server
+from tests.integration.servers import HOST, Server
+from tests.waiting import READY_SECONDS, wait_until
 
 FLOOR = "floor"
 
@@ -11,10 +11,9 @@ FLOOR = "floor"
 class FloorServer(Server):
     def wait_ready(self, health: str = "", seconds: float = READY_SECONDS) -> None:
         """It has no pages. It is ready when it listens."""
-        deadline = time.monotonic() + seconds
-        while self.process and self.process.poll() is None and time.monotonic() < deadline:
+        def is_listening() -> bool:
+            assert self.process.poll() is None, f"the floor has exited:\n{self.log()}"
             with socket.socket() as probe:
-                if probe.connect_ex((HOST, self.client_port)) == 0:
-                    return
-            time.sleep(0.01)
-        raise AssertionError(f"the floor does not listen:\n{self.log()}")
+                return probe.connect_ex((HOST, self.client_port)) == 0
+
+        wait_until(is_listening, seconds, describe=self.log)

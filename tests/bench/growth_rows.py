@@ -5,6 +5,8 @@ import subprocess
 import time
 import urllib.request
 
+from tests.waiting import wait_until
+
 PAGES = {"the root": "keys", "the largest of a flat prefix": "keys?prefix=/bench/",
          "a page of a flat prefix": "keys?prefix=/bench/&order=key&from=/bench/0000005", "top": "top"}
 
@@ -71,8 +73,7 @@ class GrowthRows:
             revision = page(server, "cluster")["revision"]
             subprocess.run(["etcdctl", f"--endpoints={server.endpoint}", "--command-timeout=10m", "compact",
                             "--physical", str(revision)], check=True, capture_output=True)
-            while page(server, "keys")["is_compacting"]:
-                time.sleep(0.05)
+            wait_until(lambda: not page(server, "keys")["is_compacting"], 3_600, interval=0.05)
         compact()
         records = self.bench.settings.keys * 2
         self.bench.client(server, "put", requests=records)

@@ -8,12 +8,13 @@ import contextlib
 import math
 import os
 import re
-import shutil
 import statistics
 import sys
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
+
+from tests.leftovers import remove_directory
 
 SIDES = {"recorder on": [], "recorder off": ["--trace-size=0"]}
 Figures = dict[str, float]
@@ -51,7 +52,7 @@ def measure_pair(bench: Any, workload: str, order: list[str]) -> dict[str, Figur
         servers = {side: bench.server(side, arguments=SIDES[side]) for side in order}
         with on_cpus(slice(-1)):
             for server in servers.values():
-                stack.callback(shutil.rmtree, server.directory, ignore_errors=True)
+                stack.callback(remove_directory, server.directory)
                 bench.client(stack.enter_context(server), "fill")
         for side in (order + order[::-1]) * bench.settings.rounds:
             bench.await_quiet()

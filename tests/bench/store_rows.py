@@ -6,16 +6,17 @@ import json
 import os
 import re
 import subprocess
-import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
 from tests.bench.kubernetes_rows import FIXED_RATE
-from tests.bench.memory_cap import memory_cap
 from tests.bench.process_figures import AnonymousPeak, bytes_to_device, cpu_seconds, megabytes_on_disk
+from tests.cgroup import memory_cgroup
 from tests.integration.servers import Server, etcdctl
+from tests.leftovers import temporary_directory
+from tests.waiting import wait_until
 
 POD_BYTES = 15_000
 CACHE_SHARE = 16  # The store's size divided by --value-cache-bytes.
@@ -97,9 +98,10 @@ class StoreRows:
         flags = [f"--quota-backend-bytes={4 * self.bytes + 2**30}"]
         if side == self.bench.sides[0]:
             flags.append(f"--value-cache-bytes={min(self.bytes // CACHE_SHARE, 512 << 20)}")
-        parent = self.directories.enter_context(tempfile.TemporaryDirectory(dir=disk or self.bench.scratch))
+        parent = self.directories.enter_context(temporary_directory(dir=disk or self.bench.scratch))
         # Another disk may be in memory, and its files would count against the cap.
-        with memory_cap(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN) + (2 * self.bytes if disk else 0)) as wrapper:
+        with memory_cgroup(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN) + (2 * self.bytes if disk else 0)) as group:
+            wrapper = group.wrapper if group else []
             if not wrapper and name == "m1":
                 print(f"  {side}: no cgroup caps the page cache", flush=True)
             member = self.bench.server(side, parent, arguments=flags, name=name, wrapper=wrapper)
@@ -167,8 +169,8 @@ class StoreRows:
         load = self.load(member, "run", milliseconds=NEVER_MS)
         try:
             revision = self.status(member)["header"]["revision"]
-            while self.status(member)["header"]["revision"] == revision and load.poll() is None:
-                time.sleep(0.05)
+            wait_until(lambda: self.status(member)["header"]["revision"] != revision or load.poll() is not None, 3_600,
+                       interval=0.05)
             began = time.monotonic()
             step(member)
             self.figures[event] = time.monotonic() - began
@@ -201,8 +203,7 @@ class StoreRows:
             learner.arguments.append("--initial-cluster-state=existing")
             revision = self.status(member)["header"]["revision"]
             with AnonymousPeak(learner.start(wait=False)) as peak:
-                while not self.has_reached(learner, revision):
-                    time.sleep(0.2)
+                wait_until(lambda: self.has_reached(learner, revision), 86_400, interval=0.2)
                 self.figures["anonymous memory of the joining member, the most"] = peak.most / 2**20
             self.control(member, "member", "remove", f"{json.loads(added)['member']['ID']:x}")
 

@@ -10,19 +10,11 @@ import subprocess
 import sys
 import time
 import urllib.request
-from collections.abc import Callable
 
 from tests.integration.servers import Cluster, Server, etcd_programs
+from tests.waiting import seconds_until
 
 PATIENCE_SECONDS = 600
-
-
-def seconds_until(condition: Callable[[], bool]) -> float:
-    began = time.monotonic()
-    while not condition():
-        assert time.monotonic() < began + PATIENCE_SECONDS
-        time.sleep(0.02)
-    return time.monotonic() - began
 
 
 def takes_a_put(member: Server) -> bool:
@@ -49,8 +41,8 @@ def start_converted(member: Server, metastore: str) -> tuple[float, float]:
     """Returns the seconds of the conversion, and of the start from its result."""
     member.binary = metastore
     member.start(wait=False)
-    return (seconds_until(lambda: "converted etcd's data" in member.log()),
-            seconds_until(lambda: "restarting a member" in member.log()))
+    return (seconds_until(lambda: "converted etcd's data" in member.log(), PATIENCE_SECONDS),
+            seconds_until(lambda: "restarting a member" in member.log(), PATIENCE_SECONDS))
 
 
 def measure(metastore: str, client: str, etcd: str, keys: int) -> str:
@@ -61,11 +53,12 @@ def measure(metastore: str, client: str, etcd: str, keys: int) -> str:
         fill(client, leader, keys)
         restart = stop(first)
         first.start(wait=False)
-        restart += seconds_until(lambda: takes_a_put(first))
+        restart += seconds_until(lambda: takes_a_put(first), PATIENCE_SECONDS)
         stop(first)
         start_converted(first, metastore)
         fill(client, leader, 1000)
-        parts = [stop(second), *start_converted(second, metastore), seconds_until(lambda: takes_a_put(second))]
+        parts = [stop(second), *start_converted(second, metastore),
+                 seconds_until(lambda: takes_a_put(second), PATIENCE_SECONDS)]
     figures = " | ".join(f"{seconds:.1f} s" for seconds in (*parts, sum(parts), restart))
     return f"| {keys:,} | {figures} | {sum(parts) / restart:.1f} |"
 

@@ -6,7 +6,6 @@ Usage: training.py BUILD [--smoke]
 
 import os
 import sys
-import tempfile
 
 from tests.bench.bench import OURS, Bench, Settings
 from tests.bench.cluster_rows import end
@@ -14,6 +13,7 @@ from tests.bench.core_rows import LOADS, CoreRows
 from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import VALUE_BYTES
 from tests.integration.servers import Server
+from tests.leftovers import temporary_directory
 
 # The load, its requests, and its other numbers.
 SMALL_LOADS: tuple[tuple[str, int, dict[str, int]], ...] = (
@@ -78,7 +78,7 @@ def main() -> None:
     build = os.path.abspath(sys.argv[1])
     settings = Settings(sys.argv[2:] or ["--quick"])
     share = 0.02 if settings.smoke else 1
-    with tempfile.TemporaryDirectory(prefix="training-", dir=build) as scratch:
+    with temporary_directory(prefix="training-", dir=build) as scratch:
         bench = Bench({OURS: f"{build}/src/metastore"}, f"{build}/tests/bench/load_client", settings, scratch)
         train_alone(bench, share)
         train_cluster(bench, share)

@@ -4,12 +4,12 @@ a lease under a lock, reads it, and is denied another key. A library that cannot
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import BUILD, METASTORE
 
 HERE = Path(__file__).resolve().parent
@@ -19,7 +19,7 @@ GO_MODULE = HERE.parent / "bench" / "etcd"
 
 class Clients(unittest.TestCase):
     def setUp(self):
-        self.ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-clients-")))
+        self.ca = Authority(self.enterContext(temporary_directory(prefix="metastore-clients-")))
         self.ca.issue("server", (f"IP:{HOST}", "DNS:server"))
         self.ca.issue("client")
         *ports, port = free_ports(3)

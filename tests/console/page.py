@@ -1,10 +1,10 @@
 """Uses the console in Chromium as a person does: by labels, clicks and keys."""
 
 import json
-import time
 import urllib.parse
 
 from tests.sim import browser
+from tests.waiting import wait_until
 
 
 def panel(title):
@@ -12,8 +12,8 @@ def panel(title):
 
 
 class Page(browser.Browser):
-    def __init__(self, path, profile):
-        super().__init__(path, profile)
+    def __init__(self):
+        super().__init__()
         self.resize(1360, 860)
 
     def resize(self, width, height):
@@ -38,13 +38,12 @@ class Page(browser.Browser):
 
     def until(self, expression, is_wanted=bool):
         """Returns the first wanted value of the expression."""
-        deadline = time.monotonic() + browser.PATIENCE_SECONDS
-        while not is_wanted(value := self.evaluate(expression)):
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{expression} is {value!r}, and the page says:\n"
-                                     f"{self.evaluate('document.body.innerText')[:3000]}\n{self.errors()}")
-            time.sleep(0.05)
-        return value
+        def describe():
+            return (f"{expression} is {self.evaluate(expression)!r}, and the page says:\n"
+                    f"{self.evaluate('document.body.innerText')[:3000]}\n{self.errors()}")
+        # The list lets a wanted value be false.
+        return wait_until(lambda: is_wanted(value := self.evaluate(expression)) and [value], browser.PATIENCE_SECONDS,
+                          interval=0.05, describe=describe)[0]
 
     @staticmethod
     def all(selector):

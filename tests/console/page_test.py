@@ -4,14 +4,14 @@ import base64
 import http.server
 import json
 import shutil
-import tempfile
 import threading
 import unittest
 
-from tests.console.page import Page, browser, panel
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.console.page import Page, panel
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, free_ports, ids
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 # isort: split
 
@@ -33,10 +33,7 @@ def field(number, content):
 class Console(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        path = browser.find()
-        if path is None:
-            raise unittest.SkipTest("there is no Chromium")
-        cls.page = Page(path, cls.enterClassContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        cls.page = Page()
         cls.addClassCleanup(cls.page.close)
 
     def start(self, *flags):

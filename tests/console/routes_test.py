@@ -2,13 +2,13 @@
 
 import http.client
 import ssl
-import tempfile
 import unittest
 
 from tests import ROOT
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Server, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
 
 ACCOUNTING = "/accounting/cluster"
@@ -89,7 +89,7 @@ class Routes(unittest.TestCase):
             self.assertEqual(self.status(ACCOUNTING, **headers), status, headers)
 
     def test_a_certificate_acts_for_the_console_and_for_no_other_page(self):
-        ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-console-")))
+        ca = Authority(self.enterContext(temporary_directory(prefix="metastore-console-")))
         for name in "server", "ann":
             ca.issue(name)
         *ports, port = free_ports(3)

@@ -1,9 +1,8 @@
 """The console's undo in Chromium, with a real member."""
 
-import tempfile
 import unittest
 
-from tests.console.page import Page, browser, panel
+from tests.console.page import Page, panel
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Server
 from tests.options import METASTORE
@@ -13,10 +12,7 @@ from tests.options import METASTORE
 
 class Undo(unittest.TestCase):
     def test_the_last_deletion_is_previewed_and_undone_except_for_leased_and_newer_keys(self):
-        path = browser.find()
-        if path is None:
-            self.skipTest("there is no Chromium")
-        page = Page(path, self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        page = Page()
         self.addCleanup(page.close)
         server = self.enterContext(Server(METASTORE, ["--console", "--trace-size=0"]))
         http = HttpClient(self, server.endpoint)

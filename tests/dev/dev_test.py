@@ -8,10 +8,11 @@ import os
 import re
 import shutil
 import subprocess
-import tempfile
 import unittest
 
 from tests import ROOT
+from tests.leftovers import temporary_directory
+from tests.namespaces import unshared
 
 TOOLS = ["awk", "basename", "bash", "cat", "dirname", "env", "find", "grep", "ln", "mkdir", "nproc", "python3", "sed",
          "tail", "tee", "tr", "xargs"]
@@ -30,9 +31,7 @@ STAND_INS = {
 
 class Dev(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
+        self.folder = self.enterContext(temporary_directory())
         self.tools = os.path.join(self.folder, "bin")
         os.makedirs(self.tools)
         for tool in TOOLS:
@@ -209,12 +208,11 @@ class Dev(unittest.TestCase):
         self.assertEqual((1, []), self.dev("build", JOBS="0")[::2])
 
     def test_the_tests_avoid_a_directory_in_which_no_program_can_run(self):
-        mount = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs -o "$0" test src && exec "$@"']
-        if subprocess.run([*mount, "exec", "true"], cwd=self.folder, capture_output=True).returncode != 0:
-            self.skipTest("no right to make a mount namespace")
+        mount = ["--map-root-user", "--mount", f"--wd={self.folder}", "sh", "-c",
+                 'mount -t tmpfs -o "$0" test src && exec "$@"']
         self.add_to_stages("usable_bytes() { echo $((64 << 30)); }\ncommand_test() { can_hold_tests src; }\n")
         for options, can_hold in ("size=8g", True), ("size=8g,noexec", False), ("size=64m", False):
-            status = subprocess.call([*mount, options, "./dev", "test"], cwd=self.folder)
+            status = subprocess.call([*unshared(*mount, options), "./dev", "test"], cwd=self.folder)
             self.assertEqual(can_hold, status == 0, options)
 
     def test_a_stage_fails_at_its_first_failing_command(self):

@@ -5,11 +5,11 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests import RUN, options
+from tests.leftovers import temporary_directory
 from tests.meson_selection import introspect, select, targets_of
 
 BUILD = Path(options.BUILD).resolve()
@@ -17,7 +17,7 @@ BUILD = Path(options.BUILD).resolve()
 
 class Host(unittest.TestCase):
     def run_script(self, name, text, *words, **environment):
-        script = Path(self.enterContext(tempfile.TemporaryDirectory()), name)
+        script = Path(self.enterContext(temporary_directory()), name)
         script.parent.mkdir(exist_ok=True)
         script.write_text(text)
         return subprocess.run([sys.executable, RUN, script, *words], capture_output=True, text=True,

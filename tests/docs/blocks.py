@@ -10,13 +10,12 @@ first one. In these blocks, `./dev` installs and builds nothing, because other t
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
 
 from tests.host import OPTIONAL_PROGRAMS, require
 from tests.integration.servers import HOST, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import ETCD
 
 ADDRESS = re.compile(r"127\.0\.0\.1:\d+")
@@ -118,19 +117,11 @@ def run(root, document):
         ETCD_LISTEN_CLIENT_URLS=f"http://{address}", ETCD_ADVERTISE_CLIENT_URLS=f"http://{address}",
         ETCD_LISTEN_PEER_URLS=f"http://{peers}", ETCD_INITIAL_ADVERTISE_PEER_URLS=f"http://{peers}",
         ETCD_INITIAL_CLUSTER=f"default=http://{peers}")
-    with tempfile.TemporaryDirectory() as folder:
+    with temporary_directory() as folder:
         place = os.path.join(folder, "metastore")
         copy_of_tree(root, place)
-        # Its own process group, so that everything a block starts can be killed.
-        shell = subprocess.Popen(["bash", "-c", script(text, places)], cwd=place, env=environment,
-                                 stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, start_new_session=True)
-        try:
-            return shell.wait()
-        finally:
-            try:
-                os.killpg(shell.pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
+        return subprocess.call(["bash", "-c", script(text, places)], cwd=place, env=environment,
+                               stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, start_new_session=True)
 
 
 def main():

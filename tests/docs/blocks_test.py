@@ -3,12 +3,12 @@
 import os
 import re
 import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests import RUN
 from tests.docs.blocks import VISIBLE, blocks
+from tests.leftovers import temporary_directory
 
 HERE = Path(__file__).resolve().parent
 RUNNER = HERE / "blocks.py"
@@ -26,7 +26,7 @@ exec tail -f /dev/null
 
 class Blocks(unittest.TestCase):
     def run_document(self, text, dev=DEV):
-        with tempfile.TemporaryDirectory() as root:
+        with temporary_directory() as root:
             with open(os.path.join(root, "dev"), "w", encoding="utf-8") as file:
                 file.write(dev)
             os.chmod(os.path.join(root, "dev"), 0o755)

@@ -19,6 +19,7 @@ from typing import Any
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.integration.switchboard import Switchboard
+from tests.waiting import wait_until
 
 PATIENCE_SECONDS = 90
 # The operator waits so long after each member. A gRPC client redials only after a second.
@@ -49,11 +50,7 @@ class Outcome:
 
 
 def wait_for(what: str, condition: Callable[[], object], interval: float = 0.1) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Stuck(f"gave up waiting for {what}")
-        time.sleep(interval)
+    wait_until(condition, PATIENCE_SECONDS, interval=interval, describe=lambda: f"gave up waiting for {what}")
 
 
 class Deployment(Cluster):

@@ -12,7 +12,6 @@ import signal
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 import zlib
@@ -22,6 +21,7 @@ from pathlib import Path
 
 from tests.drill.deployment import Deployment, Outcome, Setup, Stuck
 from tests.drill.procedures import PROCEDURES, Procedure
+from tests.leftovers import temporary_directory
 
 HERE = Path(__file__).resolve().parent
 
@@ -144,7 +144,7 @@ def main() -> int:
     outcomes: Outcomes = {name: defaultdict(list) for name in servers}
     if settings.keep:
         os.makedirs(settings.keep, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="metastore-drill-") as scratch:
+    with temporary_directory(prefix="metastore-drill-") as scratch:
         client = build_client(scratch)
         for number in range(settings.runs):
             for name, server in servers.items():
@@ -155,7 +155,7 @@ def main() -> int:
                               lease_seconds=60 if settings.sample else 15,
                               draw=None if settings.seed is None else random.Random(settings.seed))
                 deadline = time.monotonic() + (SAMPLE_SECONDS if settings.sample else float("inf"))
-                with tempfile.TemporaryDirectory(dir=scratch) as files:
+                with temporary_directory(dir=scratch) as files:
                     for procedure, outcome in run(setup, procedures, os.path.abspath(settings.keep or files), deadline):
                         outcomes[name][procedure].append(outcome)
     print_table(outcomes)

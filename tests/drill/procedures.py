@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 
-from tests.bench.distance import Distance
 from tests.drill.deployment import SETTLE_SECONDS, Deployment, Outcome, wait_for
 from tests.integration.servers import Server, free_ports
+from tests.integration.switchboard import Switchboard
 
 # MetaStore compares open connections with changed certificate files every ten seconds.
 RELOAD_SECONDS = 11
@@ -37,8 +37,7 @@ def return_after_absence(site: Deployment) -> None:
     member = site.in_order()[0]
     site.stop(member)
     site.ask_client("fill")
-    with Distance(0.04, bytes_per_second=2_000_000) as link:
-        link.between([member])
+    with Switchboard([member], 0.04, bytes_per_second=2_000_000):
         with site.measured():
             site.launch(member)
             # The application forgets its backoff, so that it uses the member as early as a new client would.

@@ -12,12 +12,12 @@ import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import threading
-import time
 
 from tests.integration.servers import Cluster, etcdctl
 from tests.integration.switchboard import Switchboard
+from tests.leftovers import temporary_directory
+from tests.waiting import wait_until
 
 HERE = pathlib.Path(__file__).parent
 
@@ -90,7 +90,7 @@ class Tap(Switchboard):
         super().__init__(members)
         self.kept = []
 
-    async def relay(self, reader, writer, pair):
+    def carry(self, tasks, reader, writer, pair):
         read, pieces = reader.read, []
         self.kept.append(pieces)
 
@@ -99,7 +99,7 @@ class Tap(Switchboard):
             pieces.append(data)
             return data
         reader.read = read_and_keep
-        await super().relay(reader, writer, pair)
+        super().carry(tasks, reader, writer, pair)
 
 
 def capture_snapshot(metastore, name, part_bytes):
@@ -121,23 +121,21 @@ def capture_snapshot(metastore, name, part_bytes):
                 assert etcdctl(leader.endpoint, "put", "leased", "1", f"--lease={int(lease):x}")[0] == 0
         before = len(tap.kept)
         away.start()
-        while "applied snapshot" not in away.log():
-            time.sleep(0.05)
+        wait_until(lambda: "applied snapshot" in away.log())
         write("peer", name, max((b"".join(pieces) for pieces in tap.kept[before:]), key=len))
 
 
 def main():
     capture_snapshot(sys.argv[2], "snapshot", 131_072)
     capture_snapshot(sys.argv[2], "snapshot_in_parts", 300)
-    with tempfile.TemporaryDirectory() as directory:
+    with temporary_directory() as directory:
         port, peer = free_port(), free_port()
         url, peer_url = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{peer}"
         server = subprocess.Popen(
             [sys.argv[1], "--data-dir", directory + "/data", "--listen-client-urls", url,
              "--advertise-client-urls", url, "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
              "--initial-cluster", "default=" + peer_url], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        while subprocess.run(["etcdctl", "--endpoints", url, "endpoint", "health"], capture_output=True).returncode:
-            time.sleep(0.1)
+        wait_until(lambda: etcdctl(url, "endpoint", "health")[0] == 0)
         listener = socket.create_server(("127.0.0.1", 0))
         connections = []
         threading.Thread(target=accept, args=(listener, port, connections), daemon=True).start()

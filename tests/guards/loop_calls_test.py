@@ -7,16 +7,17 @@ import re
 import signal
 import socket
 import ssl
-import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests.host import require
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Server, free_ports
+from tests.leftovers import temporary_directory
+from tests.namespaces import unshared
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 # With -y, strace shows what each descriptor is: "write(5<anon_inode:[eventfd]>, ...".
 ALLOWED = re.compile(r"""
@@ -34,7 +35,7 @@ ALLOWED = re.compile(r"""
 class LoopCalls(unittest.TestCase):
     def setUp(self):
         require("strace")
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = Path(self.enterContext(temporary_directory()))
 
     @contextlib.contextmanager
     def guarded(self, *flags, wrapper=()):
@@ -101,9 +102,7 @@ class LoopCalls(unittest.TestCase):
 
     def test_while_it_resolves_and_dials_a_peer(self):
         (self.folder / "hosts").write_text(f"{HOST} peer.test\n")
-        own_hosts = ["unshare", "--mount", "sh", "-c", 'mount --bind hosts /etc/hosts && exec "$@"', "sh"]
-        if subprocess.run([*own_hosts, "true"], cwd=self.folder, check=False, capture_output=True).returncode != 0:
-            self.skipTest("no right to make a mount namespace")
+        own_hosts = unshared("--mount", "sh", "-c", 'mount --bind "$0/hosts" /etc/hosts && exec "$@"', str(self.folder))
         with self.guarded(wrapper=own_hosts) as (member, client):
             port, = free_ports(1)
             client.call("cluster/member/add", peerURLs=[f"http://peer.test:{port}"], isLearner=True)

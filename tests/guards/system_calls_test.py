@@ -7,10 +7,10 @@ import collections
 import os
 import re
 import subprocess
-import tempfile
 import unittest
 
 from tests.integration.servers import Server
+from tests.leftovers import temporary_directory
 from tests.options import LOAD_CLIENT, METASTORE
 
 BURST = 64
@@ -33,7 +33,7 @@ class SystemCalls(unittest.TestCase):
         """System calls of one burst, by name. Those of the start and the stop are subtracted."""
         counts = []
         for bursts in (1, 1 + BURSTS):
-            with tempfile.TemporaryDirectory() as directory:
+            with temporary_directory() as directory:
                 trace = os.path.join(directory, "strace")
                 strace = ["strace", "-f", "-y", "-s0", "-o", trace, "-e", "trace=" + ",".join(NAMES)]
                 with Server(METASTORE, wrapper=strace) as server:

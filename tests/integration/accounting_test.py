@@ -5,20 +5,20 @@ import json
 import os
 import pty
 import re
-import shutil
 import signal
 import ssl
 import subprocess
-import tempfile
 import termios
 import unittest
 import urllib.parse
 import urllib.request
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 ROOT = {"Authorization": "Basic " + b64("root:pass:word")}
 HOSTILE = b"/\x1b[2J\x07<b>\n\xff\xc2\x9b%\x7f/"
@@ -223,8 +223,7 @@ class Accounting(unittest.TestCase):
         self.assertEqual((code, "this server has no accounting" in err), (1, True), err)
 
     def test_only_root_may_look_by_token_password_or_certificate(self):
-        directory = tempfile.mkdtemp(prefix="metastore-accounting-")
-        self.addCleanup(shutil.rmtree, directory)
+        directory = self.enterContext(temporary_directory(prefix="metastore-accounting-"))
         ca = Authority(directory)
         for name in ("server", "root", "ann", "nobody"):
             ca.issue(name)

@@ -8,9 +8,10 @@ import unittest
 from datetime import UTC, datetime
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Server, etcdctl
 from tests.options import LOAD_CLIENT, METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 
 class Age(unittest.TestCase):

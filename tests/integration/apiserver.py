@@ -8,8 +8,8 @@ import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import wait_until
 from tests.integration.servers import HOST, free_ports
+from tests.waiting import wait_until
 
 SECONDS = 240
 TOKEN = "for-this-test"

@@ -4,7 +4,6 @@ import base64
 import hmac
 import json
 import subprocess
-import tempfile
 import time
 import unittest
 import urllib.error
@@ -13,6 +12,7 @@ from pathlib import Path
 
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
 
 CHEAP = "--bcrypt-cost=4"
@@ -66,7 +66,7 @@ def stored(server):
 
 class Auth(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-auth-")))
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-auth-")))
         self.ca = Authority(self.folder)
         (self.folder / "secret").write_bytes(b"\xff\xfe\0 any bytes\n")
 

@@ -13,15 +13,16 @@ import resource
 import shutil
 import socket
 import subprocess
-import tempfile
 import time
 import unittest
 import urllib.request
 
 from tests.integration.frames import Connection, exchange, field, prefixed
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Server, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import LOAD_CLIENT, METASTORE, option
+from tests.waiting import wait_until
 
 TIMES = option("--times", 0, type=int)
 BUDGET = 96 << 20 if TIMES else 8 << 20
@@ -196,7 +197,7 @@ class Backpressure(unittest.TestCase):
 
     def test_a_small_store_fits_a_small_disk(self):
         part = 1 if TIMES else 16
-        disk = self.enterContext(tempfile.TemporaryDirectory())
+        disk = self.enterContext(temporary_directory())
         size = max(TIMES, 1) * (1000 << 20) // part
         mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "metastore-test", disk],
                                  capture_output=True, text=True, check=False)

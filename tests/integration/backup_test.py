@@ -8,12 +8,12 @@ import os
 import re
 import resource
 import subprocess
-import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
 from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, eventually, version_of
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, LOAD_CLIENT, METASTORE, option
 
 KEYS = ""
@@ -92,7 +92,7 @@ def stamps(directory):
 
 class Backups(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore backup-")))
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore backup-")))
 
     def server(self, binary, *arguments, name="m1"):
         server = Server(binary, [*QUICK, *arguments], name=name)

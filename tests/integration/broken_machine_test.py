@@ -9,12 +9,12 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 import unittest
 
 from tests.integration.clients import check_values
 from tests.integration.servers import Server, etcdctl, small_disk
 from tests.options import GRPC_CLIENT, METASTORE
+from tests.waiting import wait_until
 
 FIRST_SEGMENT = "member/wal/0000000000000000-0000000000000000.wal"
 ENGINE_FILE = "member/db/data.mdb"
@@ -117,12 +117,6 @@ class BrokenMachine(unittest.TestCase):
         self.member.start()
         check_values(self, GRPC_CLIENT, [self.member], count)
 
-    def wait_until(self, condition):
-        deadline = time.monotonic() + 60
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
-
     def written(self, count=100, absent=None):
         """Writes `count` keys, waits until they are in a checkpoint and the file `absent` is removed, then kills."""
         self.member.start()
@@ -131,12 +125,12 @@ class BrokenMachine(unittest.TestCase):
         def is_in_engine(value):
             with open(self.member.path(ENGINE_FILE), "rb") as file:
                 return value in file.read()
-        self.wait_until(lambda: is_in_engine(f"value of k{count - 1}".encode()))
+        wait_until(lambda: is_in_engine(f"value of k{count - 1}".encode()), 60)
         # The file may contain a value before its transaction is committed. The next transaction begins after the
         # commit.
         self.assertEqual(0, etcdctl(self.member.endpoint, "put", "next", "of the next transaction")[0])
-        self.wait_until(lambda: is_in_engine(b"of the next transaction"))
-        self.wait_until(lambda: absent is None or not os.path.exists(self.member.path(absent)))
+        wait_until(lambda: is_in_engine(b"of the next transaction"), 60)
+        wait_until(lambda: absent is None or not os.path.exists(self.member.path(absent)), 60)
         self.member.kill()
 
     def inject(self, fault, name):
@@ -273,13 +267,13 @@ class Directory(BrokenMachine):
         tracer = self.member.process
         self.addCleanup(tracer.wait)
         self.addCleanup(end_group, tracer.pid)
-        self.wait_until(lambda: children(tracer.pid) and children(children(tracer.pid)[0]))
+        wait_until(lambda: children(tracer.pid) and children(children(tracer.pid)[0]), 60)
         parent = children(tracer.pid)[0]
         child = children(parent)[0]
-        self.wait_until(lambda: os.path.realpath(self.member.path(ENGINE_FILE)) in files_of(child))
+        wait_until(lambda: os.path.realpath(self.member.path(ENGINE_FILE)) in files_of(child), 60)
         os.kill(parent, signal.SIGKILL)
         # The parent's locks are released after its list of files is gone, and before it becomes a zombie.
-        self.wait_until(lambda: has_ended(parent))
+        wait_until(lambda: has_ended(parent), 60)
         self.holds(100)
 
     def test_a_path_that_is_not_a_directory(self):

@@ -5,6 +5,8 @@ import subprocess
 import time
 from pathlib import Path
 
+from tests.waiting import wait_until
+
 PATIENCE_SECONDS = 120
 
 
@@ -29,11 +31,16 @@ class Checker:
     def catch_up(self) -> None:
         """Waits until it has read what the member has done so far."""
         began = time.time()
-        while self.metric("checked_timestamp") < began and (
-                self.metric("updated_timestamp") < began + 1.5 or self.metric("lag") > 0):
-            if self.process.poll() is not None or time.time() > began + PATIENCE_SECONDS:
-                raise AssertionError(f"the checker does not catch up:\n{self.log()[-3_000:]}")
-            time.sleep(0.05)
+
+        def has_caught_up() -> bool:
+            if self.metric("checked_timestamp") >= began or (
+                    self.metric("updated_timestamp") >= began + 1.5 and self.metric("lag") <= 0):
+                return True
+            assert self.process.poll() is None, f"the checker has exited:\n{self.log()[-3_000:]}"
+            return False
+
+        wait_until(has_caught_up, PATIENCE_SECONDS, interval=0.05,
+                   describe=lambda: f"the checker does not catch up:\n{self.log()[-3_000:]}")
 
     def stop(self) -> int:
         self.process.terminate()

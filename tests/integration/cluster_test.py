@@ -4,14 +4,14 @@ writes must survive, and watches must deliver each event once and in order."""
 import json
 import signal
 import socket
-import time
 import unittest
 import urllib.request
 
 from tests.integration.clients import Load, Watch, check_values
-from tests.integration.servers import HOST, KEEPS_STATE, READY_SECONDS, Cluster, etcdctl, needs_storage
+from tests.integration.servers import HOST, KEEPS_STATE, Cluster, etcdctl, needs_storage
 from tests.integration.switchboard import Switchboard
 from tests.options import GRPC_CLIENT, METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 
 class ThreeMembers(unittest.TestCase):
@@ -54,13 +54,12 @@ class ThreeMembers(unittest.TestCase):
 
     def connect(self, member):
         """Connects as soon as the member listens."""
-        deadline = time.monotonic() + READY_SECONDS
-        while True:
+        def attempt():
             try:
                 return socket.create_connection((HOST, member.client_port), timeout=READY_SECONDS)
             except ConnectionRefusedError:
-                self.assertLess(time.monotonic(), deadline, member.log())
-                time.sleep(0.01)
+                return None
+        return wait_until(attempt, describe=member.log)
 
     def test_the_cluster_version_is_the_oldest_until_the_last_member_has_joined(self):
         cluster = Cluster(METASTORE)
@@ -79,14 +78,11 @@ class ThreeMembers(unittest.TestCase):
             cluster.__exit__()
 
     def wait_for_version(self, member, expected):
-        deadline = time.monotonic() + READY_SECONDS
-        while True:
+        def versions():
             with urllib.request.urlopen(f"http://{member.endpoint}/version", timeout=5) as answer:
-                versions = json.load(answer)
-            if versions["etcdcluster"] == expected:
-                return self.assertEqual(expected, versions["storage"])
-            self.assertLess(time.monotonic(), deadline, versions)
-            time.sleep(0.02)
+                return json.load(answer)
+        found = wait_until(lambda: (now := versions())["etcdcluster"] == expected and now, describe=versions)
+        self.assertEqual(expected, found["storage"])
 
     def test_no_put_fails_or_is_lost_when_the_leader_is_killed_under_load(self):
         with Cluster(METASTORE) as cluster:
@@ -116,10 +112,7 @@ class ThreeMembers(unittest.TestCase):
             for follower in followers:
                 self.assertEqual((0, f"lease {ids['long']} keepalived with TTL(600)\n", ""),
                                  etcdctl(follower.endpoint, "lease", "keep-alive", "--once", ids["long"]))
-            deadline = time.monotonic() + READY_SECONDS
-            while etcdctl(followers[0].endpoint, "get", "short")[1]:
-                self.assertLess(time.monotonic(), deadline, "the lease goes on")
-                time.sleep(0.05)
+            wait_until(lambda: not etcdctl(followers[0].endpoint, "get", "short")[1])
             self.assertEqual("long\n1\n", etcdctl(followers[1].endpoint, "get", "long")[1])
             self.assertEqual(0, etcdctl(followers[1].endpoint, "lease", "revoke", ids["long"])[0])
             self.assertEqual("", etcdctl(followers[0].endpoint, "get", "long")[1])

@@ -6,20 +6,20 @@ import os
 import re
 import shutil
 import subprocess
-import tempfile
-import time
 import unittest
 from pathlib import Path
 
-from tests.integration.servers import READY_SECONDS, Server, etcdctl
+from tests.integration.servers import Server, etcdctl
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 PROGRAMS = {"metastore": METASTORE, "metastore-sim": SIMULATOR}
 
 
 class Shell(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = Path(self.enterContext(temporary_directory()))
         (self.folder / "other").mkdir()
         for name, path in PROGRAMS.items():
             (self.folder / "other" / name).symlink_to(path)
@@ -52,9 +52,7 @@ class Shell(unittest.TestCase):
         self.member.arguments.insert(0, "--limits=wal_segment_bytes=65536")
         self.enterContext(self.member)
         for line in "put config/a 1", "put config/b 2", f"snapshot save {self.folder}/backup.db", "del --prefix config":
-            deadline = time.monotonic() + READY_SECONDS
-            while "archived a base" not in self.member.log() and time.monotonic() < deadline:
-                time.sleep(0.01)
+            wait_until(lambda: "archived a base" in self.member.log())
             self.assertEqual(0, etcdctl(self.member.endpoint, *line.split())[0])
         self.assertEqual(0, self.member.terminate())
         self.shell("cp -r live default.metastore && cp -r live one.etcd &&"
@@ -187,7 +185,7 @@ class Table(Shell):
 
     def test_replay_runs_the_simulator_beside_the_server(self):
         # A temporary directory may not allow programs.
-        folder = self.enterContext(tempfile.TemporaryDirectory(dir=os.path.dirname(PROGRAMS["metastore"])))
+        folder = self.enterContext(temporary_directory(dir=os.path.dirname(PROGRAMS["metastore"])))
         os.link(PROGRAMS["metastore"], f"{folder}/metastore")
         self.assertIn("install metastore-sim", self.shell(f"'{folder}/metastore' replay a", 2).stderr)
         os.symlink(shutil.which("echo"), f"{folder}/metastore-sim")

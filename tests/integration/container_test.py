@@ -9,16 +9,16 @@ import resource
 import signal
 import socket
 import subprocess
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
-from tests.integration.servers import HOST, READY_SECONDS, Server, children_of, etcdctl
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import HOST, Server, children_of, etcdctl
+from tests.leftovers import temporary_directory
+from tests.namespaces import unshared
 from tests.options import METASTORE, SIMULATOR
-
-AS_PROCESS_1 = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
+from tests.waiting import READY_SECONDS, wait_until
 
 
 def lines_of(text, message):
@@ -41,7 +41,7 @@ def exhaust_memory(member, pid):
     """Use --engine=memory, or LMDB may be the first to fail."""
     limit = (int(re.search(r"VmData:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) << 10) + (20 << 20)
     resource.prlimit(pid, resource.RLIMIT_DATA, (limit, limit))
-    while etcdctl(member.endpoint, "--command-timeout=2s", "put", "large", stdin="v" * 1_000_000)[0] == 0:
+    while etcdctl(member.endpoint, "--command-timeout=10s", "put", "large", stdin="v" * 1_000_000)[0] == 0:
         pass
 
 
@@ -120,14 +120,13 @@ class StalledLog(Case):
 
 class Process1(Case):
     def setUp(self):
-        if subprocess.run([*AS_PROCESS_1, "true"], check=False, capture_output=True).returncode != 0:
-            self.skipTest("no right to make a PID namespace")
+        self.as_process_1 = unshared("--pid", "--fork", "--kill-child", "--mount-proc")
 
     def inner(self, process):
         return children_of(process.pid)[0]
 
     def start(self, *flags):
-        member = self.member(*flags, wrapper=AS_PROCESS_1).start()
+        member = self.member(*flags, wrapper=self.as_process_1).start()
         return member, self.inner(member.process)
 
     def test_a_crash_of_any_thread(self):
@@ -175,7 +174,7 @@ class Process1(Case):
         self.assertIn("out of memory", member.log())
 
     def test_ctrl_c_in_the_commands(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        folder = self.enterContext(temporary_directory())
         silent = self.enterContext(socket.create_server((HOST, 0)))
         silent.settimeout(READY_SECONDS)
         os.mkfifo(fifo := Path(folder, "fifo"))
@@ -184,7 +183,7 @@ class Process1(Case):
                 ([METASTORE, "preflight", "--config-file=fifo"], lambda: fifo.open("w")),
                 ([SIMULATOR, "run", "--plan=fifo"], lambda: fifo.open("w"))):
             with self.subTest(command[1]), contextlib.ExitStack() as stack:
-                process = stack.enter_context(subprocess.Popen(AS_PROCESS_1 + command, cwd=folder))
+                process = stack.enter_context(subprocess.Popen(self.as_process_1 + command, cwd=folder))
                 stack.callback(process.kill)
                 stack.enter_context(await_start())
                 os.kill(self.inner(process), signal.SIGINT)

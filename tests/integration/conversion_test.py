@@ -8,16 +8,17 @@ import os
 import resource
 import shutil
 import subprocess
-import tempfile
 import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually, free_ports, ids
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, LOAD_CLIENT, METASTORE
+from tests.waiting import wait_until
 
 ETCD, _, ETCDUTL = etcd_programs(ETCD)
 RELEASE = ".".join(subprocess.check_output([ETCD, "--version"], text=True).split()[2].split(".")[:2])
@@ -433,7 +434,7 @@ class Directories(unittest.TestCase):
     def test_root_writes_as_the_owner_below_a_directory_that_is_closed_to_the_owner(self):
         server = self.written(METASTORE)
         server.kill()
-        closed = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        closed = Path(self.enterContext(temporary_directory()))
         self.succeeds("mv", server.data_directory, closed / "old")
         self.succeeds("mkdir", closed / "empty", closed / "parent")
         self.succeeds("chown", "-R", "65532:65532", *closed.iterdir())
@@ -448,7 +449,7 @@ class Directories(unittest.TestCase):
 
     def test_a_stopped_member_gives_a_snapshot(self):
         server = self.written(METASTORE, "--backend-batch-interval=1h")
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        folder = self.enterContext(temporary_directory())
         save = [METASTORE, "snapshot", "save", f"{folder}/saved.db", f"--data-dir={server.data_directory}"]
         self.refused("another process is using", *save)
         self.succeeds(LOAD_CLIENT, server.endpoint, "fill", "keys=3000", "value=500", "in_flight=4")

@@ -9,15 +9,16 @@ import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import wait_until
 from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, eventually
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
 
 ETCD, _, ETCDUTL = etcd_programs(ETCD)
 QUICK = ["--heartbeat-interval=50", "--election-timeout=500", "--bcrypt-cost=4"]
 # MetaStore leaves a value of this size in etcd's file.
 LARGE = "v" * 5000
-SNAPSHOTS = tempfile.TemporaryDirectory(prefix="metastore-test-")
+SNAPSHOTS = tempfile.mkdtemp()
 
 
 def run(*command):
@@ -31,13 +32,12 @@ def files_of(member):
 
 def setUpModule():
     """The snapshot `sound`, and three that differ from it in one way each."""
-    unittest.addModuleCleanup(SNAPSHOTS.cleanup)
     for steps in (["save lacks_key", "put precious kept", "save sound", "lease grant 3600", "save has_lease"],
                   ["put precious other", "save other_value"]):
         with Server(ETCD, QUICK) as source:
             for step in ["put large old", f"put large {LARGE}", "put gone v", "del gone", "compact 3", *steps]:
                 words = step.split()
-                words = ["snapshot", "save", f"{SNAPSHOTS.name}/{words[1]}"] if words[0] == "save" else words
+                words = ["snapshot", "save", f"{SNAPSHOTS}/{words[1]}"] if words[0] == "save" else words
                 code, _, err = etcdctl(source.endpoint, *words)
                 assert code == 0, err
 
@@ -55,7 +55,7 @@ class Drift(unittest.TestCase):
         for member, name in zip(members, ["sound", snapshot, "sound"], strict=True):
             member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in members)
             flags = [word for word in member.command() if word.startswith(("--name", "--data-dir", "--initial"))]
-            done = run(ETCDUTL, "snapshot", "restore", f"{SNAPSHOTS.name}/{name}", *flags)
+            done = run(ETCDUTL, "snapshot", "restore", f"{SNAPSHOTS}/{name}", *flags)
             self.assertEqual(0, done.returncode, done.stderr)
         return members
 
@@ -115,7 +115,7 @@ class Drift(unittest.TestCase):
         self.refused(first, drifted, "has the lease", "preflight")
 
     def test_the_drifted_member_is_refused_by_its_hash_behind_tls_and_users(self):
-        authority = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-test-")))
+        authority = Authority(self.enterContext(temporary_directory(prefix="metastore-test-")))
         authority.issue("member", (f"IP:{HOST}", "IP:127.0.0.1"))
         self.access = authority.client_flags("member")
         flags = [flag for side in ("--", "--peer-") for flag in (

@@ -5,11 +5,11 @@ import glob
 import os
 import re
 import subprocess
-import tempfile
 import unittest
 
 from tests.integration.clients import check_values
 from tests.integration.servers import Server
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, GRPC_CLIENT, METASTORE
 
 
@@ -47,7 +47,7 @@ class Durability(unittest.TestCase):
             self.assertGreaterEqual(acknowledged, 200)
 
     def test_each_of_1000_puts_waits_for_its_own_sync(self):
-        with tempfile.TemporaryDirectory() as directory:
+        with temporary_directory() as directory:
             summary = os.path.join(directory, "strace")
             with Server(METASTORE, wrapper=["strace", "-f", "-c", "-e", "trace=fdatasync", "-o", summary]) as server:
                 self.assertEqual(1000, len(puts(server, 1000)))

@@ -11,9 +11,10 @@ import subprocess
 import unittest
 
 from tests import ROOT
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Server
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 
 def succeeds(*command):

@@ -9,16 +9,16 @@ import re
 import signal
 import socket
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcdctl, eventually
+from tests.leftovers import temporary_directory
 from tests.options import LOAD_CLIENT, METASTORE, SIMULATOR
-from tests.sim import browser
+from tests.waiting import wait_until
 
 # It would color a terminal, end the page's script and reverse a line.
 MARKUP = "\x1b[31m</script><script>document.title='run'</script>\u202eключ"
@@ -50,7 +50,7 @@ def address_of(connection):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-explain-")))
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-explain-")))
 
     def ask_without_reading(self, server, route, body, headers=None):
         """The connection takes little of the answer until the test reads it."""
@@ -66,16 +66,6 @@ class Case(unittest.TestCase):
         address, stream = self.ask_without_reading(server, "watch", body, headers)
         self.assertTrue(json.loads(stream.readline())["result"]["created"])
         return address, stream
-
-    def open_page(self, *words):
-        page = self.folder / "page.html"
-        run(SIMULATOR, "merge", *words, "-o", page)
-        if browser.find() is None:
-            self.skipTest("there is no Chromium to open the page with")
-        chromium = browser.Browser(browser.find(), tempfile.mkdtemp(dir=self.folder))
-        self.addCleanup(chromium.close)
-        chromium.open(page.as_uri())
-        return chromium
 
 
 class OneMember(Case):
@@ -272,18 +262,6 @@ class OneMember(Case):
         for path in (self.folder / "redacted").iterdir():
             self.assertNotIn(host.encode() + b":", path.read_bytes())
 
-    def test_a_long_page_says_what_it_leaves_out_and_shows_it_on_request(self):
-        server = self.start()
-        run(LOAD_CLIENT, server.endpoint, "watch", "requests=600", "watchers=500", "in_flight=1")
-        server.terminate()
-        chromium = self.open_page(self.trace)
-        self.assertIn("are left out", chromium.evaluate("element('omitted').textContent"))
-        first, last = chromium.evaluate("[-1, 0].map(step => model.clock(data.moments[model.cuts[0] + step][0]))")
-        chromium = self.open_page(self.trace, "--from", first, "--to", last)
-        self.assertEqual(chromium.evaluate("element('omitted').textContent"), "")
-        self.assertGreater(chromium.evaluate("model.moments"), 10)
-        self.assertEqual(chromium.evaluate("model.clock(0)"), first)
-
     def test_keys_stay_text_and_mistakes_are_named(self):
         server = self.start()
         self.watch(server, MARKUP)
@@ -312,8 +290,9 @@ class OneMember(Case):
                          "no usable anchor: .*truncated")
 
 
-class ThreeMembers(Case):
-    def test_elections_have_their_causes_and_the_page_opens_at_the_first_unplanned_one(self):
+class Elections(Case):
+    def check_elections(self):
+        """Returns the traces, the elections by term, the leader that was frozen, and a lease."""
         cluster = self.enterContext(Cluster(METASTORE))
         traces = [member.data_directory for member in cluster.members]
         causes = {}
@@ -341,7 +320,7 @@ class ThreeMembers(Case):
         second.signal(signal.SIGCONT)
         self.assertEqual(eventually(lambda: etcdctl(second.endpoint, "put", "k", "v"))[0], 0)
         # A kill loses the end of a trace.
-        time.sleep(0.5)
+        wait_until(lambda: explain(third.data_directory, "--key", "k"))
         third.kill()
         succeed(third, "killed")
         for member in others(third):
@@ -359,15 +338,9 @@ class ThreeMembers(Case):
         self.assertEqual(picked(change["details"], "kind", "member"), [("sent", follower.name)])
         read, = (fact for fact in explain(*traces, "--slower-than", "1us", "--client", reader) if "method" in fact)
         self.assertGreater(read["quorum_us"], read["disk_us"] + read["client_us"])
+        return traces, elections, second, lease
 
-        chromium = self.open_page(*traces)
-        unplanned = next(fact for fact in elections.values() if not fact["planned"])
-        self.assertIn(unplanned["time"], chromium.evaluate("element('place').textContent"))
-        self.assertIn(unplanned["text"], chromium.evaluate("element('now').textContent"))
-        self.assertIn(second.name, chromium.evaluate("model.bands.map(band => laneName(band[0]))"))
-        chromium.evaluate("paint(); paintOverview()")
-        told = chromium.evaluate("go(model.find('is sent', 0, 1)); element('now').textContent")
-        self.assertRegex(told, r"watcher \d+\.0 .*is sent put .*" + re.escape("</script><script>"))
-        joined = chromium.evaluate("data.arrows.filter(arrow => arrow[2] === arrow[3]).map(arrow => arrow[4])")
-        self.assertTrue(any(f"ID={lease.lstrip('0')} TTL=600" in text for text in joined))
-        self.assertEqual((chromium.evaluate("document.title"), chromium.complaints()), ("metastore-sim report", []))
+
+class ThreeMembers(Elections):
+    def test_elections_have_their_causes(self):
+        self.check_elections()

@@ -4,22 +4,16 @@ Options: [--kills N] [--watches N]"""
 import signal
 import subprocess
 import tempfile
-import time
 import unittest
 
-from tests.integration.servers import READY_SECONDS, Cluster, etcdctl
+from tests.integration.servers import Cluster, etcdctl
 from tests.options import METASTORE, option
+from tests.waiting import wait_until
 
 KILLS, WATCHES = option("--kills", 3, type=int), option("--watches", 10, type=int)
 
 
 class Failover(unittest.TestCase):
-    def wait_for(self, condition):
-        deadline = time.monotonic() + READY_SECONDS
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.02)
-
     def watch(self, endpoints):
         """etcdctl always requires a leader for a watch, and exits if the answer is that there is none."""
         output = self.enterContext(tempfile.NamedTemporaryFile("r"))
@@ -43,7 +37,7 @@ class Failover(unittest.TestCase):
             for kill in range(KILLS + 1):
                 leader, value = cluster.leader(), f"<{kill}>"
                 self.assertEqual(0, etcdctl(leader.endpoint, "put", "key", value)[0])
-                self.wait_for(lambda value=value: all(self.has_seen(*watch, value) for watch in watches))
+                wait_until(lambda value=value: all(self.has_seen(*watch, value) for watch in watches))
                 if kill < KILLS:
                     leader.kill()
                     cluster.leader([member for member in cluster.members if member is not leader])

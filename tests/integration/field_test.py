@@ -12,9 +12,10 @@ import time
 import unittest
 
 from tests.integration.frames import Connection, exchange, field, prefixed
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, eventually, free_ports
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 # The request timeout is 105 s then, and so is the longest stop.
 PATIENT = ["--election-timeout=50000"]

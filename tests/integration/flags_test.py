@@ -8,11 +8,11 @@ import pathlib
 import signal
 import socket
 import subprocess
-import time
 import unittest
 
-from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 
 class Members(unittest.TestCase):
@@ -20,12 +20,6 @@ class Members(unittest.TestCase):
         member = Server(METASTORE, arguments, **options)
         self.addCleanup(member.__exit__)
         return member
-
-    def until(self, condition):
-        deadline = time.monotonic() + READY_SECONDS
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.02)
 
     def refused(self, member, sentence):
         member.start(wait=False)
@@ -61,7 +55,7 @@ class Files(Members):
                 (folder / name).write_bytes(full)
             member.start()
             backups = f"{folder}/a-2*"
-            self.until(lambda backups=backups: [name[-3:] for name in glob.glob(backups)] == [".gz"])
+            wait_until(lambda backups=backups: [name[-3:] for name in glob.glob(backups)] == [".gz"])
             self.assertEqual(full, gzip.decompress(pathlib.Path(*glob.glob(backups)).read_bytes()))
             member.await_log()
             self.assertIn("ready to serve client requests", (folder / "a.log").read_text())
@@ -120,7 +114,7 @@ class Machine(Members):
         file = pathlib.Path(member.data_directory, "member/db/data.mdb")
         for _ in range(4):
             etcdctl(member.endpoint, "put", "k", stdin="v" * 1_000_000)
-        self.until(lambda: file.stat().st_size > 4_000_000)
+        wait_until(lambda: file.stat().st_size > 4_000_000)
         member.terminate()
         self.assertEqual(2, member.start().log().count("Skipping defragmentation"))
         etcdctl(member.endpoint, "compact", "--physical", "5")
@@ -132,7 +126,7 @@ class Machine(Members):
             member.arguments.append("--backend-batch-limit=1")
             member.start()
             return file.stat().st_size < 2_000_000
-        self.until(shrinks)
+        wait_until(shrinks)
         self.assertEqual(1_000_003, len(etcdctl(member.endpoint, "get", "k")[1]))
 
     def test_status_shows_after_a_restart_what_defragment_gives_back_and_the_quota_ignores_it(self):
@@ -144,7 +138,7 @@ class Machine(Members):
             return status["dbSize"] - status["dbSizeInUse"]
         for _ in range(5):
             etcdctl(member.endpoint, "put", "k", stdin="v" * 1_000_000)
-        self.until(lambda: file.stat().st_size > 5_000_000)
+        wait_until(lambda: file.stat().st_size > 5_000_000)
         etcdctl(member.endpoint, "compact", "--physical", "6")
         # A snapshot begins with a checkpoint.
         etcdctl(member.endpoint, "snapshot", "save", f"{member.directory}/db")
@@ -165,7 +159,7 @@ class CorruptionChecks(Members):
             first = cluster.members[0]
             etcdctl(first.endpoint, "put", "k", "v")
             etcdctl(first.endpoint, "compact", "2")
-            self.until(lambda: any("finished compaction hash check" in member.log() for member in cluster.members))
+            wait_until(lambda: any("finished compaction hash check" in member.log() for member in cluster.members))
             first.kill()
             self.assertEqual(2, first.start().log().count("initial corruption checking passed"))
 
@@ -187,11 +181,11 @@ class Discovery(Members):
         etcdctl(registry.endpoint, "put", self.SIZE, "2")
         first = self.seeker("a", f"unix://missing,http://{registry.endpoint}", "--discovery-keepalive-time=0")
         first.start(wait=False)
-        self.until(lambda: "waiting for peers" in first.log())
+        wait_until(lambda: "waiting for peers" in first.log())
         registry.kill()
         registry.start()
         suspicious = self.seeker("b", registry.endpoint, "--discovery-insecure-transport=false").start(wait=False)
-        self.until(lambda: "x509: " in suspicious.log())
+        wait_until(lambda: "x509: " in suspicious.log())
         self.assertEqual(0, suspicious.terminate())
         second = self.seeker("b", registry.endpoint, "--discovery-insecure-skip-tls-verify").start()
         self.assertEqual({"a", "b"}, set(ids(second)))
@@ -214,5 +208,5 @@ class Discovery(Members):
         etcdctl(registry.endpoint, "put", self.SIZE, "1")
         port, = free_ports(1)
         with socket.create_server((HOST, port)):
-            member = self.seeker("a", f"{HOST}:{port},{registry.endpoint}", "--discovery-request-timeout=500ms")
+            member = self.seeker("a", f"{HOST}:{port},{registry.endpoint}", "--discovery-request-timeout=3s")
             self.assertIn("no answer in time", member.start().log())

@@ -8,10 +8,11 @@ import unittest
 from pathlib import Path
 
 from tests.integration.checker import Checker
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import Cluster, Server
 from tests.mutants.random_load import SECRET, Load
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 
 class Follow(unittest.TestCase):

@@ -9,14 +9,15 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Server, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 POSTGRES = max(map(os.path.dirname, glob.glob("/usr/lib/postgresql/*/bin/initdb")), default=None)
 # PostgreSQL refuses to run as root.
@@ -27,7 +28,7 @@ PATIENCE_SECONDS = 150
 class GatewayClients(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metastore-test-")))
+        cls.folder = Path(cls.enterClassContext(temporary_directory(prefix="metastore-test-")))
         cls.folder.chmod(0o755)
         cls.python = cls.folder / "venv/bin/python"
         pinned = Path(__file__).with_name("gateway_clients.txt")

@@ -13,8 +13,9 @@ from tests.integration import attacks
 from tests.integration.attacks import PUTS, attacked
 from tests.integration.frames import greeting
 from tests.integration.hostile_test import call
-from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.options import ETCD, LOAD_CLIENT, METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 GROWTH_MAX = 64 << 20
 REJECTED = '"rejected connection on peer endpoint"'
@@ -193,10 +194,7 @@ class HostilePeers(unittest.TestCase):
     def test_members_of_another_cluster(self):
         self.under("members_of_another_cluster", 5)
         # The member of the other cluster keeps connecting. It is told the reason, and logs it once.
-        deadline = time.monotonic() + READY_SECONDS
-        while REFUSED not in self.foreigner.log():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
+        wait_until(lambda: REFUSED in self.foreigner.log())
         refused = [line for line in self.foreigner.log().splitlines() if REFUSED in line]
         self.assertEqual(1, len(refused), refused)
         self.assertIn("correct its --initial-cluster or its --data-dir", refused[0])
@@ -218,10 +216,8 @@ class RealEtcd(unittest.TestCase):
             self.addCleanup(etcd.__exit__)
             etcd.initial_cluster += f",m1={member.peer_url}"
             etcd.start(wait=False)
-            deadline = time.monotonic() + READY_SECONDS
-            while REJECTED not in member.log() or "malformed HTTP" not in etcd.log():
-                self.assertLess(time.monotonic(), deadline, etcd.log()[-3000:])
-                time.sleep(0.05)
+            wait_until(lambda: REJECTED in member.log() and "malformed HTTP" in etcd.log(),
+                       describe=lambda: etcd.log()[-3000:])
             # etcd connects many times a second.
             time.sleep(1)
             lines = [line for line in member.log().splitlines() if REJECTED in line]

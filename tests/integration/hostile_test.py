@@ -16,6 +16,7 @@ from tests.integration.attacks import PUTS, attacked
 from tests.integration.frames import PREFACE, field, frame, greeting, head, literal
 from tests.integration.servers import HOST, Server, etcdctl
 from tests.options import LOAD_CLIENT, METASTORE
+from tests.waiting import wait_until
 
 # Under a larger limit, the speed of the attacker would decide how much the server holds.
 MEMORY_LIMIT = 640 << 20
@@ -209,10 +210,8 @@ class Hostile(unittest.TestCase):
         path = b"/etcdserverpb.KV/Txn"
         one.settimeout(60)
         one.sendall(greeting() + b"".join(call(2 * i + 1, path, hundred_puts(i)) for i in range(1000)))
-        deadline = time.monotonic() + 60
         get = ["get", "list/", "--prefix", "--limit=1", "-w", "json"]
-        while '"count":100000' not in etcdctl(cls.server.endpoint, *get)[1]:
-            assert time.monotonic() < deadline, "the keys did not come"
+        wait_until(lambda: '"count":100000' in etcdctl(cls.server.endpoint, *get)[1], 60)
         attack.close()
         cls.healthy()
 

@@ -3,20 +3,10 @@
 import base64
 import http.client
 import json
-import time
-
-from tests.integration.servers import READY_SECONDS
 
 
 def b64(text):
     return base64.b64encode(text.encode() if isinstance(text, str) else text).decode()
-
-
-def wait_until(condition, seconds=READY_SECONDS):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "the condition did not come true"
-        time.sleep(seconds / 2000)
 
 
 class HttpClient:

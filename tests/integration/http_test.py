@@ -7,13 +7,14 @@ import json
 import os
 import socket
 import subprocess
-import tempfile
 import unittest
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 
 def next_event(stream):
@@ -277,7 +278,7 @@ class Http2(WithMember):
         wait_until(lambda: b"watch_stream_total 0" in self.plain("/metrics")[0])
 
     def test_a_client_with_tls_gets_http2_and_the_rights_of_its_certificate(self):
-        ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-http-")))
+        ca = Authority(self.enterContext(temporary_directory(prefix="metastore-http-")))
         for name in "server", "ann":
             ca.issue(name)
         *ports, port = free_ports(3)

@@ -10,10 +10,11 @@ import sys
 import time
 import unittest
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server
 from tests.integration.transports import SECONDS, Json, grpc, methods_of
 from tests.options import DESCRIPTORS, METASTORE, OLDER, option
+from tests.waiting import wait_until
 
 SCALE = option("--scale", 0.1, type=float)
 METHODS = methods_of(DESCRIPTORS)

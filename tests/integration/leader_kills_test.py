@@ -16,8 +16,9 @@ import time
 import unittest
 import urllib.request
 
-from tests.integration.servers import READY_SECONDS, Cluster, etcdctl, ids, roll_back
+from tests.integration.servers import Cluster, etcdctl, ids, roll_back
 from tests.options import LOAD_CLIENT, METASTORE, OLDER, option
+from tests.waiting import wait_until
 
 KILLS = option("--kills", 0, type=int)
 RELEASE = option("--release")
@@ -39,14 +40,12 @@ class Watch:
                 stdout=output)
 
     def revisions(self, last):
-        """The revisions of its events. Waits until `last` is among them, or for a timeout."""
-        deadline = time.monotonic() + READY_SECONDS
-        while True:
+        """The revisions of its events. Waits until `last` is among them."""
+        def read():
             with open(self.path, encoding="ascii") as output:
-                found = [int(revision) for revision in re.findall(r'"mod_revision":(\d+)', output.read())]
-            if last in found or time.monotonic() > deadline:
-                return found
-            time.sleep(0.1)
+                return [int(revision) for revision in re.findall(r'"mod_revision":(\d+)', output.read())]
+        wait_until(lambda: last in read(), interval=0.1, describe=lambda: f"no event {last} follows {read()[-3:]}")
+        return read()
 
     def end(self):
         self.client.kill()

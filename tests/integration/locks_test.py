@@ -5,9 +5,10 @@ import json
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 NAME = b64("n")
 

@@ -6,9 +6,10 @@ import subprocess
 import unittest
 
 from tests.integration.clients import Load, check_values
-from tests.integration.servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually,
-                                       free_ports, ids, needs_storage)
+from tests.integration.servers import (HOST, KEEPS_STATE, Cluster, Server, etcdctl, eventually, free_ports, ids,
+                                       needs_storage)
 from tests.options import GRPC_CLIENT, METASTORE
+from tests.waiting import READY_SECONDS
 
 # By default a member counts only after it has been connected for five seconds.
 SETTLED_SOON = "--limits=peer_settled_ms=100"

@@ -17,11 +17,13 @@ import threading
 import time
 import unittest
 
+from tests.cgroup import memory_cgroup
 from tests.integration.frames import (DATA, HEADERS, WINDOW_MAX, Connection, exchange, field, frame, greeting, head,
                                       prefixed)
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Server
 from tests.options import METASTORE, option
+from tests.waiting import wait_until
 
 SEEDS = option("--seeds", [1, 1], nargs=2, type=int)
 MINUTES = option("--minutes", 1e9, type=float)  # No round begins later.
@@ -29,26 +31,6 @@ MEBIBYTES = option("--mebibytes", type=int)  # By default 128 or 256, and 1024 f
 REST = option("--rest", 0, type=float)  # After each batch, rest for this multiple of its time.
 # Files on a disk in memory would count toward the limit.
 tempfile.tempdir = os.path.dirname(METASTORE)
-
-
-class Group:
-    """A cgroup below this process's own, of either version."""
-
-    def __init__(self):
-        paths = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
-        self.is_first_version = "memory" in paths
-        parent = "/sys/fs/cgroup" + ("/memory" + paths["memory"] if self.is_first_version else paths.get("", ""))
-        self.path = pathlib.Path(tempfile.mkdtemp(prefix="metastore-test-", dir=parent))
-        self.limit = 0
-
-    def resize(self, limit):
-        with (self.path / ("memory.limit_in_bytes" if self.is_first_version else "memory.max")).open("r+") as file:
-            file.write(str(limit))
-        self.limit = limit
-
-    def kills(self):
-        events = (self.path / ("memory.oom_control" if self.is_first_version else "memory.events")).read_text()
-        return int(re.search(r"oom_kill (\d+)", events)[1])
 
 
 def queued_bytes(port):
@@ -61,16 +43,12 @@ def queued_bytes(port):
 class Round:
     def __init__(self, test, seed, cleanup):
         self.test, self.random = test, random.Random(seed)
-        try:
-            self.group = Group()
-            cleanup.callback(self.group.path.rmdir)
-            drawn = 1024 if seed in (10, 20, 30) else self.random.choice([128, 128, 256])
-            self.first_limit = (MEBIBYTES or drawn) << 20
-            self.group.resize(self.first_limit)
-        except OSError as error:
-            raise unittest.SkipTest(f"no cgroup can be made: {error}") from error
-        wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self.group.path / "cgroup.procs")]
-        self.server = cleanup.enter_context(Server(METASTORE, ["--quota-backend-bytes=-1"], wrapper=wrapper,
+        drawn = 1024 if seed in (10, 20, 30) else self.random.choice([128, 128, 256])
+        self.first_limit = (MEBIBYTES or drawn) << 20
+        self.group = cleanup.enter_context(memory_cgroup(self.first_limit))
+        if not self.group:
+            raise unittest.SkipTest("no cgroup can be made")
+        self.server = cleanup.enter_context(Server(METASTORE, ["--quota-backend-bytes=-1"], wrapper=self.group.wrapper,
                                                    environment={"METASTORE_MEMORY_LIMIT": ""}))
         self.http = HttpClient(test, self.server.endpoint)
         self.clients, self.keys, self.steps, self.peak = [], 0, [], 0.0

@@ -8,7 +8,6 @@ import contextlib
 import copy
 import json
 import os
-import pathlib
 import re
 import resource
 import subprocess
@@ -16,11 +15,13 @@ import tempfile
 import threading
 import unittest
 
+from tests.cgroup import memory_cgroup
 from tests.integration import hostile_test
 from tests.integration.frames import Connection, exchange, field, prefixed
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcdctl
 from tests.options import LOAD_CLIENT, METASTORE, option
+from tests.waiting import wait_until
 
 MEBIBYTES = option("--mebibytes", type=int)
 LIMIT = (MEBIBYTES or 128) << 20
@@ -28,18 +29,6 @@ ATTACKS = [name.removeprefix("test_") for name in dir(hostile_test.Hostile) if n
 # Files on a disk in memory would count toward the limit.
 tempfile.tempdir = os.path.dirname(METASTORE)
 ALL_KEYS = field(1, b"\0") + field(2, b"\0")
-
-
-def make_group(name, limit):
-    """A group below this process's own, in version 1 of the memory controller. None if that is not possible."""
-    own = re.search(":memory:(.*)", pathlib.Path("/proc/self/cgroup").read_text())
-    with contextlib.suppress(OSError):
-        if own:
-            group = pathlib.Path("/sys/fs/cgroup/memory" + own[1], name)
-            group.mkdir()
-            (group / "memory.limit_in_bytes").write_text(str(limit))
-            return group
-    return None
 
 
 def load(server, *words):
@@ -50,10 +39,9 @@ def load(server, *words):
 class Limited(unittest.TestCase):
     def limit(self, server, limit=LIMIT):
         """Must be called before the server starts."""
-        group = make_group(f"metastore-test-{os.getpid()}-{server.name}-{limit}", limit)
+        group = self.enterContext(memory_cgroup(limit))
         if group:
-            self.addCleanup(group.rmdir)
-            server.wrapper = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(group / "cgroup.procs")]
+            server.wrapper = group.wrapper
             server.environment["METASTORE_MEMORY_LIMIT"] = ""
         else:
             server.arguments = [*server.arguments, f"--memory-limit={limit}"]
@@ -70,7 +58,7 @@ class Limited(unittest.TestCase):
             print(f"{self.id()}: {peak[0] >> 20} of {limit >> 20} MiB", flush=True)
             self.assertTrue(0 < peak[0] < limit)
             if group:
-                self.assertIn("oom_kill 0\n", (group / "memory.oom_control").read_text())
+                self.assertEqual(0, group.kills())
 
         threading.Thread(target=sample).start()
         self.addCleanup(judge)

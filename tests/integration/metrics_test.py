@@ -13,6 +13,7 @@ import urllib.request
 
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids, version_of
 from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
 
 ABSENT = f"{os.path.dirname(__file__)}/metrics_absent.txt"
 CLIENT_API = subprocess.check_output(["etcdctl", "version"], text=True).split()[-1]
@@ -150,16 +151,11 @@ etcd_server_feature_enabled etcd_network_server_stream_failures_total process_ne
 
 class Metrics(unittest.TestCase):
     def wait_for(self, server, name, value):
-        deadline = time.monotonic() + 30
-        while scrape(server).value(name) != value:
-            self.assertLess(time.monotonic(), deadline, f"{name} is {scrape(server).value(name)} and not {value}")
-            time.sleep(0.01)
+        wait_until(lambda: scrape(server).value(name) == value,
+                   describe=lambda: f"{name} is {scrape(server).value(name)} and not {value}")
 
     def wait_for_more(self, server, name, value=0):
-        deadline = time.monotonic() + 30
-        while scrape(server).value(name) <= value:
-            self.assertLess(time.monotonic(), deadline, f"{name} stays at most {value}")
-            time.sleep(0.05)
+        wait_until(lambda: scrape(server).value(name) > value, describe=lambda: f"{name} stays at most {value}")
 
     def do(self, server, *arguments, stdin="", fails=False):
         code, out, err = etcdctl(server.endpoint, *arguments, stdin=stdin)

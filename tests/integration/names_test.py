@@ -12,8 +12,9 @@ import time
 import unittest
 
 from tests.integration.authority import Authority
-from tests.integration.network_namespace import enter_network
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.leftovers import temporary_directory
+from tests.namespaces import enter_network
 from tests.options import METASTORE
 
 SILENT = b"c"
@@ -64,7 +65,7 @@ class Names(unittest.TestCase):
         self.assertLess(time.monotonic() - began, 4)
 
     def test_the_check_of_a_peers_address_needs_only_one_of_the_two_lookups(self):
-        ca = Authority(self.enterContext(tempfile.TemporaryDirectory()))
+        ca = Authority(self.enterContext(temporary_directory()))
         flags = [*ca.flags("peer", "--peer-"), f"--peer-trusted-ca-file={ca.path('ca.pem')}"]
         ca.issue("peer")
         # /etc/hosts has the reverse name of 127.0.0.1, and none of HOST.
@@ -109,8 +110,7 @@ class Names(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not enter_network():
-        raise unittest.SkipTest("no right to make a network namespace")
+    enter_network()
     with tempfile.NamedTemporaryFile("w", suffix=".conf") as configuration:
         configuration.write("nameserver 127.0.0.1\n")
         configuration.flush()

@@ -3,9 +3,10 @@
 import subprocess
 import unittest
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, free_ports, version_of
 from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
 
 
 class OlderEtcd(unittest.TestCase):

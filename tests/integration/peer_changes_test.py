@@ -4,21 +4,22 @@ import http.client
 import pathlib
 import re
 import ssl
-import tempfile
 import time
 import unittest
 import urllib.request
 
 from tests.integration.authority import Authority
-from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, free_ports, ids
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS
 
 HOSTS = (f"IP:{HOST}", "IP:127.0.0.1")
 
 
 class PeerChanges(unittest.TestCase):
     def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-tls-")))
+        self.folder = pathlib.Path(self.enterContext(temporary_directory(prefix="metastore-tls-")))
         self.old, self.new = (Authority(str(self.folder), name) for name in ("old", "fresh"))
         self.old.issue("member", HOSTS)
         self.trust("old", "fresh")
@@ -88,11 +89,11 @@ class PeerChanges(unittest.TestCase):
         member.peer_scheme = "https"
         member.initial_cluster = f"{member.name}={member.peer_url}"
         with member:
-            self.old.issue("brief", HOSTS, seconds=5)
-            self.new.issue("witness", HOSTS, seconds=5)
+            self.old.issue("brief", HOSTS, seconds=15)
+            self.new.issue("witness", HOSTS, seconds=15)
             brief, witness = (self.connect(member.peer_port, name) for name in ("brief", "witness"))
             # Connections are judged four seconds after a change, or later. By then both certificates have expired.
-            time.sleep(2)
+            time.sleep(12)
             self.old.issue("member", HOSTS, seconds=3_600)
             self.trust("old")
             self.assertEqual(b"", witness.sock.recv(1))

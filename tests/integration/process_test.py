@@ -4,13 +4,13 @@ import json
 import os
 import stat
 import subprocess
-import time
 import unittest
 import urllib.error
 import urllib.request
 
 from tests.integration.servers import Server, etcdctl, needs_no_storage, needs_storage
 from tests.options import GRPC_CLIENT, METASTORE
+from tests.waiting import wait_until
 
 # The services of rpc.proto. locks_test.py has the others.
 SERVICES = ["etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Lease", "etcdserverpb.Cluster",
@@ -137,16 +137,14 @@ class Process(unittest.TestCase):
             path = os.path.join(server.data_directory, "member", "db", "data.mdb")
             for i in range(5):
                 etcdctl(server.endpoint, "put", f"k{i}", stdin="x" * 1000000)
-            deadline = time.monotonic() + 30
-            while os.path.getsize(path) < 5000000:
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.01)
+            wait_until(lambda: os.path.getsize(path) >= 5000000)
             etcdctl(server.endpoint, "del", "k1", "k9")
             etcdctl(server.endpoint, "compact", "7", "--physical")
             # Freed records leave the file's tables with the next checkpoint.
-            while os.path.getsize(path) > 2000000:
-                self.assertLess(time.monotonic(), deadline)
+            def shrinks():
                 self.assertEqual(0, etcdctl(server.endpoint, "defrag")[0])
+                return os.path.getsize(path) <= 2000000
+            wait_until(shrinks)
             kept = self.hash_kv(server, 0)
             self.assertEqual(7, kept["header"]["revision"])
             self.assertEqual(0, server.terminate())

@@ -7,9 +7,10 @@ import subprocess
 import unittest
 
 from tests.integration.apiserver import SECONDS, ApiServerTest
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import Server
 from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
 
 NAMESPACE = "/api/v1/namespaces/default"
 WIDGETS = "/apis/example.test/v1/namespaces/default/widgets"

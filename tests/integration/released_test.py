@@ -6,19 +6,20 @@ was written by etcd. From 5bf2ccc on, `replaced` is a cluster whose third member
 
 Options: --release COMMIT"""
 
+import contextlib
 import json
 import os
 import shutil
 import socket
 import subprocess
 import tarfile
-import tempfile
-import time
 import unittest
 
-from tests.integration.network_namespace import enter_network
 from tests.integration.servers import Server, etcdctl, ids
+from tests.leftovers import temporary_directory
+from tests.namespaces import enter_network
 from tests.options import METASTORE, SIMULATOR, option
+from tests.waiting import wait_until
 
 ARCHIVE = f"{os.path.dirname(__file__)}/released/{option('--release', required=True)}.tar.xz"
 RELEASE = os.path.basename(ARCHIVE).split(".")[0]
@@ -31,22 +32,20 @@ PEER_PORTS = {"m1": 41380, "m2": 42380, "m3": 43380}
 
 def wait_until_free(port):
     """A closed connection that had this port keeps it for a minute."""
-    deadline = time.monotonic() + 90
-    while time.monotonic() < deadline:
+    def is_free():
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
-                return probe.bind(("127.0.0.1", port))
+                probe.bind(("127.0.0.1", port))
             except OSError:
-                time.sleep(0.1)
-    raise AssertionError(f"port {port} is not free")
+                return False
+        return True
+    wait_until(is_free, 90, describe=lambda: f"port {port} is not free")
 
 
 class Released(unittest.TestCase):
     def setUp(self):
-        place = tempfile.TemporaryDirectory(prefix="metastore-test-")
-        self.addCleanup(place.cleanup)
-        self.folder = place.name
+        self.folder = self.enterContext(temporary_directory(prefix="metastore-test-"))
         with tarfile.open(ARCHIVE) as packed:
             packed.extractall(self.folder)
 
@@ -201,4 +200,5 @@ class Released(unittest.TestCase):
 
 if __name__ == "__main__":
     # If this is not allowed, meson.build runs the test alone.
-    enter_network()
+    with contextlib.suppress(unittest.SkipTest):
+        enter_network()

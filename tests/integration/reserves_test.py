@@ -11,9 +11,10 @@ import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, small_disk
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 MIB = 1 << 20
 

@@ -2,20 +2,21 @@
 
 import contextlib
 import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 IGNORED = "--initial-root-password-file is ignored"
 
 
 class RootPassword(unittest.TestCase):
     def flags(self, content):
-        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "password")
+        file = Path(self.enterContext(temporary_directory()), "password")
         file.write_bytes(content)
         return ["--bcrypt-cost=4", f"--initial-root-password-file={file}"]
 

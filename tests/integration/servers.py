@@ -11,7 +11,6 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 import unittest
 import urllib.request
 from collections.abc import Iterator
@@ -19,8 +18,9 @@ from pathlib import Path
 from typing import Any
 
 from tests.integration.checker import Checker
+from tests.leftovers import remove_directory, temporary_directory
+from tests.waiting import READY_SECONDS, wait_until
 
-READY_SECONDS = 30
 # Both engines behave the same, so tests that need no storage run on both.
 ENGINE = os.environ.get("METASTORE_TEST_ENGINE", "lmdb")
 KEEPS_STATE = ENGINE != "memory"
@@ -78,9 +78,6 @@ class Server:
         self.environment = environment or {}
         self.owns_directory = directory is None
         self.directory = directory or tempfile.mkdtemp(prefix="metastore-test-")
-        if self.owns_directory:
-            # __exit__ does not run for a server whose start has failed.
-            atexit.register(shutil.rmtree, self.directory, ignore_errors=True)
         self.data_directory = os.path.join(self.directory, "data")
         self.log_path = os.path.join(self.directory, "log")
         self.client_port, self.peer_port = ports or free_ports(2)
@@ -125,25 +122,20 @@ class Server:
         return self
 
     def wait_ready(self, health="/health", seconds=READY_SECONDS):
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
+        def is_ready():
             if self.process.poll() is not None:
                 raise AssertionError(f"{self.binary} exited with {self.process.returncode}:\n{self.log()}")
             try:
                 with urllib.request.urlopen(f"http://{self.endpoint}{health}", timeout=1) as answer:
-                    if json.load(answer)["health"] == "true":
-                        return
+                    return json.load(answer)["health"] == "true"
             except (OSError, ValueError):
-                pass
-            time.sleep(0.01)
-        raise AssertionError(f"{self.binary} was not ready after {seconds} s:\n{self.log()}")
+                return False
+        wait_until(is_ready, seconds, interval=0.01, describe=lambda: f"{self.binary} is not ready:\n{self.log()}")
 
     def await_log(self) -> None:
         """A line may be written after the response that follows it. This waits for the lines logged so far."""
-        deadline = time.monotonic() + 2
-        with contextlib.suppress(OSError):
-            while self.process and is_writing_log(self.process.pid) and time.monotonic() < deadline:
-                time.sleep(0.001)
+        with contextlib.suppress(OSError, AssertionError):
+            wait_until(lambda: not (self.process and is_writing_log(self.process.pid)), 2, interval=0.001)
 
     def log(self):
         self.await_log()
@@ -196,7 +188,7 @@ class Server:
         if checker:
             print(f"{self.name}: {checker.finish()}", flush=True)
         if self.owns_directory:
-            shutil.rmtree(self.directory, ignore_errors=True)
+            remove_directory(self.directory)
 
 
 class InitSystem:
@@ -241,16 +233,16 @@ class Cluster:
     def leader(self, among=None):
         """Waits until all members in `among` follow the same leader, and returns it. By default all members must."""
         members = among or self.members
-        deadline = time.monotonic() + READY_SECONDS
-        while time.monotonic() < deadline:
+
+        def find():
             statuses = [self.status(member) for member in members]
             # A member without a leader has no field `leader`.
             if all(statuses) and len({status.get("leader") for status in statuses}) == 1:
                 for member, status in zip(members, statuses, strict=True):
                     if status["header"]["member_id"] == status.get("leader"):
                         return member
-            time.sleep(0.02)
-        raise AssertionError("no leader:\n" + "\n".join(member.log()[-2000:] for member in members))
+            return None
+        return wait_until(find, describe=lambda: "no leader:\n" + "\n".join(one.log()[-2000:] for one in members))
 
     def __enter__(self):
         with contextlib.ExitStack() as on_failure:
@@ -272,7 +264,7 @@ class Cluster:
 @contextlib.contextmanager
 def small_disk(test, megabytes):
     """Mounts a small file system, which can be filled, enlarged and made read-only."""
-    with tempfile.TemporaryDirectory() as place:
+    with temporary_directory() as place:
         mount = ["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "metastore-test", place]
         mounted = subprocess.run(mount, capture_output=True, text=True, check=False)
         if mounted.returncode != 0:
@@ -335,9 +327,11 @@ def roll_back(*members):
 
 def eventually(command, expected=""):
     """Repeats `command` while it fails with `expected`."""
-    deadline = time.monotonic() + READY_SECONDS
-    while True:
-        code, out, err = command()
-        if code == 0 or expected not in err or time.monotonic() > deadline:
-            return code, out, err
-        time.sleep(0.05)
+    results = []
+
+    def is_final():
+        results.append(command())
+        code, _, err = results[-1]
+        return code == 0 or expected not in err
+    wait_until(is_final, interval=0.05, describe=lambda: results[-1])
+    return results[-1]

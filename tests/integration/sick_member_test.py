@@ -4,10 +4,11 @@ import socket
 import subprocess
 import unittest
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, etcdctl, eventually, free_ports
 from tests.integration.switchboard import Switchboard
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 SETTINGS, GOAWAY = 4, 7

@@ -8,8 +8,9 @@ import time
 import unittest
 
 from tests.integration.clients import check_values
-from tests.integration.servers import READY_SECONDS, Cluster, etcdctl, needs_storage
+from tests.integration.servers import Cluster, etcdctl, needs_storage
 from tests.options import GRPC_CLIENT, METASTORE
+from tests.waiting import wait_until
 
 # Few entries are kept, so a few puts are enough to need a snapshot, and it has many parts.
 ARGUMENTS = ["--snapshot-catchup-entries=20",
@@ -33,10 +34,7 @@ class Snapshots(unittest.TestCase):
             answers = [etcdctl(member.endpoint, "endpoint", "hashkv", f"--rev={revision}", "-w", "json")
                        for member in cluster.members]
             return {json.loads(out)[0]["HashKV"]["hash"] if code == 0 else None for code, out, _ in answers}
-        deadline = time.monotonic() + READY_SECONDS
-        while len(found := hashes()) != 1 or None in found:
-            self.assertLess(time.monotonic(), deadline, found)
-            time.sleep(0.02)
+        wait_until(lambda: len(found := hashes()) == 1 and None not in found, describe=hashes)
         check_values(self, GRPC_CLIENT, cluster.members, count)
 
     def follower(self, cluster):

@@ -4,12 +4,11 @@ place of a former cluster, and with inherited variables and descriptors."""
 import os
 import shutil
 import sys
-import time
 import unittest
 
-from tests.integration.servers import (HOST, READY_SECONDS, Cluster, InitSystem, Server, etcdctl, free_ports,
-                                       needs_storage)
+from tests.integration.servers import HOST, Cluster, InitSystem, Server, etcdctl, free_ports, needs_storage
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 # Runs some code in the parent process before it becomes the member.
 LEAVING = "import os, signal, sys; {}; os.execv(sys.argv[1], sys.argv[1:])"
@@ -136,10 +135,8 @@ class Start(unittest.TestCase):
         self.addCleanup(cluster.__exit__)
         first, second, _ = cluster.members
         first.start(wait=False)
-        deadline = time.monotonic() + READY_SECONDS
-        while not any("cannot reach a peer" in line and second.peer_url in line for line in first.log().splitlines()):
-            self.assertLess(time.monotonic(), deadline, first.log())
-            time.sleep(0.02)
+        wait_until(lambda: any("cannot reach a peer" in line and second.peer_url in line
+                               for line in first.log().splitlines()), describe=first.log)
 
     def test_a_name_that_is_not_utf8_gives_an_error(self):
         member = self.member(name="m\udcff")

@@ -15,15 +15,16 @@ import os
 import random
 import ssl
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import b64, wait_until
+from tests.integration.http_client import b64
 from tests.integration.servers import HOST, Cluster, etcd_programs
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE, option
+from tests.waiting import wait_until
 
 IS_ALL = option("--all", action="store_true")
 ETCD_PATHS = option("--etcds", [ETCD], nargs="+", type=os.path.abspath)
@@ -167,7 +168,7 @@ def check_linearizable(test, history, operations):
 
 class Swap(unittest.TestCase):
     def start_cluster(self, count):
-        authority = Authority(self.scope.enter_context(tempfile.TemporaryDirectory()))
+        authority = Authority(self.scope.enter_context(temporary_directory()))
         authority.issue("member", hosts=(f"IP:{HOST}", "IP:127.0.0.1"))
         self.authority_file = authority.path("ca.pem")
         self.context = ssl.create_default_context(cafile=self.authority_file)

@@ -1,42 +1,54 @@
-"""A network between members on this machine in which a test can cause partitions. Every connection to a member's peer
-port is relayed here. A cut drops no connection and reports no error, like a network that loses all packets. Data in
-flight arrives when the cut heals."""
+"""A network on this machine, made of relays. It can delay all bytes and the handshake of each connection, limit their
+rate, and partition members. It has a fixed window, and no slow start.
+
+A cut drops no connection and reports no error, like a network that loses all packets. Data in flight arrives when the
+cut heals."""
 
 import asyncio
 import contextlib
 import os
 import threading
+from collections.abc import Sequence
+from typing import Self
 
-from tests.integration.servers import HOST, free_ports
+from tests.integration.servers import HOST, Server, free_ports
+
+CHUNK_BYTES = 256 << 10
+WINDOW_BYTES = 4 << 20  # Linux's largest buffer for sending, by default.
+# The names of the members at the ends of a connection. Any other process has the empty name.
+Pair = frozenset[str]
 
 
 class Switchboard:
-    def __init__(self, members):
-        """Takes over the members' peer ports. Requires: no member has been started."""
+    def __init__(self, members: Sequence[Server] = (), round_trip_seconds: float = 0,
+                 bytes_per_second: int | None = None) -> None:
+        """Takes over the peer ports of the members, which must not be running. The rate applies to each connection
+        and direction."""
         self.members = members
-        self.cuts = set()
-        self.delays = {}  # In seconds each way, by the name of the member.
-        self.dropping = set()  # At these members, a large packet is lost, and blocks its connection.
-        self.servers = []
+        self.cuts: set[Pair] = set()
+        self.delays: dict[str, float] = {}  # In further seconds each way, by the name of the member.
+        self.dropping: set[str] = set()  # At these members, a large packet is lost, and blocks its connection.
+        self.bytes_per_second = bytes_per_second
+        self.round_trip = round_trip_seconds
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever)
-        for member, port in zip(members, free_ports(len(members)), strict=True):
-            member.peer_listen_port = port
+        self.listeners: list[asyncio.Server] = []
+        self.connections: list[asyncio.Task[None]] = []  # The loop keeps only weak references to them.
 
-    def cut(self, one, other):
+    def cut(self, one: Server, other: Server) -> None:
         self.cuts.add(frozenset((one.name, other.name)))
 
-    def isolate(self, member):
+    def isolate(self, member: Server) -> None:
         for other in self.members:
             if other is not member:
                 self.cut(member, other)
 
-    def heal(self):
+    def heal(self) -> None:
         self.cuts.clear()
         self.delays.clear()
         self.dropping.clear()
 
-    def caller(self, port):
+    def caller(self, port: int) -> str:
         """The member whose process owns the socket at this local port."""
         local = f":{port:04X}"
         with open("/proc/net/tcp", encoding="ascii") as table:
@@ -44,65 +56,97 @@ class Switchboard:
         sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(local)}
         for member in filter(lambda one: one.process, self.members):
             folder = f"/proc/{member.process.pid}/fd"
-            try:
-                if any(os.readlink(os.path.join(folder, name)) in sockets for name in os.listdir(folder)):
-                    return member.name
-            except FileNotFoundError:
-                continue  # The member or its descriptor is gone by now.
-        return None
-
-    async def relay(self, reader, writer, pair):
-        under_way = asyncio.Queue(1_000)
-
-        async def read():
+            # The member or one of its descriptors may be gone by now.
             with contextlib.suppress(OSError):
-                while data := await reader.read(65536):
-                    await under_way.put((self.loop.time() + max(self.delays.get(name, 0) for name in pair), data))
-            await under_way.put(None)
+                for name in os.listdir(folder):
+                    with contextlib.suppress(OSError):
+                        if os.readlink(os.path.join(folder, name)) in sockets:
+                            return member.name
+        return ""
 
-        reading = asyncio.create_task(read())
+    def arrival(self, pair: Pair) -> float:
+        return self.loop.time() + self.round_trip / 2 + max(self.delays.get(name, 0) for name in pair)
+
+    def before(self, target_port: int, port: int = 0, called: str = "") -> int:
+        """Returns the port that leads to `target_port` over this network."""
+        def on_accepted(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            self.connections.append(self.loop.create_task(self.connect(reader, writer, target_port, called)))
+
+        listening = asyncio.start_server(on_accepted, HOST, port, limit=CHUNK_BYTES)
+        self.listeners.append(asyncio.run_coroutine_threadsafe(listening, self.loop).result())
+        return int(self.listeners[-1].sockets[0].getsockname()[1])
+
+    async def connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, target_port: int,
+                      called: str) -> None:
         try:
-            while piece := await under_way.get():
-                due, data = piece
-                while pair in self.cuts or self.loop.time() < due or (len(data) > 9_000 and pair & self.dropping):
-                    await asyncio.sleep(0.01)
-                writer.write(data)
-                await writer.drain()
-        except OSError:
-            pass
+            due = self.loop.time() + self.round_trip
+            pair = frozenset((called, called and self.caller(writer.get_extra_info("peername")[1])))
+            await asyncio.sleep(due - self.loop.time())
+            far_reader, far_writer = await asyncio.open_connection(HOST, target_port, limit=CHUNK_BYTES)
+            with contextlib.closing(far_writer):
+                async with asyncio.TaskGroup() as tasks:
+                    self.carry(tasks, reader, far_writer, pair)
+                    self.carry(tasks, far_reader, writer, pair)
+        except* OSError:
+            pass  # One side has refused or reset the connection. The other one sees it closed.
         finally:
-            reading.cancel()
             writer.close()
 
-    async def connect(self, called, reader, writer):
-        pair = frozenset((called.name, self.caller(writer.get_extra_info("peername")[1])))
-        try:
-            there = await asyncio.open_connection(HOST, called.peer_listen_port)
-        except (OSError, asyncio.CancelledError):
-            writer.close()
-            return
-        with contextlib.suppress(asyncio.CancelledError):
-            await asyncio.gather(self.relay(reader, there[1], pair), self.relay(there[0], writer, pair))
+    def carry(self, tasks: asyncio.TaskGroup, reader: asyncio.StreamReader, writer: asyncio.StreamWriter,
+              pair: Pair) -> None:
+        under_way: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue()
+        acknowledgements: asyncio.Queue[tuple[float, int]] = asyncio.Queue()
 
-    async def listen(self):
-        for member in self.members:
-            self.servers.append(
-                await asyncio.start_server(lambda r, w, m=member: self.connect(m, r, w), HOST, member.peer_port))
+        async def send() -> None:
+            unacknowledged, chunk = 0, b"?"
+            while chunk:
+                while unacknowledged >= WINDOW_BYTES:
+                    due, size = await acknowledgements.get()
+                    await asyncio.sleep(due - self.loop.time())
+                    unacknowledged -= size
+                try:
+                    chunk = await reader.read(CHUNK_BYTES)
+                except OSError:
+                    chunk = b""  # A reset must not overtake the data, or cross a cut.
+                if self.bytes_per_second:
+                    await asyncio.sleep(len(chunk) / self.bytes_per_second)
+                unacknowledged += len(chunk)
+                under_way.put_nowait((self.arrival(pair), chunk))
 
-    async def close(self):
-        for server in self.servers:
-            server.close()
-        tasks = [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        async def deliver() -> None:
+            while True:
+                due, chunk = await under_way.get()
+                await asyncio.sleep(due - self.loop.time())
+                while pair in self.cuts or (len(chunk) > 9_000 and pair & self.dropping):
+                    await asyncio.sleep(0.01)
+                if not chunk:
+                    return writer.write_eof()
+                writer.write(chunk)
+                await writer.drain()
+                acknowledgements.put_nowait((self.arrival(pair), len(chunk)))
 
-    def __enter__(self):
+        tasks.create_task(send())
+        tasks.create_task(deliver())
+
+    async def close(self) -> None:
+        for listener in self.listeners:
+            listener.close()
+        # A connection that is just being accepted adds a task meanwhile.
+        while tasks := [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    def __enter__(self) -> Self:
         self.thread.start()
-        asyncio.run_coroutine_threadsafe(self.listen(), self.loop).result()
+        taken = {port for member in self.members for port in (member.client_port, member.peer_port)}
+        ports = [port for port in free_ports(3 * len(self.members)) if port not in taken]
+        for member, port in zip(self.members, ports, strict=False):
+            member.peer_listen_port = port
+            self.before(port, member.peer_port, member.name)
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         asyncio.run_coroutine_threadsafe(self.close(), self.loop).result()
         self.loop.call_soon_threadsafe(self.loop.stop)
         self.thread.join()

@@ -7,23 +7,22 @@ import shutil
 import socket
 import ssl
 import subprocess
-import tempfile
-import time
 import unittest
 
 from tests.integration.authority import Authority
 from tests.integration.clients import Load, check_values
-from tests.integration.servers import (HOST, KEEPS_STATE, READY_SECONDS, Cluster, Server, etcdctl, eventually,
-                                       free_ports, ids, needs_storage)
+from tests.integration.servers import (HOST, KEEPS_STATE, Cluster, Server, etcdctl, eventually, free_ports, ids,
+                                       needs_storage)
+from tests.leftovers import temporary_directory
 from tests.options import GRPC_CLIENT, LOAD_CLIENT, METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 SETTLED_SOON = "--limits=peer_settled_ms=100"
 
 
 class Tls(unittest.TestCase):
     def setUp(self):
-        directory = tempfile.mkdtemp(prefix="metastore-tls-")
-        self.addCleanup(shutil.rmtree, directory)
+        directory = self.enterContext(temporary_directory(prefix="metastore-tls-"))
         self.ca = Authority(directory)
         for name in ("server", "client"):
             self.ca.issue(name)
@@ -72,10 +71,8 @@ class Tls(unittest.TestCase):
         os.replace(path + ".new", path)
 
     def assert_log(self, member, *words):
-        deadline = time.monotonic() + READY_SECONDS
-        while not any(all(word in line for word in words) for line in member.log().splitlines()):
-            self.assertLess(time.monotonic(), deadline, f"{words} are not in:\n{member.log()}")
-            time.sleep(0.05)
+        wait_until(lambda: any(all(word in line for word in words) for line in member.log().splitlines()),
+                   describe=lambda: f"{words} are not in:\n{member.log()}")
 
     def test_clients_with_a_certificate_are_served_and_others_refused(self):
         member = self.serve(f"--trusted-ca-file={self.ca.path('ca.pem')}")

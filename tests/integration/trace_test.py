@@ -14,17 +14,18 @@ import re
 import shutil
 import signal
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.integration.switchboard import Switchboard
+from tests.leftovers import temporary_directory
 from tests.options import LOAD_CLIENT, METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 SECONDS = float(os.environ.get("METASTORE_TRACE_SECONDS", "3"))
 SECRET = "top secret value"
@@ -82,7 +83,7 @@ def abort_between_turns(pid):
 
 class OneMember(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-trace-")))
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-trace-")))
 
     def start(self, *flags, **more):
         self.server = self.enterContext(Server(METASTORE, ["--limits=wal_segment_bytes=262144", *flags], **more))
@@ -452,7 +453,7 @@ class ThreeMembers(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metastore-trace-")))
+        cls.folder = Path(cls.enterClassContext(temporary_directory(prefix="metastore-trace-")))
         cluster = Cluster(METASTORE, directory=cls.folder, arguments=[
             "--snapshot-catchup-entries=20", "--limits=wal_segment_bytes=1048576,state_hash_entries=50"])
         cls.traces = [member.data_directory for member in cluster.members]

@@ -7,9 +7,10 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcdctl
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 BUDGET = 100_000
 TIGHT = f"--value-cache-bytes={BUDGET}"

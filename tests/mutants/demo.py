@@ -9,12 +9,12 @@ import sys
 import textwrap
 
 from tests.integration.checker import Checker
-from tests.integration.http_client import wait_until
 from tests.integration.servers import Server, etcdctl
 from tests.mutants.mutants import SEEDS, failures
 from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
 from tests.mutants.switches import turned_on
 from tests.mutants.variants import LOST_EVENT, ROOT, variant_named
+from tests.waiting import wait_until
 
 FOLDER = ROOT / "build" / "demo"
 MUTANT = variant_named(LOST_EVENT)

@@ -5,7 +5,6 @@ import contextlib
 import os
 import re
 import subprocess
-import tempfile
 import time
 import unittest
 from pathlib import Path
@@ -13,12 +12,13 @@ from unittest import mock
 
 from tests import RUN
 from tests.integration.checker import Checker
-from tests.integration.http_client import wait_until
 from tests.integration.servers import Cluster, Server, etcdctl
 from tests.integration.switchboard import Switchboard
+from tests.leftovers import temporary_directory
 from tests.mutants import demo, shrunk_traces
 from tests.mutants.relink import PRODUCT, SHARED, SIMULATOR, build_mutants
 from tests.mutants.variants import CRASH, EARLY_EXPIRY, IN_REAL_MEMBERS, LOST_EVENT, ROOT, STALE_READ
+from tests.waiting import wait_until
 
 FIXED = ROOT / "build/gcc/src/sim/metastore-sim"
 ENGINES = {engine: [f"--engine={engine}", "--trace-dir=trace"] for engine in ("lmdb", "memory")}
@@ -82,7 +82,7 @@ class SilentBugs(unittest.TestCase):
             self.check_lost_event(trace_of(member))
 
     def test_a_trace_of_random_load_becomes_a_short_test_without_secrets(self) -> None:
-        with tempfile.TemporaryDirectory() as folder:
+        with temporary_directory() as folder:
             shrunk_traces.record(CRASH, Path(folder, "trace"))
             self.assertRegex(shrunk_traces.shrink(CRASH, Path(folder, "trace")), "^ok")
 
@@ -107,7 +107,7 @@ class SilentBugs(unittest.TestCase):
                 lease = ctl(member, "lease", "grant", "8").split()[1]
                 ctl(member, "put", "service", "up", "--lease", lease)
                 ctl(member, "lease", "keep-alive", "--once", lease)
-                wait_until(lambda member=member: ctl(member, "get", "service") == "")
+                wait_until(lambda: ctl(member, "get", "service") == "")
                 self.check(trace_of(member), "O6", rf"lease {lease} of key service ends \S+ before the time")
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=STALE_READ)

@@ -5,7 +5,6 @@ import json
 import re
 import shutil
 import subprocess
-import tempfile
 import time
 import unittest
 from pathlib import Path
@@ -13,9 +12,11 @@ from pathlib import Path
 from tests import ROOT
 from tests.integration.authority import Authority
 from tests.integration.checker import Checker
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Cluster, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 RULES = Path(ROOT, "packaging/helm/metastore/alerts.yaml")
 ALERTS = re.findall(r"- alert: MetaStore(\w+)", RULES.read_text())
@@ -71,7 +72,7 @@ def program(name):
 class Rules(unittest.TestCase):
     def test_each_alert_fires_and_resolves_in_time(self):
         self.assertEqual(set(ALERTS), {alert for alert, _, firing, _ in CASES if firing})
-        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "cases.json")
+        file = Path(self.enterContext(temporary_directory()), "cases.json")
         file.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [promtool_case(*case) for case in CASES]}))
         subprocess.run([program("promtool"), "test", "rules", file], check=True)
 
@@ -84,7 +85,7 @@ class Rules(unittest.TestCase):
                           Path(ROOT, "docs/operating/monitoring.md").read_text())
 
     def test_a_member_has_every_metric_that_the_rules_read(self):
-        authority = Authority(self.enterContext(tempfile.TemporaryDirectory()))
+        authority = Authority(self.enterContext(temporary_directory()))
         authority.issue("peer")
         flags = ["--archive-dir=archive", "--prefix-quotas=/*/=25%", *authority.flags("peer", "--peer-")]
         with Cluster(METASTORE, 1, flags, peer_scheme="https") as cluster:
@@ -98,7 +99,7 @@ class Rules(unittest.TestCase):
 
 class RealPrometheus(unittest.TestCase):
     def start_prometheus(self, members):
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder = Path(self.enterContext(temporary_directory()))
         (folder / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "5s", "evaluation_interval": "5s"}, "rule_files": [str(RULES)],
             "scrape_configs": [{"job_name": "etcd", "static_configs": [

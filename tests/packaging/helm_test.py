@@ -18,7 +18,6 @@ import ssl
 import struct
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
@@ -27,12 +26,13 @@ from pathlib import Path
 
 from tests import ROOT
 from tests.integration.authority import Authority
-from tests.integration.http_client import wait_until
 from tests.integration.servers import Server, etcdctl, eventually
+from tests.leftovers import temporary_directory
+from tests.namespaces import enter_network
 from tests.options import METASTORE, SIMULATOR
+from tests.waiting import wait_until
 
 CHART = os.path.join(ROOT, "packaging/helm/metastore")
-INSIDE = "METASTORE_TEST_NETWORK"
 # These addresses are for documentation (RFC 5737). They exist only in the test's network.
 NODE = "192.0.2.1"
 ADDRESSES = (f"192.0.2.{number}" for number in itertools.count(2))
@@ -108,8 +108,7 @@ def serve_names(server):
 def setUpModule():
     # `ip netns` keeps its files here.
     run("mount", "-t", "tmpfs", "none", "/run")
-    for command in ("link set lo up", "link add name node type bridge", f"address add {NODE}/24 dev node",
-                    "link set node address 02:00:00:00:00:01 up"):
+    for command in (f"address add {NODE}/24 dev node", "link set node address 02:00:00:00:00:01 up"):
         run("ip", *command.split())
     (WORK / "resolv.conf").write_text(f"nameserver {NODE}\n")
     run("mount", "--bind", WORK / "resolv.conf", "/etc/resolv.conf")
@@ -428,7 +427,7 @@ class Chart(unittest.TestCase):
 
     def wait(self, condition):
         try:
-            wait_until(lambda: (self.node.done() and self.node.result()) or condition(), SECONDS)
+            wait_until(lambda: (self.node.done() and self.node.result()) or condition(), SECONDS, interval=0.1)
         except AssertionError as error:
             self.fail(f"{error}{self.logs()}")
 
@@ -740,15 +739,11 @@ class Chart(unittest.TestCase):
 if __name__ == "__main__":
     if not all(map(shutil.which, ("helm", "kubectl", "kube-apiserver", "kube-controller-manager", "ip"))):
         raise unittest.SkipTest("it needs helm, kubectl, kube-apiserver, kube-controller-manager and ip on the path")
-    if not os.environ.get(INSIDE):
-        trial = ["unshare", "-n", "-m", "ip", "link", "add", "name", "node", "type", "bridge"]
-        if subprocess.run(trial, check=False, capture_output=True).returncode != 0:
-            raise unittest.SkipTest("no right to make a network namespace with a bridge")
-        # A proxy of the machine cannot be reached from there.
-        environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
-        os.execvpe("unshare", ["unshare", "-n", "-m", *sys.orig_argv], {**environment, INSIDE: "yes"})
+    enter_network()
+    if subprocess.run(["ip", "link", "add", "name", "node", "type", "bridge"], capture_output=True).returncode != 0:
+        raise unittest.SkipTest("no right to make a bridge")
     os.umask(0o022)
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as mounts:
+    with temporary_directory() as directory, contextlib.ExitStack() as mounts:
         # Programs are started here, which a temporary directory may not allow.
         run("mount", "-t", "tmpfs", "none", directory)
         mounts.callback(run, "umount", "--lazy", directory)

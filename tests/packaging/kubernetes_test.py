@@ -10,15 +10,15 @@ import re
 import shutil
 import ssl
 import subprocess
-import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
 from tests import ROOT
-from tests.integration.http_client import wait_until
 from tests.integration.servers import HOST, etcd_programs, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import BUILD, ETCD
+from tests.waiting import wait_until
 
 # kubeadm refuses a loopback address. This one is for documentation (RFC 5737), and is replaced before any use.
 NODE_ADDRESS = "192.0.2.1"
@@ -48,7 +48,7 @@ def run(*command):
 class Kubernetes(unittest.TestCase):
     def setUp(self):
         # Programs are started here, which a temporary directory may not allow.
-        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir=BUILD)))
+        self.root = Path(self.enterContext(temporary_directory(dir=BUILD)))
         release = run(os.path.join(ROOT, "packaging/release.py"), BUILD, self.root / "release").strip()
         run(os.path.join(ROOT, "packaging/root_filesystem"), release, self.root, ETCDCTL, ETCDUTL)
         self.ports = dict(zip(("2379", "2380", "2381", "6443"), free_ports(4), strict=True))

@@ -4,14 +4,14 @@ import os
 import re
 import shutil
 import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests import ROOT
-from tests.integration.http_client import wait_until
-from tests.integration.servers import HOST, READY_SECONDS, InitSystem, Server, etcdctl, free_ports
+from tests.integration.servers import HOST, InitSystem, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import BUILD
+from tests.waiting import READY_SECONDS, wait_until
 
 PACKAGING = os.path.join(ROOT, "packaging")
 needs_root = unittest.skipUnless(os.geteuid() == 0, "only root can change the root directory")
@@ -27,9 +27,8 @@ def run(*command, **options):
 class Packaging(unittest.TestCase):
     def setUp(self):
         # Programs are started here, which a temporary directory may not allow.
-        self.place = tempfile.mkdtemp(dir=BUILD, prefix="packaging-")
+        self.place = self.enterContext(temporary_directory(dir=BUILD, prefix="packaging-"))
         os.chmod(self.place, 0o755)
-        self.addCleanup(shutil.rmtree, self.place)
 
     def read(self, path):
         with open(os.path.join(self.place, path), encoding="utf-8") as file:

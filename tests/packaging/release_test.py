@@ -10,6 +10,7 @@ from pathlib import Path
 
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
+from tests.leftovers import temporary_directory
 from tests.options import BUILD
 
 TREE = Path(__file__).resolve().parents[2]
@@ -27,7 +28,7 @@ class Release(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # Programs are started here, which a temporary directory may not allow.
-        cls.out = Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir=BUILD, prefix="release-")))
+        cls.out = Path(cls.enterClassContext(temporary_directory(dir=BUILD, prefix="release-")))
         run(TREE / "packaging/release.py", BUILD, cls.out)
         cls.archive, = cls.out.glob("*.tar.gz")
 

@@ -12,33 +12,33 @@ import shutil
 import subprocess
 import tempfile
 import time
+import unittest
+
+from tests.leftovers import remove_directory
 
 PATIENCE_SECONDS = 60
 NAMES = ("chromium", "chromium-headless-shell", "chrome-headless-shell", "google-chrome")
 
 
-def find():
-    """Return the path of a browser, or None."""
-    return next((path for name in NAMES if (path := shutil.which(name))), None)
-
-
 class Browser:
-    """A browser with one empty page. The caller must close it."""
+    """A browser with one empty page. The caller must close it. Without Chromium, the test is skipped."""
 
-    def __init__(self, path, profile, flags=()):
+    def __init__(self):
+        path = next(filter(None, map(shutil.which, NAMES)), None)
+        if path is None:
+            raise unittest.SkipTest("it needs Debian's package chromium or chromium-headless-shell")
+        self._folder = tempfile.mkdtemp()
         # The browser reads descriptor 3 and writes 4; ours lie above both.
         (read_asked, write_asked), (read_told, write_told) = ([self._high(end) for end in os.pipe()] for _ in range(2))
         self._asked, self._told = write_asked, read_told
         command = [path, "--headless", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-quic",
                    "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                   "--remote-debugging-pipe", f"--user-data-dir={profile}", *flags, "about:blank"]
+                   "--remote-debugging-pipe", f"--user-data-dir={self._folder}/profile", "about:blank"]
         if os.geteuid() == 0:  # Chromium's sandbox refuses root.
             command.append("--no-sandbox")
-        # A killed Chromium leaves its socket in the temporary directory.
-        self._scratch = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self._process = subprocess.Popen(
             ["bash", "-c", f'exec "$@" 3<&{read_asked} 4>&{write_told}', "browser", *command],
-            env={**os.environ, "TMPDIR": self._scratch.name},
+            env={**os.environ, "TMPDIR": self._folder, "HOME": self._folder}, cwd=self._folder,
             pass_fds=(read_asked, write_told), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(read_asked)
         os.close(write_told)
@@ -58,9 +58,8 @@ class Browser:
         return high
 
     def close(self):
-        self._process.kill()
+        remove_directory(self._folder)
         self._process.wait()
-        self._scratch.cleanup()
         os.close(self._asked)
         os.close(self._told)
 

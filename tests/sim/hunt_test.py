@@ -3,10 +3,10 @@
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
+from tests.leftovers import temporary_directory
 from tests.options import SIMULATOR
 from tests.sim import hunt
 
@@ -16,7 +16,7 @@ STUCK = ("--members", "1", "--set", "limit reads_pending_max=0")
 
 class Hunt(unittest.TestCase):
     def setUp(self):
-        self.known, self.found = (Path(self.enterContext(tempfile.TemporaryDirectory())) for _ in range(2))
+        self.known, self.found = (Path(self.enterContext(temporary_directory())) for _ in range(2))
 
     def hunt(self, *words):
         done = subprocess.run([sys.executable, hunt.__file__, SIMULATOR, "--known", self.known, "--found", self.found,

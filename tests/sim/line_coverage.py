@@ -8,8 +8,9 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
+
+from tests.leftovers import temporary_directory
 
 SOURCES = Path(__file__).resolve().parents[2] / "src"
 NOT_THE_PURE_PRODUCT = r"/src/(sim|explain)/|/build/|_(posix|asio|openssl|lmdb)\."
@@ -38,7 +39,7 @@ def main() -> int:
     options, others = parser.parse_known_args()
     simulator, log, profile, page = (options.build / name
                                      for name in ("src/sim/metastore-sim", "seeds.log", "seeds.profdata", "page"))
-    with tempfile.TemporaryDirectory(prefix="metastore-coverage-") as folder, log.open("w") as output:
+    with temporary_directory(prefix="metastore-coverage-") as folder, log.open("w") as output:
         status = subprocess.call([simulator, "swarm", "--seeds", options.seeds, *others], stdout=output,
                                  env=os.environ | {"LLVM_PROFILE_FILE": f"{folder}/%m.profraw"})
         if status not in (0, 1):

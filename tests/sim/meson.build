@@ -20,7 +20,9 @@ test('simulator runs', python_test, args: [files('runs_test.py'), 'Runs'],
   depends: metastore_sim, suite: 'slow', timeout: 300)
 test('300 seeds reach every row', python_test, args: [files('runs_test.py'), 'ManySeeds'],
   depends: metastore_sim, suite: 'deep', timeout: 300)
-test('simulator tools', python_test, args: [files('tools_test.py')],
+test('simulator tools', python_test, args: [files('tools_test.py'), 'Tools'],
   depends: metastore_sim, suite: 'slow', timeout: 300, priority: 1)
+test('simulator page', python_test, args: [files('tools_test.py'), 'Page'],
+  depends: metastore_sim, suite: 'console', timeout: 300)
 test('hunt', python_test, args: [files('hunt_test.py')],
   depends: metastore_sim, suite: 'seeds', timeout: 300)

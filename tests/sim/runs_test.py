@@ -6,10 +6,10 @@ import re
 import resource
 import shlex
 import subprocess
-import tempfile
 import time
 import unittest
 
+from tests.leftovers import temporary_directory
 from tests.options import SIMULATOR
 
 
@@ -75,7 +75,7 @@ class Runs(unittest.TestCase):
         self.assertIn(failure, run("run", *shlex.split(min(commands))).stdout)
 
     def test_without_seeds_a_swarm_stops_at_the_first_failure_and_makes_it_small(self):
-        with tempfile.TemporaryDirectory() as folder:
+        with temporary_directory() as folder:
             result = run("swarm", "--profile", "single", "--calm", "--seconds", "30", *STUCK, cwd=folder)
             self.assertEqual(result.returncode, 1, result.stdout)
             seed = re.search(r"^FAIL seed=(\d+) oracle=O8 ", result.stdout, re.MULTILINE)[1]

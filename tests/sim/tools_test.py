@@ -5,9 +5,9 @@ import pathlib
 import re
 import shutil
 import subprocess
-import tempfile
 import unittest
 
+from tests.leftovers import temporary_directory
 from tests.sim import browser
 from tests.options import SIMULATOR
 
@@ -43,9 +43,7 @@ def run(*words):
 
 class Tools(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        self.folder = pathlib.Path(self.enterContext(temporary_directory()))
 
     def test_a_scenario_runs_as_editors_save_it(self):
         clean = STUCK.replace("limit reads_pending_max=0\n", "")
@@ -127,9 +125,8 @@ class Page(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(cls.folder.cleanup)
-        cls.path = pathlib.Path(cls.folder.name) / "report.html"
+        cls.folder = cls.enterClassContext(temporary_directory())
+        cls.path = pathlib.Path(cls.folder) / "report.html"
         cls.words = ["--seed", "1", "--members", "3", "--profile", "users"]
         result = run("report", *cls.words, "-o", cls.path)
         assert result.returncode == 0, result.stderr
@@ -158,7 +155,7 @@ class Page(unittest.TestCase):
     def run_script(self, program, runner):
         """Run the page's model, then `program`, and return the printed lines."""
         script = re.findall(r"<script[^>]*>(.*?)</script>", self.page, re.DOTALL)
-        path = pathlib.Path(self.folder.name) / "model.js"
+        path = pathlib.Path(self.folder) / "model.js"
         path.write_text(script[0] + script[1] + program)
         result = subprocess.run([runner, path], capture_output=True, text=True, timeout=60)
         self.assertEqual(result.returncode, 0, result.stderr)
@@ -178,10 +175,7 @@ class Page(unittest.TestCase):
             self.assertEqual(json.loads(line), wanted[step], f"moment {step}")
 
     def test_a_browser_paints_it_without_an_error(self):
-        path = browser.find()
-        if path is None:
-            self.skipTest("there is no Chromium; Debian's package chromium or chromium-headless-shell would do")
-        chromium = browser.Browser(path, pathlib.Path(self.folder.name) / "profile")
+        chromium = browser.Browser()
         self.addCleanup(chromium.close)
         chromium.open(self.path.as_uri())
         chromium.evaluate(

@@ -6,11 +6,11 @@ import json
 import struct
 import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests.integration.servers import Cluster, Server, etcdctl, eventually
+from tests.leftovers import temporary_directory
 
 AMD64_RELEASE, ARM64_RELEASE, ARM64_BUILD, ARM64_LIBRARIES = (Path(sys.argv.pop(1)).resolve() for _ in range(4))
 # Around each size of a page.
@@ -113,7 +113,7 @@ class Arm64(unittest.TestCase):
 
     def move_data(self, page_bytes):
         # The log is written directly only on a disk.
-        directory = self.enterContext(tempfile.TemporaryDirectory(dir=ARM64_BUILD))
+        directory = self.enterContext(temporary_directory(dir=ARM64_BUILD))
         # With -p, qemu ends a mapping at the file's end, and LMDB's file grows into its mapping. So only sysconf()
         # is replaced here, in the program with shared libraries.
         subprocess.run(["aarch64-linux-gnu-gcc", "-shared", f"-DPAGE_BYTES={page_bytes}", "-xc", "-", "-o", "pages.so"],

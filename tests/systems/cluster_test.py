@@ -5,13 +5,13 @@ import os
 import re
 import shlex
 import subprocess
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
 from tests import ROOT
 from tests.integration.authority import Authority
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE, OLDER
 
 GUEST = Path(ROOT, "tests/systems/guest")
@@ -146,5 +146,5 @@ class Chart(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as WORK:
+    with temporary_directory() as WORK:
         unittest.main()

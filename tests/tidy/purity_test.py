@@ -3,9 +3,9 @@
 import os
 import subprocess
 import sys
-import tempfile
 import unittest
 
+from tests.leftovers import temporary_directory
 from tests.tidy.purity import judge, mutable_objects, parse_allowed, symbols
 
 COMPILER = ["g++"]
@@ -23,9 +23,7 @@ def compiled(folder, name, source):
 
 class Purity(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
+        self.folder = self.enterContext(temporary_directory())
 
     def test_a_clock_is_seen(self):
         archive = compiled(self.folder, "clock", """

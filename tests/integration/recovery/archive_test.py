@@ -9,14 +9,15 @@ import signal
 import stat
 import subprocess
 import tarfile
-import tempfile
 import unittest
 from datetime import UTC, datetime
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcdctl
+from tests.leftovers import temporary_directory
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 
 def last_index(path):
@@ -29,7 +30,7 @@ def now():
 
 class Archiving(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-archive-")))
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-archive-")))
         self.archive = self.folder / "the archive"
         self.flags = [f"--archive-dir={self.archive}", "--bcrypt-cost=4"]
 

@@ -6,9 +6,10 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import Server
 from tests.options import METASTORE, OLDER
+from tests.waiting import wait_until
 
 
 class MixedArchive(unittest.TestCase):

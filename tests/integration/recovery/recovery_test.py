@@ -4,12 +4,12 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 import unittest
 from pathlib import Path
 
-from tests.integration.servers import READY_SECONDS, Cluster, Server, etcdctl, roll_back
+from tests.integration.servers import Cluster, Server, etcdctl, roll_back
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 OUTDATED = "has lost entries that it acknowledged"
 # Only the leader that got an acknowledgement can prove its loss, so a busy machine must not cause an election.
@@ -23,14 +23,6 @@ def offline(member, *words):
 
 def keys(member):
     return etcdctl(member.endpoint, "get", "", "--prefix", "--keys-only")[1].split()
-
-
-def wait_for(find):
-    deadline = time.monotonic() + READY_SECONDS
-    while not (found := find()):
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
-    return found
 
 
 class Copies(unittest.TestCase):
@@ -73,7 +65,7 @@ class Copies(unittest.TestCase):
         self.member.start()
         for starts in (1, 2):
             copy.start(wait=False)
-            wait_for(lambda starts=starts: copy.log().count("runs on a copy of its data directory") == starts)
+            wait_until(lambda starts=starts: copy.log().count("runs on a copy of its data directory") == starts)
             self.assertEqual(0, etcdctl(self.member.endpoint, "put", "beside", "v")[0])
             copy.kill()
         self.member.kill()
@@ -190,7 +182,7 @@ class KilledCheck(unittest.TestCase):
             os.mkfifo(engine)
             for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGSEGV):
                 command = ["pgrep", "-P", str(member.start(wait=False).process.pid)]
-                child = wait_for(lambda command=command: subprocess.run(command, capture_output=True).stdout)
+                child = wait_until(lambda command=command: subprocess.run(command, capture_output=True).stdout)
                 os.kill(int(child), number)
                 self.assertEqual(1, member.process.wait(READY_SECONDS))
             self.assertEqual(3, member.log().count("That says nothing about the file"), member.log())

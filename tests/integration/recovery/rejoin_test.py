@@ -15,10 +15,10 @@ import urllib.request
 from pathlib import Path
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
-from tests.integration.servers import (HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, free_ports, ids,
-                                       roll_back)
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, eventually, free_ports, ids, roll_back
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 FLAG = "--auto-rejoin"
 SCRUB = "--limits=scrub_interval_ms=300"

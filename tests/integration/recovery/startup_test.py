@@ -7,9 +7,9 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import wait_until
-from tests.integration.servers import HOST, READY_SECONDS, Cluster, Server, etcdctl, eventually, ids
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, eventually, ids
 from tests.options import METASTORE
+from tests.waiting import READY_SECONDS, wait_until
 
 FLAG = "--auto-rejoin"
 UNCHECKED = "--strict-reconfig-check=false"

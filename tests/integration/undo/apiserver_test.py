@@ -8,9 +8,10 @@ import unittest
 from pathlib import Path
 
 from tests.integration.apiserver import SECONDS, ApiServerTest
-from tests.integration.http_client import HttpClient, wait_until
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import Server
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 NAMESPACES = "/api/v1/namespaces"
 CONFIGMAPS, SECRETS, SERVICES = (f"{NAMESPACES}/team/{name}" for name in ("configmaps", "secrets", "services"))

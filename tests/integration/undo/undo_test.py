@@ -6,14 +6,15 @@ import json
 import os
 import re
 import subprocess
-import tempfile
 import threading
 import unittest
 
 from tests.integration.authority import Authority
-from tests.integration.http_client import HttpClient, b64, wait_until
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Server, etcdctl, free_ports, version_of
+from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
 
 PASSWORD = "pass:word"
 NAMESPACE = "/registry/namespaces/team"
@@ -355,7 +356,7 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), {key.encode(): b"newer" if key == keys[70] else b"earlier" for key in keys})
 
     def test_an_undo_with_tls_and_users_goes_on_after_an_interruption(self):
-        ca = Authority(self.enterContext(tempfile.TemporaryDirectory(prefix="metastore-undo-")))
+        ca = Authority(self.enterContext(temporary_directory(prefix="metastore-undo-")))
         for name in "server", "client":
             ca.issue(name)
         *ports, port, unused = free_ports(4)
