@@ -78,6 +78,8 @@ class FilesSim final : public port::Files {
   void power_off();
   void power_on();
   bool powered() const { return powered_; }
+  /// The number of power cuts and kills.
+  std::uint64_t interruptions() const { return power_cycle_; }
   const CrashCounts& counts() const { return counts_; }
 
   /// From call number `operation` on, the first call that can fail in this way returns a StorageError.

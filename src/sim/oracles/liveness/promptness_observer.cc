@@ -23,6 +23,15 @@ bool writes_remaining_time(const Effects& effects, LeaseId id) {
   return false;
 }
 
+bool has_comparison(const kv::TxnRequest& txn) {
+  const auto compares = [](const kv::Operation& operation) {
+    const auto* nested = get_if<kv::TxnRequest>(&operation.request);
+    return nested != nullptr && has_comparison(*nested);
+  };
+  return !txn.compare.empty() || std::ranges::any_of(txn.success, compares) ||
+         std::ranges::any_of(txn.failure, compares);
+}
+
 }  // namespace
 
 std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) const {
@@ -47,7 +56,7 @@ std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) co
       const Limits& limits = subject_.replica().config().limits;
       const Result<kv::Request> decoded = kv::decode(request.method, request.message, limits);
       const auto* txn = decoded ? get_if<kv::TxnRequest>(&decoded.value().body()) : nullptr;
-      if (txn == nullptr || txn->compare.empty()) break;
+      if (txn == nullptr || !has_comparison(*txn)) break;
       // The keys of a held transaction are counted later.
       if (may_be_held || kv::keys_to_compare(store(), *txn, limits.txn_keys_at_once) > limits.txn_keys_at_once)
         return std::nullopt;

@@ -33,8 +33,8 @@ class StartingProcess {
   Result<std::optional<server::MemberOptions>, std::string> finish();
   bool on_boot_failed(const port::StorageError& error);
   bool is_displaced() const { return ports_.files.is_displaced(); }
-  /// Whether its disk has failed or lost its power since the start.
-  bool has_disk_failed() const { return ports_.files.counts().crashes > crashes_ || ports_.files.has_broken(); }
+  /// Whether a disk fault, a power cut or a kill has hit it since the start.
+  bool has_disk_failed() const { return ports_.files.interruptions() > interruptions_ || ports_.files.has_broken(); }
 
  private:
   void note_files();
@@ -42,6 +42,7 @@ class StartingProcess {
 
   const Ports ports_;
   const std::uint64_t crashes_;
+  const std::uint64_t interruptions_ = ports_.files.interruptions();
   std::map<std::string, std::string> former_;  ///< The contents of the former member's files, by path.
   LoopSim loop_;
   std::optional<server::Startup> startup_;
