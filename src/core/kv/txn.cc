@@ -13,8 +13,7 @@ using mvcc::Record;
 using mvcc::Transaction;
 using Refusal = std::optional<ErrorCode>;
 
-/// The work of comparing a key, and of deleting one besides hashing its record.
-constexpr std::uint64_t compared_key_bytes = 64;
+/// The work of deleting a key, besides hashing its record.
 constexpr std::uint64_t deleted_key_bytes = 256;
 /// What a comparison of many values asks for at once.
 constexpr std::uint64_t needed_bytes_max = 1 << 20;

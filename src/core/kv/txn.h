@@ -32,6 +32,9 @@ struct State {
   std::uint64_t& work_bytes;
 };
 
+/// The work of comparing a key.
+inline constexpr std::uint64_t compared_key_bytes = 64;
+
 /// The number of keys that the comparisons of both branches would look at now, at most. Counting is cheap, and
 /// ends once the number exceeds `enough`.
 std::uint64_t keys_to_compare(const mvcc::Store& store, const TxnRequest& request, std::uint64_t enough = UINT64_MAX);

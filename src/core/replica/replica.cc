@@ -365,8 +365,10 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   }
   const std::uint64_t in_use_bytes = kv::size_in_use(*state_.applier);
   const Revision revision = state_.store().current_revision();
+  const std::uint64_t work_bytes = state_.applier->work_bytes();
   std::optional<kv::Applied> result =
       state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
+  parts_.large_transactions.on_work(state_.applier->work_bytes() - work_bytes);
   if (!result.has_value()) {
     state_.holds.hold(entry_holder, state_.applier->needed());
     return false;

@@ -70,7 +70,7 @@ struct Crowded : Driver {
   }
 };
 
-TEST_CASE("large transactions run one at a time, and small requests overtake them") {
+TEST_CASE("large transactions are spaced out, and small requests overtake them") {
   for (const bool writes : {true, false}) {
     Crowded driver;
     std::vector<Event> events;
@@ -90,6 +90,19 @@ TEST_CASE("large transactions run one at a time, and small requests overtake the
     driver.rest_and_settle();
     CHECK(driver.answered(1, 4) == 3);
   }
+}
+
+TEST_CASE("large transactions do not pause for a slow disk") {
+  Crowded driver;
+  std::vector<Event> events;
+  for (std::uint64_t i = 1; i <= 40; ++i) events.push_back(driver.request(i, kv::Method::txn, large("a", true, 1)));
+  driver.turn(std::move(events));
+  for (std::uint64_t millisecond = 1; millisecond <= 400; ++millisecond) {
+    driver.now = driver.now + Duration::milliseconds(1);
+    driver.turn({driver.request(100 + millisecond, kv::Method::put, put("b", "v"))});
+    if (millisecond % 100 == 0) driver.turn_and_write({});
+  }
+  CHECK(driver.answered(1, 41) == 40);
 }
 
 TEST_CASE("a transaction is unbounded once all members know that rule") {
