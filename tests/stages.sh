@@ -27,7 +27,7 @@ seeds_repeated=12
 seeds_sanitized=8
 seeds_fresh=40
 seeds_of_three=30
-releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4)
+releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4 98d261a)
 simulator=src/sim/metastore-sim
 # A higher JOBS starts more compilers, but no more tests. Beyond four, the longest test decides the time of a suite.
 test_jobs=$(smaller "$(smaller "$JOBS" 4)" "$(usable_jobs /)")
@@ -297,7 +297,7 @@ stage_upgrade() {
     compile_release "$release" src/metastore
     check "upgrade from $release" tests/run.py tests/integration/leader_kills_test.py \
       --older "$tree/build/src/metastore" --release "$release"
-    if [[ $release == 5bf2ccc || $release == 1067928 || $release == cc935b4 ]]; then
+    if ! is_among "$release" 655dd7b 7a16fd9 f565f3b; then
       check "the archive beside $release" tests/run.py tests/integration/recovery/mixed_archive_test.py \
         --older "$tree/build/src/metastore"
       check "replacements beside $release" tests/run.py tests/integration/recovery/mixed_rejoin_test.py \
