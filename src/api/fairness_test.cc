@@ -174,7 +174,7 @@ TEST_CASE("a call that is canceled while it waits for its turn never reaches the
   member.settle();
   REQUIRE(member.inbox.requests.size() == 2);
   CHECK(member.inbox.requests[1].message.view() == "5");
-  CHECK(member.inbox.stream_events == std::vector<Event>{StreamOpened{RequestId(2), kv::Method::watch}});
+  CHECK(member.inbox.stream_events == std::vector<Event>{StreamOpened{.id = RequestId(2), .takes_bundles = true}});
   socket.user->on_bytes(FrameWriter::reset(3, 8));
   CHECK(member.inbox.stream_events.back() == Event{StreamClosed{RequestId(2)}});
 }

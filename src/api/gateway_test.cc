@@ -402,8 +402,8 @@ TEST_CASE("a stream's requests reach the replica and its chunks the client, unti
   const StreamId second = watch();
   client.http2.send(first, Bytes::copy_of("create"));
   client.exchange();
-  CHECK(taken() == std::vector<Event>{StreamOpened{RequestId(1), kv::Method::watch},
-                                      StreamOpened{RequestId(2), kv::Method::watch},
+  CHECK(taken() == std::vector<Event>{StreamOpened{.id = RequestId(1), .takes_bundles = true},
+                                      StreamOpened{.id = RequestId(2), .takes_bundles = true},
                                       StreamRequest{RequestId(1), Bytes::copy_of("create")}});
   member.gateway.stream({{RequestId(1), 7, {Bytes::copy_of("cre"), Bytes::copy_of("ated")}}}, {});
   client.exchange();

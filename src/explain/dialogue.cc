@@ -44,6 +44,8 @@ void Dialogue::on_anchor(Replica& replica, const TracePoint& at) {
     if (LeaderCalls::is_from_peer(id)) continue;
     Open& stream = begin(replica, {id, *calls.streams.find(id), at, calls.streams.caller(id)});
     stream.call.is_older = true;
+    const auto& watches = calls.watches.watchers().streams();
+    stream.call.is_grpc = watches.contains(id) && watches.find(id)->second.takes_bundles;
     stream.call.was_sending = calls.watches.has_outbox(id);
     if (stream.call.was_sending) sending_.push_back(id);
     lines_.push_back({Line::Kind::opened, at, &stream.call});
@@ -157,7 +159,9 @@ void Dialogue::on_input(const Replica& replica, const Event& event, const TraceP
     const Open& open = begin(replica, {request->id, request->method, at, request->caller, "", request->message});
     lines_.push_back({Line::Kind::asked, at, &open.call, request->message});
   } else if (const auto* opened = get_if<StreamOpened>(&event)) {
-    lines_.push_back({Line::Kind::opened, at, &begin(replica, {opened->id, opened->method, at, opened->caller}).call});
+    Call& call = begin(replica, {opened->id, opened->method, at, opened->caller}).call;
+    call.is_grpc = opened->takes_bundles;
+    lines_.push_back({Line::Kind::opened, at, &call});
   } else if (const auto* message = get_if<StreamRequest>(&event)) {
     Open* const stream = find(message->id);
     if (stream == nullptr) return;
@@ -190,9 +194,12 @@ void Dialogue::on_chunk(Open& open, const Chunk& chunk, const TracePoint& at) {
   }
   // The messages of a RangeStream are joined too. Protobuf reads them as one.
   if (open.missing_bytes > 0 || !open.call.is_stream()) return;
-  lines_.push_back({Line::Kind::told, at, &open.call, Bytes::copy_of(std::exchange(open.arriving, {}))});
-  if (open.call.method == kv::Method::watch)
-    lines_.back().watch = on_watch_response(open, lines_.back().message.view());
+  const std::string arrived = std::exchange(open.arriving, {});
+  for (BytesView left = arrived; !left.empty();) {
+    const BytesView message = chunk.bundle.empty() ? std::exchange(left, {}) : watch::take_response(left);
+    lines_.push_back({Line::Kind::told, at, &open.call, Bytes::copy_of(message)});
+    if (open.call.method == kv::Method::watch) lines_.back().watch = on_watch_response(open, message);
+  }
 }
 
 const Dialogue::Watch* Dialogue::on_watch_response(Open& stream, BytesView message) {

@@ -72,6 +72,17 @@ class BlockReader : public Decoder {
     if ((bits & caller_is_known) != 0) get_fields(*caller, connection == 0 ? "kind, name, proven_at, expires_at" : "");
     caller->address = address_;
   }
+  void get(StreamOpened* stream) {
+    read_value(*this, stream->id);
+    read_value(*this, stream->method);
+    get(&stream->deadline);
+    const std::uint64_t flags = u64();
+    if (flags > (stream_requires_leader | stream_takes_bundles)) fail();
+    stream->require_leader = (flags & stream_requires_leader) != 0;
+    stream->takes_bundles = (flags & stream_takes_bundles) != 0;
+    get(&stream->caller);
+  }
+
   void get(Use* use) {
     const std::uint64_t number = u64();
     // Released builds had another event in the place of MemoryCharged. It began with 0 or 1.
@@ -237,8 +248,8 @@ class BlockReader : public Decoder {
 };
 
 Config read_config(BlockReader& in) {
-  // The anchors of those versions lack this field.
-  Config config{.is_before_0_6 = true};
+  // The anchors of those versions lack these fields.
+  Config config{.is_before_0_6 = true, .is_before_0_8 = true};
   read_value(in, config);
   return config;
 }

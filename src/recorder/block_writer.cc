@@ -64,6 +64,15 @@ void BlockWriter::put(const raft::Entry* entry) {
   put_without(*request, &request->message);
 }
 
+void BlockWriter::put(const StreamOpened* stream) {
+  const auto& [id, method, deadline, require_leader, caller, takes_bundles] = *stream;
+  write_value(*this, id);
+  write_value(*this, method);
+  put(&deadline);
+  u64((require_leader ? stream_requires_leader : 0) | (takes_bundles ? stream_takes_bundles : 0));
+  put(&caller);
+}
+
 void BlockWriter::put(const ProposalForward* forward) {
   payloads_.add(forward->data, 0);
   put_without(*forward, &forward->data);

@@ -37,6 +37,7 @@ class BlockWriter : public Buffer {
   void put(const BackupRead* slice);
   void put(const raft::Entry* entry);
   void put(const ClientRequest* request);
+  void put(const StreamOpened* stream);
   void put(const ProposalForward* forward);
   void put_names(std::string_view names) {
     if (is_anchor_) name(names);

@@ -49,6 +49,10 @@ inline constexpr std::uint64_t caller_has_other_address = 2;
 /// The bits above these are one more than the number of the connection. Released builds had no such number.
 inline constexpr int caller_connection_shift = 2;
 
+/// In a turn, the flags of StreamOpened share one number. Versions before 0.8 had only the first.
+inline constexpr std::uint64_t stream_requires_leader = 1;
+inline constexpr std::uint64_t stream_takes_bundles = 2;
+
 enum class BlockKind : std::uint8_t { head = 1, anchor, turns, note, rows };
 
 struct Block {

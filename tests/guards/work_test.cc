@@ -83,6 +83,14 @@ TEST_CASE("a thousand watchers keep up with a writer that has 16 puts in flight"
   CHECK(slow_watchers == 0);
 }
 
+TEST_CASE("a response for each revision costs little, also if no two streams can share it") {
+  Scene scene;
+  for (int id = 1; id <= 100; ++id) Scene::watch(scene.client, 1, named(0) + number_field(7, id));
+  scene.cluster.settle();
+  check_cost("a response", 256 * 100, 1'500, [&] { scene.call("KV/Put", 256, [](int) { return put_of(0, 256); }); });
+  CHECK(scene.metrics().events_sent == 256 * 100);
+}
+
 TEST_CASE("a catch-up costs little for each event, although most watchers wait for the credit of their stream") {
   Scene scene;
   scene.call("KV/Put", 500, [](int) { return put_of(0, 256); });

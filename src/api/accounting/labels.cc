@@ -72,13 +72,13 @@ BytesView watched_key(BytesView request) {
 }
 
 BytesView first_event_key(std::span<const Bytes> parts) {
-  // The first part has the fields before the events. The second may end before a long record, which is then the third.
-  if (parts.size() < 2) return {};
-  Decoder event(parts[1].view());
+  // The first part may end before a long record, which is then the second.
+  if (parts.empty()) return {};
+  Decoder event(parts[0].view());
   event.u64();  // Its tag.
   event.u64();  // Its length.
   const BytesView record = kv::first_field(event.rest(), proto::Event::kv);
-  return kv::first_field(record.empty() && parts.size() > 2 ? parts[2].view() : record, proto::KeyValue::key);
+  return kv::first_field(record.empty() && parts.size() > 1 ? parts[1].view() : record, proto::KeyValue::key);
 }
 
 }  // namespace metastore::api

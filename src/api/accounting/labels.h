@@ -51,7 +51,7 @@ BytesView parent_prefix(BytesView prefix);
 
 /// The key of a WatchRequest that creates a watcher. Empty for any other.
 BytesView watched_key(BytesView request);
-/// The key of the first event in the parts with which a WatchResponse begins. Empty if it has no event.
+/// The key of the first event in the parts that follow the head of a WatchResponse. Empty if there are none.
 BytesView first_event_key(std::span<const Bytes> parts);
 
 }  // namespace metastore::api

@@ -31,9 +31,9 @@ void CallCounts::received(kv::Method method, std::uint64_t message_bytes) {
   received_bytes_ += message_bytes;
 }
 
-void CallCounts::sent(kv::Method method, std::uint64_t message_bytes) {
-  ++at(method).messages_sent;
-  sent_bytes_ += message_bytes;
+void CallCounts::sent(kv::Method method, std::uint64_t bytes, std::uint64_t messages) {
+  at(method).messages_sent += messages;
+  sent_bytes_ += bytes;
 }
 
 void CallCounts::handled(kv::Method method, StatusCode status, Duration took) {

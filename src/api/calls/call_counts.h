@@ -56,7 +56,7 @@ class CallCounts {
  public:
   void started(kv::Method method, const ClientVersion& version);
   void received(kv::Method method, std::uint64_t message_bytes);
-  void sent(kv::Method method, std::uint64_t message_bytes);
+  void sent(kv::Method method, std::uint64_t bytes, std::uint64_t messages = 1);
   void handled(kv::Method method, StatusCode status, Duration took);
 
   const MethodCounts& of(kv::Method method) const { return methods_[static_cast<std::size_t>(method)]; }

@@ -188,7 +188,8 @@ void CallTable::open_stream(RequestId id, const port::Credentials& credentials) 
   call.client = call.account->label.of(credentials, facts_);
   if (turns_away(id, call)) return;
   call.is_open = true;
-  inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader}, credentials);
+  inbox_.post_call(StreamOpened{id, call.method, call.deadline, call.require_leader, {}, call.sink->takes_bundles()},
+                   credentials);
 }
 
 void CallTable::send_request(StreamRequest request) {
@@ -352,22 +353,30 @@ CallTable::Call* CallTable::find_stream(const Chunk& chunk) {
   return nullptr;
 }
 
+void CallTable::on_sent(Call& call, std::uint64_t messages, std::uint64_t bytes, std::span<const Bytes> events) {
+  counts_.sent(call.method, bytes, messages);
+  call.sent_bytes += bytes;
+  if (kv::kind(call.method) == kv::Kind::stream) ledger_.add(call.client, {.sent_bytes = bytes});
+  if (call.method == kv::Method::watch)
+    ledger_.add_to_prefix(ledger_.prefix_of(first_event_key(events)), {.sent_bytes = bytes});
+}
+
 void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends) {
   ledger_.advance(loop_.now());
   for (Chunk& chunk : chunks) {
     Call* const call = find_stream(chunk);
     if (call == nullptr) continue;
     for (const Bytes& part : chunk.parts) call->unsent_bytes += part.size();
-    std::optional<std::uint64_t> message_bytes;
-    if (chunk.message_bytes > 0) {
-      message_bytes = chunk.message_bytes;
-      counts_.sent(call->method, chunk.message_bytes);
-      call->sent_bytes += chunk.message_bytes;
-      if (kv::kind(call->method) == kv::Kind::stream) ledger_.add(call->client, {.sent_bytes = chunk.message_bytes});
-      if (call->method == kv::Method::watch)
-        ledger_.add_to_prefix(ledger_.prefix_of(first_event_key(chunk.parts)), {.sent_bytes = chunk.message_bytes});
+    const std::span parts(chunk.parts);
+    if (!chunk.bundle.empty()) {
+      for (const auto& share : chunk.bundle) on_sent(*call, share.responses, share.bytes, share.first_event);
+      call->sink->send_bundle(call->tag, parts);
+    } else if (chunk.message_bytes > 0) {
+      on_sent(*call, 1, chunk.message_bytes, parts.subspan(parts.empty() ? 0 : 1));
+      call->sink->send(call->tag, chunk.message_bytes, parts);
+    } else {
+      call->sink->send(call->tag, std::nullopt, parts);
     }
-    call->sink->send(call->tag, message_bytes, chunk.parts);
   }
   for (const StreamEnd& end : ends) {
     const auto found = streams_.find(end.id);

@@ -152,6 +152,8 @@ class CallTable final : private port::Task {
   static void finish(const Call& call, std::optional<ErrorCode> error, BytesView detail = {}) {
     call.sink->finish(call.tag, error, detail);
   }
+  /// `events`: for a watch, the parts from the first event on.
+  void on_sent(Call& call, std::uint64_t messages, std::uint64_t bytes, std::span<const Bytes> events);
   void on_end(const Call& call, StatusCode status);
   void log_call(const Call& call, Instant now);
   void log_refusal(const Call& call, ErrorCode error, BytesView detail);

@@ -126,6 +126,11 @@ void Http2Calls::send(port::CallTag call, std::optional<std::uint64_t> message_b
   context_.flush.run();
 }
 
+void Http2Calls::send_bundle(port::CallTag call, std::span<Bytes> parts) {
+  http2_.send_bundle(stream_of(call), parts);
+  context_.flush.run();
+}
+
 void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error, BytesView detail) {
   if (error == ErrorCode::no_leader) {
     http2_.finish_unprocessed(stream_of(call), calls_.status_for(*error, detail));

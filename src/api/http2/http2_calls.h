@@ -71,6 +71,8 @@ class Http2Calls final : public port::CallSink {
 
  private:
   void send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
+  bool takes_bundles() const override { return true; }
+  void send_bundle(port::CallTag call, std::span<Bytes> parts) override;
   void finish(port::CallTag call, std::optional<ErrorCode> error, BytesView detail) override;
 
   void handle_events();

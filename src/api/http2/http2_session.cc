@@ -338,6 +338,16 @@ void Http2Session::send(StreamId id, std::optional<std::uint64_t> message_bytes,
   stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
 }
 
+void Http2Session::send_bundle(StreamId id, std::span<Bytes> parts) {
+  Stream& stream = find_call(id);
+  ASSERT(stream.body.is_complete());
+  for (Bytes& part : parts) {
+    waiting_bytes_ += part.size();
+    stream.body.add_unframed(std::move(part));
+  }
+  stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
+}
+
 void Http2Session::finish(StreamId id, const GrpcStatus& status) {
   Stream& stream = find_call(id);
   const bool is_ok = status.code == StatusCode::ok;

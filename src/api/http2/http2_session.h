@@ -95,6 +95,8 @@ class Http2Session final : private http2::TransportUser {
   /// Continues the answer to a call. `message_bytes` is the size of the message that begins with `parts`; without it
   /// they continue the last one. Requires: the call has not ended.
   void send(StreamId stream, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts);
+  /// The same for whole messages that have their prefixes already.
+  void send_bundle(StreamId stream, std::span<Bytes> parts);
   /// Ends the answer. Requires: the call has not ended; if `status` is ok, all messages are complete.
   void finish(StreamId stream, const GrpcStatus& status);
   /// The same for a call that has had no effect. During a shutdown, a unary call gets REFUSED_STREAM instead of

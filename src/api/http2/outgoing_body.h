@@ -20,7 +20,7 @@ class OutgoingBody {
   void begin_message(std::uint64_t bytes);
   /// The message's next part. Requires: it does not exceed the message's size.
   void add(Bytes part);
-  /// A part of a body that is not gRPC, and so has no prefixes.
+  /// A part that needs no prefix: it is not gRPC, or has its prefixes already.
   void add_unframed(Bytes part);
   void clear();
 

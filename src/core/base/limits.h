@@ -95,6 +95,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
     "lease checkpoints in one step, which keeps a step near 1 ms; as many as in etcd")                                 \
   X(watchers_bytes_max, no_bound, "bytes", "keys and positions of all watchers; beyond it new watchers are canceled")  \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
+  X(watch_responses_a_step, 1'000, "responses", "live responses to a stream in one step; beyond it they are merged")   \
   X(watch_response_bytes, 262'144, "bytes",                                                                            \
     "history read for watchers in one step; a larger revision is sent in parts")                                       \
   X(tokens_max, 500'000, "tokens", "auth tokens of one member; beyond it the least recently used is dropped")          \

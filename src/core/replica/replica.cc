@@ -743,7 +743,7 @@ void Replica::open_stream(Instant now, const StreamOpened& stream, Effects& effe
   }
   switch (stream.method) {
     case kv::Method::watch:
-      calls_.watches.open(stream.id, stream.caller.connection);
+      calls_.watches.open(stream.id, stream.caller.connection, stream.takes_bundles);
       break;
     case kv::Method::lease_keep_alive:
       calls_.keep_alives.open(stream.id);

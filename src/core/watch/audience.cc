@@ -72,7 +72,8 @@ Batch Audience::batch_for(const Group& group, const Watcher& watcher, Revision e
     if (!change.is_for(watcher)) continue;
     std::optional<Batches::Offer>& event = change.events[watcher.prev_kv ? 1 : 0];
     if (!event.has_value())
-      event = batches.offer(encode_event(store_, change.record, previous(change, watcher.prev_kv)));
+      event = batches.offer(encode_event(store_, change.record, previous(change, watcher.prev_kv)),
+                            change.record.mod_revision());
     batches.add(*event, last_batch_);
   }
   return last_batch_;

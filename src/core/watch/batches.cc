@@ -6,7 +6,14 @@
 
 namespace metastore::watch {
 
-Batches::Offer Batches::offer(kv::Spliced event) {
+std::uint64_t shareable_bytes(const kv::Spliced& events) {
+  // A value and the bytes before it take two places in the queue of each stream.
+  constexpr std::uint64_t places_bytes = 160;
+  return events.size() - std::min(events.shared_bytes, places_bytes * events.shared.size());
+}
+
+Batches::Offer Batches::offer(kv::Spliced event, Revision revision) {
+  revisions_.push_back(revision);
   bytes_ += event.size();
   events_.push_back(std::move(event));
   return {.event = static_cast<Event>(events_.size() - 1)};
@@ -14,7 +21,10 @@ Batches::Offer Batches::offer(kv::Spliced event) {
 
 Batch Batches::link(Batch before, Event event) {
   ASSERT(links_.size() < UINT32_MAX);
-  links_.push_back({before, event});
+  Totals totals = before == Batch::empty ? Totals() : totals_of(before);
+  totals.revisions += before == Batch::empty || revisions_[last_of(before).event] != revisions_[event];
+  totals.bytes += events_[event].size();
+  links_.push_back({before, event, totals});
   return static_cast<Batch>(links_.size());
 }
 
@@ -22,12 +32,27 @@ Batches::Events Batches::events_of(Batch batch) {
   if (std::exchange(listed_, batch) == batch) return listed_events_;
   listed_events_.clear();
   while (batch != Batch::empty) {
-    const Link& last = links_[static_cast<std::size_t>(batch) - 1];
+    const Link& last = last_of(batch);
     listed_events_.push_back(last.event);
     batch = last.before;
   }
   std::ranges::reverse(listed_events_);
   return listed_events_;
+}
+
+Batches::Events Batches::take_revision(Events& events) const {
+  std::size_t count = 1;
+  while (count < events.size() && revisions_[events[count]] == revisions_[events.front()]) ++count;
+  return std::exchange(events, events.subspan(count)).first(count);
+}
+
+Batches::Events Batches::take_fragment(Events& events, std::uint64_t bytes_max) const {
+  std::size_t count = 1;
+  for (std::uint64_t bytes = events_[events.front()].size(); count < events.size(); ++count) {
+    bytes += events_[events[count]].size();
+    if (bytes >= bytes_max) break;
+  }
+  return std::exchange(events, events.subspan(count)).first(count);
 }
 
 Batches::Joined Batches::join(Bytes head, Events events, std::uint64_t block_bytes_max) {
@@ -70,9 +95,7 @@ void Batches::make_block(Events events, std::uint64_t copied_bytes) {
 }
 
 void Batches::share(const kv::Spliced& events, std::vector<Bytes>& parts) {
-  // A value and the bytes before it take two places in the queue of each stream. This memory is not shared.
-  constexpr std::uint64_t places_bytes = 160;
-  shared_bytes_ += events.size() - std::min(events.shared_bytes, places_bytes * events.shared.size());
+  shared_bytes_ += shareable_bytes(events);
   events.shared.empty() ? parts.push_back(events.bytes) : events.append_pieces(parts);
 }
 
@@ -82,6 +105,7 @@ void Batches::clear() {
   if (links_.size() > kept_links_max) links_ = std::vector<Link>();
   links_.clear();
   events_.clear();
+  revisions_.clear();
   bytes_ = 0;
   listed_ = Batch::empty;
   listed_events_.clear();

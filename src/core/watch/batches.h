@@ -14,6 +14,9 @@ namespace metastore::watch {
 
 enum class Batch : std::uint32_t { empty };
 
+/// How much of `events` takes no more memory when a further stream sends them.
+std::uint64_t shareable_bytes(const kv::Spliced& events);
+
 class Batches {
  public:
   /// A place among the events of this turn.
@@ -26,7 +29,12 @@ class Batches {
     Batch before = Batch::empty;
     Batch after = Batch::empty;
   };
-  Offer offer(kv::Spliced event);
+  struct Totals {
+    std::uint32_t revisions = 0;
+    std::uint64_t bytes = 0;
+  };
+
+  Offer offer(kv::Spliced event, Revision revision);
   void add(Offer& offer, Batch& batch) {
     if (offer.after == Batch::empty || offer.before != batch) offer = {offer.event, batch, link(batch, offer.event)};
     batch = offer.after;
@@ -34,7 +42,13 @@ class Batches {
 
   /// In the order in which they were added. The result is valid until the next call.
   Events events_of(Batch batch);
-  std::uint64_t size_of(Event event) const { return events_[event].size(); }
+  /// Requires: the batch is not empty.
+  Totals totals_of(Batch batch) const { return last_of(batch).totals; }
+  const kv::Spliced& encoded(Event event) const { return events_[event]; }
+  Revision revision_of(Event event) const { return revisions_[event]; }
+  /// Both take at least one event from the front of `events`. A fragment ends before it reaches `bytes_max`.
+  Events take_revision(Events& events) const;
+  Events take_fragment(Events& events, std::uint64_t bytes_max) const;
   /// The size of all events.
   std::uint64_t bytes() const { return bytes_; }
 
@@ -56,13 +70,16 @@ class Batches {
   struct Link {
     Batch before;
     Event event;
+    Totals totals;
   };
+  const Link& last_of(Batch batch) const { return links_[static_cast<std::size_t>(batch) - 1]; }
   Batch link(Batch before, Event event);
   void make_block(Events events, std::uint64_t copied_bytes);
   /// Counts the events in shared_bytes().
   void share(const kv::Spliced& events, std::vector<Bytes>& parts);
 
   std::vector<kv::Spliced> events_;
+  std::vector<Revision> revisions_;  ///< Of each event.
   std::uint64_t bytes_ = 0;
   std::uint64_t shared_bytes_ = 0;
   std::vector<Link> links_;  ///< Batch n ends with link n - 1.

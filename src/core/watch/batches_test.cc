@@ -11,7 +11,7 @@ TEST_CASE("watchers share a batch and its block until their events differ") {
   Batches batches;
   std::array<Batch, 4> of{};
   const auto give = [&](BytesView event, std::initializer_list<std::size_t> watchers) {
-    Batches::Offer offer = batches.offer({Bytes::copy_of(event)});
+    Batches::Offer offer = batches.offer({Bytes::copy_of(event)}, Revision(2));
     for (const std::size_t watcher : watchers) batches.add(offer, of.at(watcher));
   };
   const auto block = [&](std::size_t watcher) {

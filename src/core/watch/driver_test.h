@@ -68,7 +68,14 @@ struct Driver {
     std::vector<etcdserverpb::WatchResponse> responses;
     for (const Response& response : std::exchange(out, {})) {
       sent_bytes[response.stream] += response.size_bytes();
-      if (const auto whole = receive(response)) responses.push_back(*whole);
+      std::string bundle;
+      if (!response.bundle.empty()) {
+        for (const Bytes& part : response.parts) bundle += part.view();
+      } else if (const auto whole = receive(response)) {
+        responses.push_back(*whole);
+      }
+      for (BytesView left = bundle; !left.empty();)
+        REQUIRE(responses.emplace_back().ParseFromString(std::string(take_response(left))));
     }
     return responses;
   }

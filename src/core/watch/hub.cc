@@ -21,13 +21,14 @@ Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvc
     : limits_(limits),
       progress_interval_(progress.interval),
       is_eager_(progress.is_eager),
+      is_before_0_8_(progress.is_before_0_8),
       holds_(holds),
       memory_(memory),
       scheduler_(scheduler),
       jitter_(seed, "watch progress"),
       watchers_(scheduler),
       outboxes_(holds),
-      surveys_(limits_, watchers_, outboxes_) {}
+      surveys_(limits_, watchers_, outboxes_, is_before_0_8_) {}
 
 void Hub::close(RequestId id) {
   Stream* const stream = watchers_.stream(id);
@@ -245,8 +246,10 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
     if (watcher.prev_kv && awaits_values_) return;
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
-      event = batches_.offer(encode_event(
-          store, record, previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())));
+      event = batches_.offer(
+          encode_event(store, record,
+                       previous_of(store, record, watcher.prev_kv && revision > store.compact_revision())),
+          revision);
     }
     if (watcher.batch == Batch::empty) {
       touched_.push_back(&watcher);
@@ -259,7 +262,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
 void Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
   ASSERT(live_revision_ == (is_behind() ? current.previous() : current));
-  send_batches(live_revision_, header, current, out);
+  if (!touched_.empty()) send_batches(header, current, out);
   events_sent_ += surveys_.run(store, header);
   if (!is_behind()) live_revision_ = current;
   for (Watcher* watcher : watchers_.take_compacted()) {
@@ -282,43 +285,79 @@ bool Hub::has_more() const {
          std::ranges::any_of(passes, [this](mvcc::Holder pass) { return begin_of(pass).has_value(); });
 }
 
-void Hub::send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out) {
+void Hub::send_batches(const kv::Header& header, Revision current, std::vector<Response>& out) {
   if (out.empty()) out.reserve(touched_.size());
   for (Watcher* watcher : touched_) {
     Stream& stream = *watchers_.stream(watcher->stream);
-    if (!watchers_.is_free(stream)) {
-      watcher->batch = Batch::empty;
-      watchers_.become_blocked(stream, *watcher);
-      continue;
+    if (stream.takes_bundles) {
+      if (stream.touched.empty()) bundled_.push_back(&stream);
+      stream.touched.push_back(watcher);
+    } else {
+      send_merged(stream, *watcher, header, current, out);
     }
-    send_batch(stream, *watcher, header, current, out);
-    const bool has_newest = awaits_values_ && !watcher->prev_kv;
-    watcher->next = (has_newest ? current : end).next();
+  }
+  for (Stream* stream : bundled_) {
+    std::uint64_t responses = 0;
+    for (const Watcher* watcher : stream->touched) responses += batches_.totals_of(watcher->batch).revisions;
+    if (responses <= limits_.watch_responses_a_step) {
+      send_bundle(*stream, header, current, out);
+    } else {
+      for (Watcher* watcher : stream->touched) send_merged(*stream, *watcher, header, current, out);
+    }
+    stream->touched.clear();
   }
   touched_.clear();
+  bundled_.clear();
+  bundler_.clear();
 }
 
-void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
+void Hub::send_bundle(Stream& stream, const kv::Header& header, Revision current, std::vector<Response>& out) {
+  Cursor planned = stream.cursor;
+  for (Watcher* watcher : stream.touched) {
+    if (stream.has_outbox || !scheduler_.has_credit_for_events(planned)) break;
+    events_sent_ += batches_.events_of(watcher->batch).size();
+    planned.undrained_bytes +=
+        bundler_.add({watcher->id, std::exchange(watcher->batch, Batch::empty), fragment_bytes_max(*watcher, limits_)});
+    watcher->sent_in_interval = true;
+    advance(*watcher, current);
+  }
+  if (planned.undrained_bytes > stream.cursor.undrained_bytes) {
+    Bundler::Bundle bundle = bundler_.take(stream.id, header);
+    scheduler_.on_sent(stream.cursor, bundle.response.message_bytes, bundle.shared_bytes);
+    out.push_back(std::move(bundle.response));
+  }
+  for (Watcher* watcher : stream.touched) {
+    if (watcher->batch != Batch::empty) block(stream, *watcher);
+  }
+}
+
+void Hub::send_merged(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
+                      std::vector<Response>& out) {
+  if (!watchers_.is_free(stream)) return block(stream, watcher);
+  const Revision covered = advance(watcher, current);
+  send_batch(stream, watcher, header, is_before_0_8_ ? current : covered, out);
+}
+
+void Hub::block(Stream& stream, Watcher& watcher) {
+  watcher.batch = Batch::empty;
+  watchers_.become_blocked(stream, watcher);
+}
+
+Revision Hub::advance(Watcher& watcher, Revision current) const {
+  const bool has_newest = awaits_values_ && !watcher.prev_kv;
+  const Revision covered = has_newest ? current : live_revision_;
+  watcher.next = covered.next();
+  return covered;
+}
+
+void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision revision,
                      std::vector<Response>& out) {
   watcher.sent_in_interval = true;
-  Events events = batches_.events_of(std::exchange(watcher.batch, Batch::empty));
-  Head head{.watch_id = watcher.id};
-  if (watcher.fragment) {
-    std::size_t begin = 0;
-    std::uint64_t size = 0;
-    for (std::size_t i = 0; i < events.size(); ++i) {
-      if (i > begin && size + batches_.size_of(events[i]) >= fragment_bytes_max(watcher, limits_)) {
-        head.fragment = true;
-        send(stream, header, current, head, events.subspan(begin, i - begin), out);
-        begin = i;
-        size = 0;
-      }
-      size += batches_.size_of(events[i]);
-    }
-    head.fragment = false;
-    events = events.subspan(begin);
+  for (Events left = batches_.events_of(std::exchange(watcher.batch, Batch::empty)); !left.empty();) {
+    const Events events =
+        watcher.fragment ? batches_.take_fragment(left, fragment_bytes_max(watcher, limits_)) : std::exchange(left, {});
+    send(stream, header, revision, {.watch_id = watcher.id, .fragment = !left.empty()}, events, out);
   }
-  send(stream, header, current, head, events, out);
 }
 
 std::optional<Revision> Hub::begin_of(mvcc::Holder pass) const {
@@ -366,7 +405,7 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
         continue;
       }
       lagging->batch = audience.batch_for(group, *lagging, end, batches_);
-      if (lagging->batch != Batch::empty) send_batch(stream, *lagging, header, current, out);
+      if (lagging->batch != Batch::empty) send_batch(stream, *lagging, header, is_before_0_8_ ? current : end, out);
     }
   }
   pass_over(end);

@@ -2,6 +2,10 @@
 // the store's history and never changes the store. It must not lose, repeat or reorder an event. A watcher whose client
 // does not read costs only its position in the history.
 //
+// Many clients resume after the revision in a header. So a response with events has the last revision that it covers,
+// which may be far below the store's. Other clients read only the first event of a response. So on a stream that takes
+// bundles, a live watcher gets a response for each revision. All other watchers get a turn's events in one response.
+//
 // Lagging watchers share three passes over the history, because a pass for each would take quadratic time. One begins
 // at the oldest watcher, and collects the others on its way. One begins at the newest, so that a short lag does not
 // wait for a long one. The third one serves all positions in turn, so that no watcher waits long for its next events.
@@ -34,6 +38,7 @@
 #include "core/base/time.h"
 #include "core/kv/response.h"
 #include "core/mvcc/store.h"
+#include "core/watch/bundler.h"
 #include "core/watch/eager_progress.h"
 #include "core/watch/outboxes.h"
 #include "core/watch/request.h"
@@ -44,7 +49,8 @@ namespace metastore::watch {
 
 struct ProgressOptions {
   Duration interval;
-  bool is_eager = false;  ///< See EagerProgress.
+  bool is_eager = false;       ///< See EagerProgress.
+  bool is_before_0_8 = false;  ///< In a replay of such a version, all events come with the store's revision.
 };
 
 class Hub {
@@ -52,7 +58,9 @@ class Hub {
   Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
       Scheduler& scheduler);
 
-  void open(RequestId stream, std::uint64_t connection = 0) { watchers_.open(stream, connection); }
+  void open(RequestId stream, std::uint64_t connection = 0, bool takes_bundles = false) {
+    watchers_.open(stream, connection, takes_bundles);
+  }
   void close(RequestId stream);
   /// The client has taken `bytes` of the data sent on the stream. Ignored if the stream is not open.
   void drained(RequestId stream, std::uint64_t bytes);
@@ -141,8 +149,16 @@ class Hub {
   /// Fills `slice_` with whole revisions from `begin` on, and returns the last of them. It ends before a large one.
   Revision cut_slice(const mvcc::Store& store, Revision begin);
   void offer(const mvcc::Store& store, mvcc::Record record);
-  void send_batches(Revision end, const kv::Header& header, Revision current, std::vector<Response>& out);
-  void send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
+  void send_batches(const kv::Header& header, Revision current, std::vector<Response>& out);
+  void send_bundle(Stream& stream, const kv::Header& header, Revision current, std::vector<Response>& out);
+  void send_merged(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
+                   std::vector<Response>& out);
+  /// Drops the batch of a live watcher, which reads those events from the history later.
+  void block(Stream& stream, Watcher& watcher);
+  /// Moves a live watcher past its batch. Returns the last revision that the batch covers.
+  Revision advance(Watcher& watcher, Revision current) const;
+  /// `revision` is that of the header.
+  void send_batch(Stream& stream, Watcher& watcher, const kv::Header& header, Revision revision,
                   std::vector<Response>& out);
   /// Where the pass reads next. None if it has nothing to do now.
   std::optional<Revision> begin_of(mvcc::Holder pass) const;
@@ -168,6 +184,7 @@ class Hub {
   const Limits limits_;
   const Duration progress_interval_;
   const bool is_eager_;
+  const bool is_before_0_8_;
   mvcc::Holds& holds_;
   const Memory& memory_;
   Scheduler& scheduler_;
@@ -176,6 +193,8 @@ class Hub {
   Outboxes outboxes_;
   Surveys surveys_;
   Batches batches_;
+  Bundler bundler_{batches_};
+  std::vector<Stream*> bundled_;           ///< The streams with `touched` watchers.
   WatcherList<&Places::touched> touched_;  ///< Live watchers whose batches are not empty.
   std::vector<mvcc::Record> slice_;
   std::vector<RequestId> progress_asked_;
@@ -186,7 +205,7 @@ class Hub {
   std::uint64_t events_sent_ = 0;
   std::uint64_t refusals_ = 0;
   bool awaits_values_ = false;  ///< For live watchers.
-  // Of no use between turns: batches_, touched_, slice_.
+  // Of no use between turns: batches_, bundler_, bundled_, touched_, slice_.
   METASTORE_FIELDS(jitter_, watchers_, outboxes_, surveys_, progress_asked_, progress_, live_revision_, events_sent_,
                    refusals_, awaits_values_, eager_, rotation_);
 };

@@ -131,7 +131,7 @@ TEST_CASE("a previous value on disk delays only the watchers that want it") {
   driver.flush();
   driver.put("b");
   driver.erase("a");
-  CHECK(described(driver.flush()) == "0: put b@3 header@4\n1: put b@3 delete a@4 header@4\n");
+  CHECK(described(driver.flush()) == "0: put b@3 header@3\n1: put b@3 delete a@4 header@4\n");
   CHECK(driver.hub.is_busy());
 
   driver.store.values().lend(former, on_disk);

@@ -21,9 +21,9 @@ void LargeEvents::add(std::int64_t sub, std::uint64_t event_bytes) {
   fragments_.back() += event_bytes;
 }
 
-void LargeEvents::seal(const kv::Header& header, Revision current) {
+void LargeEvents::seal(const kv::Header& header, Revision revision) {
   header_ = header;
-  current_ = current;
+  current_ = revision;
 }
 
 LargeEvents::Events LargeEvents::next_events(const mvcc::Store& store, std::uint64_t bytes_max) const {

@@ -25,7 +25,7 @@ class LargeEvents {
   /// The first pass: the next event is change number `sub` of the revision.
   void add(std::int64_t sub, std::uint64_t event_bytes);
   /// Ends the first pass. All messages get this header.
-  void seal(const kv::Header& header, Revision current);
+  void seal(const kv::Header& header, Revision revision);
 
   /// The next part, with about `bytes_max` bytes.   Requires: sealed and not finished. The records are pinned,
   /// and none of ahead() is missing.
@@ -55,7 +55,7 @@ class LargeEvents {
   std::vector<Span> spans_;
   std::vector<std::uint64_t> fragments_;  ///< The bytes of the events of each message.
   kv::Header header_;
-  Revision current_;
+  Revision current_;  ///< Of the header.
   std::size_t next_span_ = 0;
   std::size_t next_fragment_ = 0;
   std::uint64_t bytes_left_ = 0;  ///< Of the message under way.

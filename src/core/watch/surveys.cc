@@ -102,7 +102,7 @@ std::uint64_t Surveys::finish(Survey survey, const kv::Header& header, Revision 
     if (events.size() == 0) continue;
     watcher.sent_in_interval = true;
     sent += events.size();
-    events.seal(header, current);
+    events.seal(header, is_before_0_8_ ? current : survey.next.main);
     outboxes_.add(std::move(events), survey.pinned);
     filled.push_back(&stream);
   }

@@ -92,7 +92,7 @@ TEST_CASE("a second large revision waits until the first one is sent") {
     reader.change(letters);
     CHECK(reader.flush().empty());
   }
-  CHECK(described(reader.read()) == "0: put a@2 put b@2 header@2\n0: put c@3 put d@3 header@4\n0: put e@4 header@4\n");
+  CHECK(described(reader.read()) == "0: put a@2 put b@2 header@2\n0: put c@3 put d@3 header@3\n0: put e@4 header@4\n");
 }
 
 TEST_CASE("a large revision comes in fragments for a watcher that asks for them") {

@@ -16,6 +16,7 @@
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/store.h"
 #include "core/watch/batches.h"
+#include "core/watch/bundle.h"
 
 namespace metastore::watch {
 
@@ -87,13 +88,14 @@ kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Re
 /// Each pair has a record and its previous one.
 kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mvcc::Record, mvcc::Record>> events);
 
-/// A WatchResponse, or a part of a large one. It is sent in this order: its head, then events that other responses may
-/// share.
+/// A WatchResponse, a part of a large one, or a bundle. A WatchResponse is sent in this order: its head, then events
+/// that other responses may share.
 struct Response {
   RequestId stream;
   std::uint64_t message_bytes = 0;  ///< The size of the message that begins here; 0 if this continues the last one.
   std::vector<Bytes> parts;
-  std::uint64_t events_hash = 0;  ///< Unless it is 0, it covers the events, whose shared values need no reading.
+  std::uint64_t events_hash = 0;         ///< Unless it is 0, it covers the events, whose shared values need no reading.
+  std::vector<BundleShare> bundle = {};  ///< Unless it is empty, the parts are a bundle of `message_bytes`.
 
   std::uint64_t size_bytes() const;
 };

@@ -4,8 +4,8 @@
 
 namespace metastore::watch {
 
-void Watchers::open(RequestId id, std::uint64_t connection) {
-  ASSERT(streams_.try_emplace(id, Stream{.id = id, .cursor = {connection}}).second);
+void Watchers::open(RequestId id, std::uint64_t connection, bool takes_bundles) {
+  ASSERT(streams_.try_emplace(id, Stream{.id = id, .cursor = {connection}, .takes_bundles = takes_bundles}).second);
 }
 
 void Watchers::close(Stream& stream) {

@@ -25,8 +25,10 @@ struct Stream {
   WatcherList<&Places::blocked> blocked;
   Instant progress_at = Instant::never();
   bool has_outbox = false;
-  // Rebuilt: blocked.
-  METASTORE_FIELDS(id, cursor, watchers, next_watch_id, progress_at, has_outbox);
+  bool takes_bundles = false;
+  std::vector<Watcher*> touched = {};  ///< If it takes bundles: its live watchers that have batches.
+  // Rebuilt: blocked. Empty between turns: touched.
+  METASTORE_FIELDS(id, cursor, watchers, next_watch_id, progress_at, has_outbox, takes_bundles);
 };
 
 /// The watchers of one stream, for status pages.
@@ -40,7 +42,7 @@ class Watchers {
  public:
   explicit Watchers(Scheduler& scheduler) : scheduler_(scheduler) {}
 
-  void open(RequestId id, std::uint64_t connection);
+  void open(RequestId id, std::uint64_t connection, bool takes_bundles);
   void close(Stream& stream);
   /// Null if it is not open.
   Stream* stream(RequestId id);

@@ -295,7 +295,9 @@ void Watcher::close() {
 void Watcher::end(Watch& watch) {
   watch.session->is_open = false;
   watch.session->is_cut_off = fragments_ && watch.id == fragments_->watch_id;
-  if (watch.session->created_revision != 0) resume_at_ = watch.session->next();
+  if (watch.session->created_revision == 0) return;
+  // Half of the watchers resume after the last header, as many libraries do. The others follow clientv3.
+  resume_at_ = std::max(watch.session->next(), id_ % 2 == 1 ? watch.session->last_header() + 1 : 0);
 }
 
 Watcher::Watch* Watcher::find(std::int64_t id) {
@@ -335,8 +337,8 @@ void Watcher::on_message(WatchMessage message) {
   heard_at_ = stage_.world.now();
   // A request for progress gets no response if it finds the stream without a watch.
   if (message.watch_id == every_watch || message.is_canceled) progress_asked_at_.reset();
-  // Only the response that ends a watch for a compaction has no revision.
-  if (message.revision != 0 && message.revision < revision_) {
+  // Only the response that ends a watch for a compaction has no revision. Events have the last one that they cover.
+  if (message.events.empty() && message.revision != 0 && message.revision < revision_) {
     return stage_.oracles.fail(
         {Oracle::no_missed_event, stage_.world.now(), name_ + ": the revision in the headers of a stream falls"});
   }
@@ -397,6 +399,7 @@ void Watcher::on_message(WatchMessage message) {
   if (message.is_fragment) ++session.fragments;
   for (WatchEvent& event : message.events) {
     event.response = whole.response;
+    event.header_revision = whole.revision;
     event.newest_compaction = stage_.history.newest_compaction();
     stage_.revisions_watched += event.kv->mod_revision >= session.next();
     session.events.push_back(event);

@@ -2,6 +2,7 @@
 #ifndef METASTORE_SIM_HISTORY_WATCH_SESSION_H_
 #define METASTORE_SIM_HISTORY_WATCH_SESSION_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -37,6 +38,7 @@ struct WatchEvent {
   const KeyValue* kv = nullptr;                ///< A delete has only key and mod_revision.
   const KeyValue* previous = nullptr;          ///< May be null.
   std::uint64_t response = 0;                  ///< The response's number on its stream. Its fragments share it.
+  std::int64_t header_revision = 0;            ///< Of that response.
   std::int64_t newest_compaction = INT64_MAX;  ///< When it arrived. A later one cannot have taken its previous value.
 };
 
@@ -82,6 +84,12 @@ struct WatchSession {
 
   /// The first revision that it must receive. Requires: it is created.
   std::int64_t start() const { return asked_start != 0 ? asked_start : created_revision + 1; }
+  /// The revision in the header of its last events or progress, unless fragments of them are missing. Otherwise 0.
+  std::int64_t last_header() const {
+    if (is_cut_off) return 0;
+    return std::max(events.empty() ? 0 : events.back().header_revision,
+                    progress.empty() ? 0 : progress.back().revision);
+  }
   /// The revision at which a new watch would continue. Requires: it is created.
   std::int64_t next() const { return events.empty() ? start() : events.back().kv->mod_revision + 1; }
 };

@@ -88,8 +88,11 @@ namespace metastore::sim {
   X(keeps_retention, "kv/keeps-retention", "retention", \
     "Automatic compaction keeps the configured period, or number of revisions, and removes older history in time.") \
   X(no_missed_event, "watch/no-missed-event", "O5", \
-    "A watcher gets each change of its keys once, in order and in whole revisions, and progress never overtakes an" \
-    " event.") \
+    "A watcher gets each change of its keys once, in order and in whole revisions. After events or progress with " \
+    "a revision in the header, it gets no event at or below that revision.") \
+  X(response_per_revision, "watch/response-per-revision", "watch-shape", \
+    "A gRPC watcher that keeps up gets one response for each revision, with that revision in its header. These " \
+    "responses are in revision order across a stream.") \
   X(expires_on_time, "lease/expires-on-time", "O6", \
     "A lease lives as long as promised and expires soon after, and its keys are deleted with it in one revision.") \
   X(one_holder, "lock/one-holder", "locks", \

@@ -13,9 +13,9 @@ namespace metastore::sim {
 
 /// Low values of these limits let a few small requests stall a stream, split a response or cause a snapshot.
 inline constexpr std::string_view lowered_limits[] = {
-    "stream_credit_bytes",    "watch_catch_up_records", "watch_response_bytes",   "range_keys_a_step",
-    "compact_records_a_step", "txn_keys_at_once",       "lease_expiries_a_step",  "log_entries_kept",
-    "mark_entries",           "value_cache_bytes",      "append_window_bytes_max"};
+    "stream_credit_bytes", "watch_catch_up_records", "watch_response_bytes", "watch_responses_a_step",
+    "range_keys_a_step",   "compact_records_a_step", "txn_keys_at_once",     "lease_expiries_a_step",
+    "log_entries_kept",    "mark_entries",           "value_cache_bytes",    "append_window_bytes_max"};
 
 struct Excerpt {
   std::size_t requests = SIZE_MAX;  ///< So many of the last ones are kept, with the older steps that they need.

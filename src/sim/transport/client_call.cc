@@ -93,14 +93,21 @@ void ClientCall::on_chunk(const Chunk& chunk) {
   if (chunk.message_bytes > 0) {
     if (!bytes_.empty()) exchange_.fault = "a message was not completed";
     message_bytes_ = chunk.message_bytes;
-    message_bytes_max_ = std::max(message_bytes_max_, fragments_bytes_ + message_bytes_);
+    if (chunk.bundle.empty()) message_bytes_max_ = std::max(message_bytes_max_, fragments_bytes_ + message_bytes_);
+    // In a bundle, the responses of one watcher may exceed the credit together.
+    for (const watch::BundleShare& share : chunk.bundle)
+      message_bytes_max_ = std::max(message_bytes_max_, share.bytes + share.responses * watch::length_prefix_bytes);
   }
   for (const Bytes& part : chunk.parts) {
     bytes_ += part.view();
     undrained_bytes_ += part.size();
   }
   check_credit();
-  if (bytes_.size() >= message_bytes_) {
+  if (!chunk.bundle.empty()) {
+    for (BytesView left = bytes_; !left.empty(); ++words_answered_)
+      exchange_.messages.emplace_back(watch::take_response(left));
+    bytes_.clear();
+  } else if (bytes_.size() >= message_bytes_) {
     bool is_fragment = false;
     const bool is_watch = exchange_.method == kv::Method::watch &&
                           kv::read_fields(bytes_, kv::field(proto::WatchResponse::fragment, is_fragment));

@@ -166,7 +166,9 @@ RequestId ClientTransport::post_call(kv::Method method, Bytes message, const Cal
   credentials.connection = 1 + id.value() % 4;
   const Instant deadline = terms.patience > Duration() ? loop_->now() + terms.patience : Instant::never();
   if (kv::kind(method) == kv::Kind::stream) {
-    inbox_->post_call(StreamOpened{id, method, deadline, terms.requires_leader}, credentials);
+    // The other streams stand for those of the JSON gateway.
+    const bool is_grpc = id.value() % 5 != 0;
+    inbox_->post_call(StreamOpened{id, method, deadline, terms.requires_leader, {}, is_grpc}, credentials);
     return id;
   }
   if (method == kv::Method::authenticate && call == nullptr) logins_.emplace(id, terms.user);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/error.h"
 #include "core/base/tagged.h"
@@ -24,6 +25,10 @@ class CallSink {
   /// `message_bytes` is the size of the message that begins with `parts`. Without it, the parts continue the last
   /// message. The sink may move the parts away.
   virtual void send(CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) = 0;
+  /// Whether its messages have gRPC's length prefixes.
+  virtual bool takes_bundles() const { return false; }
+  /// Sends whole messages that have their prefixes already.   Requires: takes_bundles().
+  virtual void send_bundle(CallTag, std::span<Bytes>) { UNREACHABLE(); }
   /// The answer is complete, or it ends with `error`. A `detail` follows the error's text.
   virtual void finish(CallTag call, std::optional<ErrorCode> error, BytesView detail) = 0;
 

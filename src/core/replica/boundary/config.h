@@ -66,6 +66,7 @@ struct Config {
   bool is_redacted = false;   ///< In a replay with other values: hashes of the original state cannot match.
   /// In a replay of a version before 0.6: watch events copy their values, and no progress follows a failed txn.
   bool is_before_0_6 = false;
+  bool is_before_0_8 = false;  ///< Likewise: watch events come with the store's revision in their header.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.
   std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.
@@ -118,7 +119,7 @@ struct Config {
                    is_unhealthy_in_defragment, prefers_revocations, has_fast_keep_alives, checkpoint_interval,
                    watch_progress_interval, token_ttl, quota_bytes, heals_quota, retention, strict_reconfig_check,
                    max_learners, initial_peers, limits, unused_file_bytes, has_eager_progress, replaces_members,
-                   prefix_quotas, avoids_sick_members, root_password_hash);
+                   prefix_quotas, avoids_sick_members, root_password_hash, is_before_0_8);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -21,6 +21,7 @@
 #include "core/raft/types.h"
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/stored/checkpoint.h"
+#include "core/watch/bundle.h"
 
 namespace metastore {
 
@@ -45,8 +46,10 @@ struct Chunk {
   std::uint64_t records_hash = 0;
   /// Unless it is 0, a trace's digest takes this in place of all parts but the first.
   std::uint64_t events_hash = 0;
+  /// Unless it is empty, the parts are a whole bundle of `message_bytes`, and not a single message.
+  std::vector<watch::BundleShare> bundle = {};
   bool operator==(const Chunk&) const = default;
-  // No decision depends on is_of_backup, records_hash and events_hash.
+  // No decision depends on is_of_backup, records_hash, events_hash and bundle.
   METASTORE_FIELDS(id, message_bytes, parts);
 };
 

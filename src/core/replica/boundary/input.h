@@ -114,8 +114,9 @@ struct StreamOpened {
   Instant deadline = Instant::never();
   bool require_leader = false;  ///< The stream must end when no leader is known (etcd: Every call).
   auth::Caller caller = {};
+  bool takes_bundles = false;  ///< It is a gRPC stream. See watch/bundle.h.
   bool operator==(const StreamOpened&) const = default;
-  METASTORE_FIELDS(id, method, deadline, require_leader, caller);
+  METASTORE_FIELDS(id, method, deadline, require_leader, caller, takes_bundles);
 };
 
 /// One request message on a stream, as received.

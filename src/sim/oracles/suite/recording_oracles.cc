@@ -59,8 +59,9 @@ std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, co
     if (quotas_ && replica_.has_store()) quotas_->on_asked(*line.call);
   }
   const auto is_snapshot = [](const Input& input) { return holds_alternative<ImageInstalled>(input.event); };
-  if (std::ranges::any_of(inputs, is_snapshot) ||
-      !std::ranges::all_of(replica_.trail().applied, ExpectedState::can_follow)) {
+  const bool jumps = std::ranges::any_of(inputs, is_snapshot) ||
+                     !std::ranges::all_of(replica_.trail().applied, ExpectedState::can_follow);
+  if (jumps) {
     adopt(last);
     if (!status_) return std::nullopt;
   } else {
@@ -70,6 +71,7 @@ std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, co
       return Finding{violation->oracle, violation->rule, violation->message};
   }
   watches_->on_changes();
+  if (jumps) watches_->on_jump();
   for (const explain::Dialogue::Line& line : dialogue_.lines()) {
     if (auto finding = on_line(line)) return finding;
   }

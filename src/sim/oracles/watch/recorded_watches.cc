@@ -35,7 +35,8 @@ void RecordedWatchOracle::on_changes() {
       }
     }
   }
-  revision_ = expected_state_.revision();
+  ++turn_;
+  revision_before_ = std::exchange(revision_, expected_state_.revision());
   for (; offered_ < expected_state_.next_change(); ++offered_) {
     const ExpectedState::Change& change = expected_state_.change(offered_);
     const std::string_view key = *change.key;
@@ -49,6 +50,13 @@ void RecordedWatchOracle::on_changes() {
         if (watcher.owed == no_change && wants(watcher, change)) seek(stream, watcher, offered_);
       }
     }
+  }
+}
+
+void RecordedWatchOracle::on_jump() {
+  revision_before_ = revision_;
+  for (auto& [id, stream] : streams_) {
+    for (auto& [watch_id, watcher] : stream.watchers) note_behind(stream, watcher);
   }
 }
 
@@ -77,6 +85,7 @@ void RecordedWatchOracle::add(Stream& stream, const explain::Dialogue::Watch& wa
   Watcher& watcher = stream.watchers[watch.id] = {
       watch, {std::string(watch.request.range().key), std::string(watch.request.range_end)}, watch.first_revision};
   watcher.is_overtaken = is_overtaken;
+  if (watch.is_older || watch.first_revision <= revision_before_) note_behind(stream, watcher);
   const std::string prefix = common_prefix(watcher.keys);
   by_prefix_[prefix.size()][prefix].emplace(stream.call.id, watch.id);
   seek(stream, watcher, expected_state_.first_change_from(watch.first_revision));
@@ -178,12 +187,49 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
   watcher.silent_looks = 0;
   if (told->is_canceled) {
     const Breach wrong = check_cancel(stream, watcher, *told);
+    live_.erase(call.id);  // Its responses may have counted toward the limit.
     remove(stream, watch.id);
     return about_watcher(call, watch, wrong);
   }
-  return about_watcher(call, watch,
-                       told->events.empty() ? check_progress(watcher, told->revision, line.at.now)
-                                            : on_events(stream, watcher, *told, line.at.now));
+  if (!told->events.empty()) {
+    if (const Breach wrong = on_events(stream, watcher, *told, line.at.now)) return about_watcher(call, watch, wrong);
+    if (call.is_grpc) note_shape(stream, watcher, *told);
+    if (told->revision + 1 < watcher.next)
+      return about_watcher(call, watch, {"low-header", "gets a header with a lower revision than its events"});
+    if (told->is_fragment || replica.config().is_before_0_8) return std::nullopt;
+  }
+  return about_watcher(call, watch, check_progress(watcher, told->revision, line.at.now));
+}
+
+void RecordedWatchOracle::note_behind(const Stream& stream, Watcher& watcher) {
+  watcher.behind_in = turn_;
+  owed_.insert(stream.call.id);
+}
+
+void RecordedWatchOracle::note_shape(const Stream& stream, Watcher& watcher, const WatchMessage& told) {
+  LiveResponses& live = live_[stream.call.id];
+  std::int64_t last = 0;
+  for (const WatchEvent& event : told.events)
+    live.due += std::exchange(last, event.kv->mod_revision) != event.kv->mod_revision;
+  const std::int64_t first = told.events.front().kv->mod_revision;
+  if (first <= revision_before_) note_behind(stream, watcher);
+  if (watcher.behind_in > stream.settled_in || live.finding) return;
+  const auto report = [&](const std::string& rule, const std::string& how, std::int64_t other) {
+    const std::string text = "keeps up, but gets revision " + std::to_string(first) + how + std::to_string(other);
+    live.finding = about_watcher(stream.call, watcher.watch, {rule, text}, Oracle::response_per_revision);
+  };
+  if (first != told.revision) report("merged", " under the header of revision ", told.revision);
+  if (first < live.revision) report("stream-order", " after its stream has got revision ", live.revision);
+  live.revision = first;
+}
+
+std::optional<Finding> RecordedWatchOracle::check_shapes(const Limits& limits) {
+  for (const auto& [id, live] : std::exchange(live_, {})) {
+    // The responses that had to wait count toward the limit too.
+    const bool has_all = streams_.contains(id) && streams_.at(id).owed.empty();
+    if (live.finding && has_all && live.due <= limits.watch_responses_a_step) return live.finding;
+  }
+  return std::nullopt;
 }
 
 Breach RecordedWatchOracle::loss(const Watcher& watcher, Instant now, const std::string& evidence) const {
@@ -310,16 +356,19 @@ std::optional<Finding> RecordedWatchOracle::on_turn_over(const Replica& replica,
         stream->second.was_busy || is_excused(replica, stream->second) || chunk.message_bytes == 0;
   }
   const Instant now = inputs.back().now;
+  if (auto finding = check_shapes(replica.config().limits)) return finding;
   if (auto finding = check_silence(replica, now)) return finding;
   // Without room for answers, watchers pause together with the large answers.
   if (effects.wake_at <= now || replica.calls().scheduler.is_short_of_memory()) return std::nullopt;
   for (const RequestId id : std::exchange(owed_, {})) {
     const auto found = streams_.find(id);
-    if (found == streams_.end() || found->second.owed.empty() || is_excused(replica, found->second)) continue;
+    if (found == streams_.end() || is_excused(replica, found->second)) continue;
     if (awaits_values(replica, id)) {
       owed_.insert(id);
       continue;
     }
+    found->second.settled_in = turn_;
+    if (found->second.owed.empty()) continue;
     const Watcher& watcher = found->second.watchers.at(*found->second.owed.begin());
     return about_watcher(found->second.call, watcher.watch,
                          loss(watcher, now, "its client reads, and the member has nothing more to send"));

@@ -66,6 +66,8 @@ class WatchCheck {
         session_.events.size() < expected_up_to(session_.events.back().kv->mod_revision)) {
       return "it ended within a revision";
     }
+    if (session_.events.size() < expected_up_to(session_.last_header()))
+      return "a client that resumes after its last header loses events";
     if (session_.is_open && session_.events.size() != expected_.size()) {
       return "it was told " + std::to_string(session_.events.size()) + " of " + std::to_string(expected_.size()) +
              " events in the end";
@@ -95,9 +97,9 @@ class WatchCheck {
     return told.revision == 0 ? "" : "it was ended for a compaction at a revision";
   }
 
-  /// The last revision that it was told of, by an event or a progress notification.
+  /// The last revision that it was told of, by an event, a header or a progress notification.
   std::int64_t last_told() const {
-    std::int64_t last = 0;
+    std::int64_t last = session_.last_header();
     for (const WatchEvent& event : session_.events) last = std::max(last, event.kv->mod_revision);
     for (const WatchProgress& progress : session_.progress) last = std::max(last, progress.revision);
     return last;
@@ -124,6 +126,9 @@ class WatchCheck {
         session_.events[i - 1].response != event.response) {
       return what + ": its revision was split";
     }
+    if (i > 0 && session_.events[i - 1].response != event.response &&
+        session_.events[i - 1].header_revision >= revision)
+      return what + ": an earlier header has covered it";
     const std::size_t first = expected_up_to(revision - 1);
     const std::size_t last = expected_up_to(revision);
     const auto change = std::find_if(expected_.begin() + static_cast<std::ptrdiff_t>(first),
