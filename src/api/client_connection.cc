@@ -119,6 +119,7 @@ void ClientConnection::begin_protocol(std::string bytes) {
     if (admission_ == Admission::pages) http2.refuse_grpc(only_pages);
     if (admission_ == Admission::http) http2.refuse_grpc(only_http);
     http2.receive(bytes, heard_at_);
+    if (!is_refused && http2.withholds_settings()) set_timer();
     return;
   }
   auto& http1 = protocol_.emplace<Http1Exchanges>(context);
@@ -335,15 +336,22 @@ Instant ClientConnection::silent_at() const {
   return pinged_at_ ? *pinged_at_ + options_.keepalive_timeout : heard_at_ + options_.keepalive_interval;
 }
 
+Instant ClientConnection::dismissed_at() const {
+  // Behind a balancer, its next connection may reach another member. The settings spare grpc-go its back-off.
+  const auto* http2 = get_if<Http2Calls>(&protocol_);
+  return http2 != nullptr && http2->withholds_settings() ? opened_at_ + Duration::seconds(2) : Instant::never();
+}
+
 void ClientConnection::set_timer() {
   // Anything that begins after this check cannot be overdue before the next one.
   const Instant next_look = loop_.now() + options_.client_deadline();
-  loop_.run_at(*this, std::min({next_look, too_slow_at(), silent_at()}));
+  loop_.run_at(*this, std::min({next_look, too_slow_at(), silent_at(), dismissed_at()}));
 }
 
 void ClientConnection::run() {
   const Instant now = loop_.now();
   if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_)) return drop();
+  if (now >= dismissed_at()) end_shutdown();
   if (is_parked) parked_until_ = now;
   if (now >= too_slow_at()) return evict(&Limits::client_deadline_ms, "closed: it has left a request unfinished");
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.

@@ -172,6 +172,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Instant too_slow_at() const;
   /// When a silent client is pinged, or has not answered the ping in time.
   Instant silent_at() const;
+  /// When a client that waits for withheld settings gets them, together with GOAWAY.
+  Instant dismissed_at() const;
   void set_timer();
 
   Gateway& gateway_;
@@ -190,6 +192,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   std::uint64_t copied_bytes_ = 0;   ///< Those and the buffered ones, as the account has them.
   bool is_full_ = false;             ///< As the replica was told.
   Instant heard_at_;
+  const Instant opened_at_ = heard_at_;
   std::optional<Instant> pinged_at_;
   Instant parked_until_;         ///< The last time at which the connection was found parked.
   StallTimer taking_;            ///< Of answers.

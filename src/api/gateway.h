@@ -46,6 +46,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   /// Never before serve().
   Instant serves_since() const { return serves_since_; }
   void send_away(bool is_away) override;
+  void set_stale(bool is_stale) override { calls_.set_stale(is_stale); }
   /// Gives the gateway a turn, because the ledger has changed.
   void run_soon() { loop_.run_soon(*this); }
   /// Where refusals and closed connections are reported.

@@ -52,6 +52,8 @@ void Http1Exchanges::run() { context_.flush.run(); }
 void Http1Exchanges::pass_response(std::uint64_t bytes_max) {
   const ResponseParts parts = exchange_->take_response(bytes_max);
   if (parts.end != ResponseParts::End::none) exchange_.reset();
+  // After a 503, Patroni before 4.0.6 asks the same member again. Every client leaves a member that seems dead.
+  if (parts.sends_away) return http1_.end_response(false);
   if (parts.end == ResponseParts::End::whole) return http1_.respond(*parts.head);
   if (parts.head) http1_.begin_response(*parts.head);
   for (const std::string& chunk : parts.chunks) http1_.send(chunk);

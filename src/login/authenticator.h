@@ -56,6 +56,7 @@ class Authenticator final : public port::Inbox,
   /// Also warns if the cluster does not have this member's initial password.
   void serve() override;
   void send_away(bool is_away) override { clients_->send_away(is_away); }
+  void set_stale(bool is_stale) override { clients_->set_stale(is_stale); }
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override {
     clients_->stream(std::move(chunks), std::move(ends));

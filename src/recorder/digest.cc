@@ -92,8 +92,8 @@ struct Digest {
   void put(const std::optional<mvcc::RevisionPair>* lost_record) {
     if (lost_record->has_value()) write_value(*this, **lost_record);
   }
-  void put(const std::optional<bool>* send_away) {
-    if (send_away->has_value()) write_value(*this, **send_away);
+  void put(const std::optional<bool>* change) {
+    if (change->has_value()) write_value(*this, **change);
   }
   void put(const std::optional<LogLoss>* loss) {
     if (loss->has_value()) write_value(*this, **loss);

@@ -431,8 +431,14 @@ std::optional<HealthReport> LocalMember::health() const {
 
 bool LocalMember::awaits_peers() const {
   const Instant now = ports_.loop.now();
+  const auto is_down = [&](MemberId voter) {
+    if (replica().config().avoids_sick_members) return replica().health().is_reported_down(now, voter);
+    // Without reports, it knows only its own connections.
+    return gateway_.serves_since() <= now - Duration::seconds(5) && !peers_.link->is_connected(voter) &&
+           !peers_.link->acceptor().is_admitted(voter);
+  };
   const auto is_settled = [&](MemberId voter) {
-    return voter == id_ || replica().health().is_reported_down(now, voter) ||
+    return voter == id_ || is_down(voter) ||
            (peers_.link->is_connected(voter) && peers_.link->acceptor().is_admitted(voter));
   };
   if (has_started() && std::ranges::all_of(replica().raft().conf_state().voters, is_settled)) has_met_peers_ = true;

@@ -1,5 +1,6 @@
 """What clients and operators see of a member that is half alive. The simulator covers the rules and false alarms."""
 
+import contextlib
 import socket
 import subprocess
 import unittest
@@ -54,25 +55,33 @@ class SickMember(unittest.TestCase):
         ends = [(self.watch(sick.endpoint, True), b"no leader"), (self.watch(sick.endpoint, False), b"server stopped"),
                 (self.watch(local, True), b"no leader")]
         spared = self.watch(local, False)
+        lease = http.call("lease/grant", TTL=6_000)["ID"]
         with sick.slow_syncs(600):
             for key in "abck":
                 HttpClient(self, self.leader.endpoint).put_all([key], "v" * 100_000)
+            waiting = http.send("POST", "/v3/kv/put", {"key": b64("waiting")})
             for stream, words in ends:
                 self.assertIn(words, stream.read())
             wait_until(lambda: "the disk finishes no write" in sick.log())
             self.assertIn(GOAWAY, frame_types(earlier))
-            later = self.dial()
-            self.assertEqual(http.attempt("kv/range", {"key": b64("a"), "serializable": True})[0], 503)
-            for page, status in ("readyz", 503), ("health", 503), ("livez", 200), ("console/", 200):
+            with self.dial().makefile("rb") as later:
+                frames = later.read()
+            self.assertEqual((SETTINGS, bytes([0, 0, 8, GOAWAY]) + bytes(13)), (frames[3], frames[-17:]))
+            # On a busy machine, the put may time out before the member acts.
+            with contextlib.suppress(ConnectionError):
+                self.assertIn(b"timed out", waiting.getresponse().read())
+            self.assertRaises(ConnectionError, http.attempt, "kv/range", {"key": b64("a"), "serializable": True})
+            self.assertRaises(ConnectionError, self.watch, sick.endpoint, False)
+            self.assertIn("leader", http.call("maintenance/status"))
+            self.assertIn("TTL", http.call("lease/keepalive", ID=lease)["result"])
+            self.assertIn("no leader", etcdctl(local, "watch", "k")[2])
+            for page, status in ("readyz", 503), ("health", 503), ("keys/a", 503), ("livez", 200), ("console/", 200):
                 self.assertEqual(http.request("GET", f"/{page}")[0], status, page)
             self.assertIn(b'"sends_clients_away":true', http.request("GET", "/accounting/cluster")[1])
             self.assertIn("\nmetastore_sends_clients_away 1", subprocess.check_output(
                 ["curl", "-s", "--http2-prior-knowledge", f"{sick.endpoint}/metrics"], text=True))
             self.assertEqual(etcdctl(local, "get", "a", "--consistency=s")[0], 0)
-            later.setblocking(False)
-            self.assertRaises(BlockingIOError, later.recv, 1)
-        later.settimeout(60)
-        self.assertEqual(SETTINGS, next(frame_types(later)))
+        self.assertEqual(eventually(lambda: etcdctl(sick.endpoint, "get", "a"))[0], 0)
         self.assertIn(b"events", spared.readline())
         self.assertIn("cannot serve, and sends its clients away", self.elections())
 
@@ -106,3 +115,10 @@ class SickMember(unittest.TestCase):
         wait_until(lambda: status("?include=peers") == 200)
         self.third.start()
         self.assertEqual(status("?include=peers"), 200)
+
+    def test_without_reports_a_dead_voter_does_not_keep_a_restarted_member_unready(self):
+        self.third.kill()
+        self.follower.kill()
+        self.follower.arguments.append("--avoid-sick-members=false")
+        http = HttpClient(self, self.follower.start().endpoint)
+        wait_until(lambda: http.request("GET", "/readyz?include=peers")[0] == 200)

@@ -151,20 +151,27 @@ void CallTable::answer_refused() {
 }
 
 bool CallTable::turns_away(RequestId id, const Call& stream) {
-  if (!is_away_ || (stream.account->is_local && !stream.require_leader)) return false;
+  // Keep-alives need no disk. The replica ends those that fail.
+  if (!is_away_ || stream.method == kv::Method::lease_keep_alive) return false;
+  if (stream.account->is_local && !(stream.require_leader && is_stale_)) return false;
   // A client with one endpoint would redial in silence. Only "no leader" tells it that its watch is stale.
   refused_streams_.push_back({id, stream.require_leader ? ErrorCode::no_leader : ErrorCode::stopped});
   loop_.run_soon(*this);
   return true;
 }
 
-void CallTable::send_away(bool is_away) {
-  is_away_ = is_away;
+void CallTable::set_stale(bool is_stale) {
+  is_stale_ = is_stale;
+  if (!is_stale) return;
   for (auto& [id, call] : streams_) {
     if (!call.is_open || kv::kind(call.method) != kv::Kind::stream || call.method == kv::Method::snapshot) continue;
     if (turns_away(id, call)) inbox_.post(StreamClosed{id});
   }
   answer_refused();
+}
+
+void CallTable::send_away(bool is_away) {
+  is_away_ = is_away;
   for (RequestId id = unary_first_; id < unary_first_.plus(unary_.size()); id = id.next()) {
     const Call call = unary(id);
     if (call.is_ended || !call.is_submitted || call.sink == nullptr || !sends_away(*call.account)) continue;

@@ -91,9 +91,11 @@ class CallTable final : private port::Task {
   void end_requests(const StreamRequestsEnded& end);
   /// The client has taken a part of an answer.
   void on_drained(const StreamDrained& event);
-  /// While the member sends its clients away, their calls end, and new ones are refused. Backups and other local work
-  /// continue.
+  /// While the member sends its clients away, their waiting unary calls end. New calls are refused, except Status and
+  /// keep-alives. Open streams and local work continue.
   void send_away(bool is_away);
+  /// While its watches are stale too, the streams that wait for events end.
+  void set_stale(bool is_stale);
   bool sends_away(const Account& client) const { return is_away_ && !client.is_local; }
   /// The client no longer wants an answer.
   void cancel(RequestId id, StatusCode status = StatusCode::canceled);
@@ -181,6 +183,7 @@ class CallTable final : private port::Task {
   std::vector<Reply> refused_;
   std::vector<StreamEnd> refused_streams_;
   bool is_away_ = false;
+  bool is_stale_ = false;
   std::vector<Held> held_;
   std::deque<Held> large_;  ///< Large requests that wait for those that the replica has.
   std::uint64_t large_bytes_ = 0;

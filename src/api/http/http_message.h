@@ -48,7 +48,8 @@ struct ResponseParts {
   std::optional<HttpResponse> head;
   std::vector<std::string> chunks;
   End end = End::none;
-  bool has_begun = false;  ///< Chunks may follow. The head is here, or was taken before.
+  bool has_begun = false;   ///< Chunks may follow. The head is here, or was taken before.
+  bool sends_away = false;  ///< The response is an error, and the client should turn to another member.
 
   void set_whole(HttpResponse response);
   void begin(HttpResponse response);

@@ -143,7 +143,7 @@ void Http2Calls::finish(port::CallTag call, std::optional<ErrorCode> error, Byte
 bool Http2Calls::write_to(Rope& out, std::uint64_t bytes_max) {
   // grpc-go redials at once, and uses other endpoints until our settings arrive. After a refusal it would back off for
   // up to two minutes. Browsers and probes send their request without waiting.
-  if (calls_.sends_away(context_.account) && http2_.is_unused()) return false;
+  if (withholds_settings()) return false;
   const std::uint64_t bytes = std::min(bytes_max, limits_.connection_write_bytes);
   exchanges_.advance(turn_began_, bytes);
   const std::uint64_t waited_bytes = http2_.waiting_bytes();

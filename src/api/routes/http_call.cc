@@ -136,6 +136,7 @@ void HttpCall::finish(port::CallTag, std::optional<ErrorCode> error, BytesView d
     phase_ = Phase::asking;
     return;
   }
+  is_sent_away_ = calls_.sends_away(account_) && (error == ErrorCode::no_leader || error == ErrorCode::stopped);
   status_ = error ? calls_.status_for(*error, detail) : GrpcStatus{};
   if (error && !rpc_.streams_responses) drop_parts();
 }
@@ -197,6 +198,7 @@ void HttpCall::end_response() {
   const bool is_ok = status_->code == StatusCode::ok;
   if (!out_.has_begun) {
     if (!is_ok) response_ = visit([this](const auto& format) { return format.error_response(*status_); }, format_);
+    out_.sends_away = is_sent_away_ && holds_alternative<JsonCall>(format_);
     return out_.set_whole(std::move(response_));
   }
   if (!is_ok) response_.body += visit([this](const auto& format) { return format.error_part(*status_); }, format_);

@@ -84,6 +84,7 @@ class HttpCall final : public port::CallSink {
   std::optional<RequestId> id_;       ///< While the table of calls has it.
   std::optional<GrpcStatus> status_;  ///< Once no more parts will come.
 
+  bool is_sent_away_ = false;
   std::deque<Part> parts_;
   std::uint64_t unsent_bytes_ = 0;                    ///< Of `parts_`.
   std::uint64_t expected_bytes_ = 0;                  ///< Of the message that is arriving.

@@ -109,6 +109,7 @@ void Host::execute(Effects effects) {
     executors_->supervisor.member_ready();
   }
   if (effects.send_away) executors_->clients.send_away(*effects.send_away);
+  if (effects.stale_watches) executors_->clients.set_stale(*effects.stale_watches);
   // Clients must learn of the shutdown first, so that they repeat refused calls at another member.
   if (effects.leave) executors_->supervisor.member_removed();
   if (archive_ != nullptr) std::erase_if(effects.replies, [&](const Reply& reply) { return archive_->claim(reply); });

@@ -243,6 +243,11 @@ void Raft::flush(Instant now, Output& out) {
   }
 }
 
+void Raft::test_disk(Instant now, Output& out) {
+  if (unfinished_write() || state_->vote_write > state_->outbox.last_write() || state_->log.has_unwritten()) return;
+  out.log_writes.push_back({.id = state_->outbox.begin_write(now), .hard_state = state_->written_hard_state});
+}
+
 void Raft::on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_bytes_max) {
   ASSERT(index <= state_->commit);
   state_->log.on_applied(index, checkpointed, held_index(*state_), state_->config.limits, kept_bytes_max,
@@ -264,6 +269,15 @@ bool Raft::transfer_leadership(Instant now, MemberId to, Output& out) {
   if (state_->role != Role::leader || to == state_->config.id || !is_voter(state_->conf(), to)) return false;
   begin_handover(*state_, to, out);
   return true;
+}
+
+MemberId Raft::choose_successor(Instant now, const std::vector<MemberId>& candidates) const {
+  return raft::choose_successor(*state_, now, candidates);
+}
+
+void Raft::rate(Instant now, MemberId peer, const Rating& rating) {
+  state_->ratings[peer] = rating;
+  std::erase_if(state_->ratings, [now](const auto& one) { return one.second.expires_at <= now; });
 }
 
 MemberId Raft::transferee() const {

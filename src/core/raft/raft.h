@@ -59,6 +59,14 @@ struct PeerStatus {
   bool operator==(const PeerStatus&) const = default;
 };
 
+/// What the replica knows of a peer as a successor. The default is neutral.
+struct Rating {
+  std::uint8_t handicap = 0;  ///< The lower, the better.
+  bool keeps_up = false;      ///< Its log lags only by entries in flight.
+  Instant expires_at = {};
+  METASTORE_FIELDS(handicap, keeps_up, expires_at);
+};
+
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
 /// A ReadIndex result: the reads with this `context` may be served once `index` is applied.
@@ -123,6 +131,9 @@ class Raft {
   /// calls it once at the end of a turn, so that a batch of proposals is one write and one message a peer.
   void flush(Instant now, Output& out);
 
+  /// Writes the hard state again, which shows whether the disk works. Does nothing if another write will show that.
+  void test_disk(Instant now, Output& out);
+
   /// The store has everything up to `index`, and a durable checkpoint has everything up to `checkpointed`. Entries up
   /// to `checkpointed` may leave memory (limits.log_entries_kept), and a later mark may replace them in the durable log
   /// (limits.mark_entries, limits.mark_bytes).
@@ -135,6 +146,9 @@ class Raft {
   /// Ends this leadership at once. `successor` is told to campaign, although it may lack entries. This member lets the
   /// others campaign first, because it would win with its longer log. Requires: it leads.
   void step_down(Instant now, MemberId successor, Output& out);
+  /// The best of `candidates` to lead next, or 0 if there is none. See choose_successor() in handover.h.
+  MemberId choose_successor(Instant now, const std::vector<MemberId>& candidates) const;
+  void rate(Instant now, MemberId peer, const Rating& rating);
   /// The target of the leader transfer that is under way, or 0.
   MemberId transferee() const;
   /// Until then, this leader needs its connection to the member that it has removed last.

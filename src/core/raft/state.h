@@ -108,6 +108,7 @@ struct State {
   std::map<MemberId, bool> votes;      ///< In a candidate: the votes so far.
   std::map<MemberId, bool> pre_votes;  ///< For the next term. Empty unless this member asks for them.
   std::optional<Leadership> leadership;
+  std::map<MemberId, Rating> ratings;
   ForwardedReads forwarded_reads;
   bool is_installing = false;  ///< The log begins at the mark of a snapshot that is not yet in the store.
 
@@ -124,7 +125,7 @@ struct State {
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
                    vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
                    round_answered, votes, leadership, forwarded_reads, is_installing, voted_at, vote_took, is_outranked,
-                   pre_votes, owes_release, kept_bytes_max);
+                   pre_votes, owes_release, kept_bytes_max, ratings);
 };
 
 /// Sends `message` once `write` is durable here.

@@ -132,6 +132,7 @@ class Cluster {
   Instant now() const { return now_; }
 
   std::set<std::uint64_t> isolated;  ///< Messages from and to these members are lost.
+  std::set<std::uint64_t> hung;      ///< The disks of these members finish no log write.
   bool settles = true;               ///< In its turn, a member does all its work instead of one step.
   bool repeats = false;              ///< Every message arrives twice.
   /// If set, it is called for every message. Messages for which it returns true are lost.
@@ -161,14 +162,14 @@ class Cluster {
     for (auto& [id, driver] : nodes_) {
       if (driver == nullptr) continue;
       std::vector<Event> events = std::exchange(inboxes_[id], {});
-      if (driver->written < driver->log.size()) {
+      if (driver->written < driver->log.size() && !hung.contains(id.value())) {
         events.push_back(LogWritten{driver->log.back().id});
         driver->written = driver->log.size();
       }
       if (events.empty() && driver->wake_at > now_) continue;
       has_worked = true;
       driver->turn(std::move(events));
-      if (settles) driver->settle();
+      if (settles && !hung.contains(id.value())) driver->settle();
       for (Envelope& message : std::exchange(driver->sent, {})) {
         const auto to = nodes_.find(message.to);
         if (to == nodes_.end() || to->second == nullptr) continue;

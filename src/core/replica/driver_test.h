@@ -84,6 +84,7 @@ struct Driver {
     for (mvcc::Fetch& fetch : effects.fetches) fetches.push_back(std::move(fetch));
     if (effects.lost_record) lost_record = effects.lost_record;
     serves = serves || effects.serve;
+    has_stale_watches = effects.stale_watches.value_or(has_stale_watches);
     is_corrupt = is_corrupt || effects.stop_as_corrupt != Corruption::none;
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
@@ -288,6 +289,7 @@ struct Driver {
   std::optional<mvcc::RevisionPair> lost_record;
   int defragmentations = 0;  ///< How many were requested.
   bool serves = false;
+  bool has_stale_watches = false;
   bool is_corrupt = false;
   std::uint64_t expected = 0;  ///< The size of the message that received() is reading.
 };

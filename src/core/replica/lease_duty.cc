@@ -19,6 +19,13 @@ void LeaseDuty::begin_to_count_down(Instant now) {
 void LeaseDuty::stop_if_deposed() {
   if (!state_.lessor().is_primary() || (state_.is_leader() && term_ == state_.raft.term())) return;
   state_.lessor().demote();
+  // With a hung disk, this member gets no read confirmed in the next term. The next leader can still renew.
+  calls_.reads.visit_unconfirmed([this](const Read& read) {
+    const std::optional<RequestId> stream = calls_.waiting.find(read.key);
+    if (read.request.method() != kv::Method::lease_keep_alive || !stream || LeaderCalls::is_from_peer(*stream)) return;
+    leader_calls_.ask(
+        {read.key, read.request.method(), Bytes::copy_of(read.request.message()), calls_.streams.caller(*stream)});
+  });
 }
 
 void LeaseDuty::count_down(Instant now) {

@@ -30,7 +30,7 @@ if part == 'all' or part == 'checked'
     'replica_test.cc', 'replica_transactions_test.cc', 'boundary/peer_messages_test.cc',
     'maintenance/auto_compaction_test.cc', 'maintenance/state_hashes_test.cc', 'members/forced_cluster_test.cc',
     'members/log_loss_test.cc', 'requests/large_answers_test.cc', 'requests/proposals_test.cc',
-    'requests/prefix_quotas_test.cc',
+    'requests/prefix_quotas_test.cc', 'members/health_test.cc',
     'requests/waiting_test.cc', 'snapshots/snapshot_exchange_test.cc', 'stored/checkpoint_builder_test.cc',
     'stored/cluster_version_test.cc', 'stored/conf_change_test.cc', 'stored/image_reader_test.cc',
     'stored/member_id_test.cc', 'stored/members_test.cc', 'values/value_cache_test.cc',

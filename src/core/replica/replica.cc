@@ -114,6 +114,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Envelope& envelope) { on_peer_message(now, envelope, effects); },
       [&](const LogWritten& event) {
         parts_.snapshots.on_log_written(event.id);
+        parts_.health.on_log_written(now);
         state_.raft.on_log_written(now, event.id, state_.raft_output);
       },
       [&](const EntriesRead& event) { parts_.snapshots.on_entries_read(now, event); },
@@ -146,6 +147,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const PeerLost& event) { parts_.changes.on_disconnected(event.peer); },
       [&](const PeerUnreachable& event) {
         parts_.changes.on_disconnected(event.peer);
+        parts_.health.on_unreachable(event.peer);
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
       [&](const PeerReported& event) { parts_.health.on_report(now, event); },
@@ -376,6 +378,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   kv::Applied& applied = *result;
   state_.applied_index = entry.index;
   const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
+  if (key.has_value()) parts_.health.on_applied(*key);
   if (keeps_trail_) trail_.on_applied(entry, key, applied, state_.store(), revision);
   if (parts_.quotas.is_on() && state_.store().current_revision() != revision) parts_.quotas.on_revision();
   parts_.space.on_size();
@@ -712,6 +715,7 @@ void Replica::propose(Instant now, const ClientRequest& client, const kv::Reques
 void Replica::submit(Instant now, Proposal&& proposal, bool is_large_txn, Effects& effects) {
   if (is_large_txn) return parts_.large_transactions.add(std::move(proposal));
   parts_.proposals.on_client_proposal(now);
+  parts_.health.on_proposed(now, proposal.key, proposal.command.size());
   parts_.proposals.append(now, std::move(proposal), effects);
 }
 

@@ -38,8 +38,6 @@ class HealthExchange {
  private:
   /// Three pings.
   static constexpr Duration evidence_time = Duration::milliseconds(1'500);
-  /// With its headers, it fits the smallest MTU of IPv6.
-  static constexpr std::uint64_t small_packet_bytes = 1'100;
 
   struct Connection {
     bool is_silent(Instant now) const { return now >= progressed_at + evidence_time; }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "sim/transport/wire.h"
+
 namespace metastore::sim {
 
 struct Sickness::Kind {
@@ -63,6 +65,10 @@ constexpr Impairment wrong_mtu{.packet_bytes_max = 3'500};
 
 }  // namespace
 
+Sickness::PinnedClient::PinnedClient(ClientTransport& transport, MemberId id)
+    : watch(transport, id, "watch create_request { key: '~w' } => {*} etcdserver: server stopped", {}),
+      keep_alives(transport, kv::Method::lease_keep_alive, {.needs_grpc = true}, *this) {}
+
 void Sickness::begin() {
   kind_ = &sicknesses[prng_.below(std::size(sicknesses))];
   run();
@@ -84,15 +90,11 @@ void Sickness::run() {
   if (second_ < 0 && !is_at_rest) return;
   if (second_ == -2) {
     calls_.emplace_back(transports_.first(), machine_at(1).id(), "lease_grant ID: 0xb000000001 TTL: 500 => {*}", true);
-    for (std::uint64_t number = 1; number <= machines_.size(); ++number) {
-      watches_.emplace_back(transports_.of(number), machine_at(number).id(),
-                            "watch create_request { key: '~w' } => {*} etcdserver: server stopped", CallTerms());
-    }
+    for (std::uint64_t number = 1; number <= machines_.size(); ++number)
+      pinned_.emplace_back(transports_.of(number), machine_at(number).id());
   }
   const bool is_repeated = kind_->id == Kind::slow_disks || (kind_->id == Kind::flapping_link && second_ % 10 == 0);
   if (second_ == 0 || (second_ > 0 && second_ < kind_->seconds && is_repeated)) inject();
-  // A member knows that its disk hangs only once it has something to write.
-  if (second_ == 1 && kind_->id == Kind::mtu_and_disks) impair(true, wrong_mtu);
   if (second_ == 12 && kind_->id == Kind::sick_successor) {
     for (const std::uint64_t one : followers_) cut(leader_, one);
   }
@@ -102,6 +104,7 @@ void Sickness::run() {
     for (const auto& machine : machines_) machine->stall(Duration(), false);
   }
   check_calls();
+  if (second_ >= 0) check_streams();
   for (std::uint64_t number = 1; second_ >= 0 && number <= machines_.size(); ++number) call(number);
   ++second_;
 }
@@ -158,11 +161,15 @@ void Sickness::inject() {
       only_writer_ = 1 + prng_.below(machines_.size());
       return impair(true, draw_mtu());
     case Kind::one_ways_mtu:
+      // Then no large message travels once that member has sent its clients away.
+      if (prng_.chance(1, 2)) only_writer_ = followers_.front();
       return network_.impair(followers_.front(), leader_, draw_mtu());
     case Kind::sick_successor:
       for (Site to = 1; to <= machines_.size(); ++to) network_.impair(followers_.front(), to, wrong_mtu);
       return;
     case Kind::mtu_and_disks:
+      impair(true, wrong_mtu);
+      [[fallthrough]];
     case Kind::followers_disks:
       for (const std::uint64_t one : followers_) machine_at(one).stall(length, false);
       return;
@@ -209,16 +216,56 @@ void Sickness::check_calls() {
   });
 }
 
+bool Sickness::spares(std::uint64_t number, kv::Method stream) const {
+  const bool is_keep_alive = stream == kv::Method::lease_keep_alive;
+  if (kind_->send_aways == 0) return true;
+  if (machines_.size() < 3) return false;
+  switch (kind_->id) {
+    case Kind::followers_disk:
+      return number != followers_.front() || is_keep_alive;
+    case Kind::leaders_disk:
+      return number != leader_ || is_keep_alive;
+    case Kind::one_ways_mtu:
+      // The larger value blocks only the follower's bulk connection, which neither stream needs.
+      return number != followers_.front() || value_bytes_ > plan_.limits.peer_bulk_bytes;
+    case Kind::leaders_mtu:
+      return number != leader_;
+    case Kind::cut_link:
+      return number != followers_.front();
+    default:
+      return false;
+  }
+}
+
+void Sickness::check_streams() {
+  std::uint64_t number = 0;
+  for (PinnedClient& client : pinned_) {
+    const Machine& machine = machine_at(++number);
+    const Revision revision = machine.status().revision;
+    if (std::exchange(client.revision, revision) != revision) client.applied_in = second_;
+    const auto check = [&](kv::Method stream, bool is_ended) {
+      if (!spares(number, stream)) return;
+      spared_ += machine.replica().health().sends_clients_away();
+      if (is_ended) fail(Oracle::keeps_working_streams, "a member ends a working " + std::string(kv::name(stream)));
+    };
+    ClientCall& stream = client.keep_alives;
+    check(kv::Method::watch, client.watch.has_passed());
+    check(kv::Method::lease_keep_alive, stream.error() == text(ErrorCode::stopped) || stream.error() == "");
+    const bool is_stale =
+        kind_->can_serve && machines_.size() >= 3 && second_ > client.applied_in + reaction_seconds + 5;
+    if (is_stale && !client.watch.has_passed()) fail(Oracle::avoids_sick_members, "a stale watch stays open");
+    stream.take_messages();
+    if (!stream.is_over()) stream.send(encode_keep_alive(0xb000000001));
+  }
+}
+
 void Sickness::check_actions() {
   ReplicaCounts all;
-  auto watch = watches_.begin();
   for (const auto& machine : machines_) {
     const ReplicaCounts counts = machine->replica().metrics().counts;
     all.step_downs += counts.step_downs;
     all.handovers += counts.handovers;
     all.send_aways += counts.send_aways;
-    if (!watch++->has_passed() && counts.send_aways > 0 && kind_->can_serve)
-      fail(Oracle::avoids_sick_members, "a stale watch stays open");
   }
   const std::size_t others =
       machines_.size() - (kind_->id == Kind::one_down || kind_->id == Kind::sick_successor ? 2 : 1);
@@ -234,6 +281,7 @@ void Sickness::count(Counts& counts) const {
   if (!has_begun()) return;
   counts.add("fault: lasting, " + std::string(kind_->name), 1);
   counts.add("judged: calls during and after a lasting fault", served_);
+  counts.add("judged: working streams while clients are sent away", spared_);
 }
 
 }  // namespace metastore::sim

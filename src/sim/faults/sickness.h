@@ -1,6 +1,7 @@
 // One lasting fault of disks or links, after the checkup, when nothing else fails. So each fault has one right
 // reaction, which may be none (liveness/no-false-alarm). Meanwhile clients call each member that does not send them
-// away, and must be served after 15 seconds (liveness/avoids-sick-members).
+// away, and must be served after 15 seconds (liveness/avoids-sick-members). Each member also has a client that knows no
+// other endpoint. That client keeps the streams that the fault leaves working (liveness/keeps-working-streams).
 #ifndef METASTORE_SIM_FAULTS_SICKNESS_H_
 #define METASTORE_SIM_FAULTS_SICKNESS_H_
 
@@ -34,6 +35,16 @@ class Sickness final : private FaultContext, private port::Task {
     bool is_owed;
   };
 
+  /// A client with one endpoint.
+  struct PinnedClient final : port::Task {
+    PinnedClient(ClientTransport& transport, MemberId id);
+    void run() override {}
+    Probe watch;
+    ClientCall keep_alives;
+    Revision revision;            ///< Of its member.
+    std::int64_t applied_in = 0;  ///< The second in which that revision last rose.
+  };
+
   /// Once a second.
   void run() override;
   void inject();
@@ -43,6 +54,9 @@ class Sickness final : private FaultContext, private port::Task {
   void cut(std::uint64_t one, std::uint64_t other);
   void call(std::uint64_t number);
   void check_calls();
+  /// Whether the injected fault leaves this kind of stream working at a member.
+  bool spares(std::uint64_t number, kv::Method stream) const;
+  void check_streams();
   void check_actions();
   void fail(Oracle oracle, const std::string& what);
 
@@ -55,8 +69,9 @@ class Sickness final : private FaultContext, private port::Task {
   std::uint64_t value_bytes_ = 4'000;
   std::optional<std::uint64_t> only_writer_;  ///< Of such values. The other members take small ones.
   std::list<Call> calls_;
-  std::list<Probe> watches_;  ///< One at each member, in their order.
+  std::list<PinnedClient> pinned_;  ///< One at each member, in their order.
   std::uint64_t served_ = 0;
+  std::uint64_t spared_ = 0;
   bool is_over_ = false;
 };
 

@@ -55,6 +55,8 @@ namespace metastore::sim {
     "From 15 s after one member's disk or links have failed, each member serves or sends its clients away.") \
   X(no_false_alarm, "liveness/no-false-alarm", "false alarms", \
     "Clients and leadership are moved only after a lasting fault, to a better place, and with a growing back-off.") \
+  X(keeps_working_streams, "liveness/keeps-working-streams", "working streams", \
+    "A sick member ends no watch and no keep-alive stream that its fault leaves working.") \
   X(every_call_works, "liveness/every-call-works", "checkup", \
     "At the end of a run, each kind of call gets the expected response in time, also while the leader stops.") \
   X(one_reply, "calls/one-reply", "law 5", \

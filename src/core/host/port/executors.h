@@ -46,6 +46,8 @@ class ClientExecutor {
   virtual void serve() = 0;
   /// See Effects::send_away.
   virtual void send_away(bool) {}
+  /// See Effects::stale_watches.
+  virtual void set_stale(bool) {}
   virtual void reply(std::vector<Reply> replies) = 0;
   /// Sends `chunks` in their order, then `ends`.
   virtual void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) = 0;

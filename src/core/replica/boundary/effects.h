@@ -145,6 +145,7 @@ struct Effects {
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   std::optional<bool> send_away;               ///< Send the clients to other members, or take them again.
+  std::optional<bool> stale_watches;           ///< Meanwhile: whether its watches get no events, and must end.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
   Corruption stop_as_corrupt = Corruption::none;
   /// The engine lacks the row of this record, although it was never erased: stop the member.
@@ -159,7 +160,7 @@ struct Effects {
   // No decision depends on log_lines.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
-                   lacks_store, wake_at, log_reads, send_away);
+                   lacks_store, wake_at, log_reads, send_away, stale_watches);
 };
 
 std::string describe(const Effects& effects);

@@ -10,6 +10,9 @@
 
 namespace metastore {
 
+/// With its headers, a message of this size fits the smallest MTU of IPv6.
+inline constexpr std::uint64_t small_packet_bytes = 1'100;
+
 struct HealthReport {
   bool serves = false;
   bool can_vote = false;  ///< Its disk works, and it is not stopping.

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/raft/quorum.h"
+#include "core/replica/requests/leader_calls.h"
 
 namespace metastore {
 namespace {
@@ -10,6 +11,10 @@ namespace {
 /// In election timeouts.
 constexpr std::int64_t back_off_min = 20;
 constexpr std::int64_t back_off_max = 1'280;
+/// For so long, a sickness lowers the rating of a peer.
+constexpr std::int64_t recovery_time = 60;
+/// Probes end soon after a single loss, and so may never show the repair.
+constexpr std::int64_t loss_memory = 300;
 
 /// Keeps in `since` when an unbroken condition began.
 void track(Instant& since, bool holds, Instant now) { since = holds ? std::min(since, now) : Instant::never(); }
@@ -49,7 +54,8 @@ HealthReport Health::report(Instant now) const {
   const bool is_current = made.applied >= raft.compacted_index() && raft.mark_at(made.applied).term == raft.term();
   made.serves = publication_.serves() && !is_stopping_ && !is_away_ && !state_.is_learner() && state_.has_leader() &&
                 is_current && std::min(stuck_since_, read_waits_since_) > now - timeout() * 2;
-  made.can_vote = !is_stopping_ && raft.disk_busy_since() > now - timeout();
+  const bool is_untested = now < probed_until_ && now >= synced_at_ + timeout() * 3;
+  made.can_vote = !is_stopping_ && !is_untested && raft.disk_busy_since() > now - timeout();
   const bool is_damaged = replacements_.is_damaged() || state_.applier->alarms().is_raised(kv::AlarmType::corrupt);
   made.can_lead = made.can_vote && !is_damaged && now >= std::max(declines_until_, backs_off_until_);
   for (const auto& [id, peer] : peers_) {
@@ -64,39 +70,74 @@ void Health::on_report(Instant now, const PeerReported& event) {
   if (event.report.serves) {
     if (!serving_ || !is_fresh(event.at, serving_->at)) served_since_ = now;
     serving_ = event;
+    peers_applied_.emplace_back(event.at, event.report.applied);
   }
   Reporter& peer = peers_[event.peer];
   peer.report = event.report;
   peer.at = event.at;
   track(peer.blocked_since, event.report.is_blocked, now);
 
-  const raft::Raft& raft = state_.raft;
-  if (!raft.accepts_proposals() || !raft::is_voter(raft.conf_state(), event.peer) || !is_fresh(now, event.at)) {
-    peer.better_since = Instant::never();
-    return;
+  raft::Raft& raft = state_.raft;
+  // A hung disk shows only at a write, and no entry may arrive over a blocked link.
+  if ((event.report.is_blocked || !event.report.probed.empty()) && !state_.is_leader() && publication_.serves()) {
+    probed_until_ = now + timeout() * 2;
+    if (now >= synced_at_ + timeout()) raft.test_disk(now, state_.raft_output);
   }
   const Followers followers = raft.peers();
   const auto follower = std::ranges::find(followers, event.peer, &raft::PeerStatus::id);
-  ASSERT(follower != followers.end());
-  if (!try_step_down(now, *follower, followers)) try_hand_over(now, *follower, followers);
+  // Under load a follower always lags a little. It must have what was committed at its previous report.
+  const bool keeps_up = follower != followers.end() && peer.term == raft.term() && follower->match_index >= peer.commit;
+  peer.term = raft.term();
+  peer.commit = raft.commit_index();
+  rate(now, event, keeps_up);
+  const bool may_act =
+      raft.accepts_proposals() && raft::is_voter(raft.conf_state(), event.peer) && is_fresh(now, event.at);
+  const bool is_better = may_act && keeps_up && event.report.serves && !gained_by(now, event.peer, followers).empty();
+  track(peer.better_since, is_better, now);
+  if (may_act && !try_step_down(now, followers)) try_hand_over(now, followers);
 }
 
-bool Health::try_step_down(Instant now, const raft::PeerStatus& successor, const Followers& followers) {
+void Health::rate(Instant now, const PeerReported& event, bool keeps_up) {
+  const HealthReport& report = event.report;
+  const bool is_well = report.serves && report.can_vote && !report.is_blocked;
+  bool was_sick = false;
+  if (is_well || histories_.contains(event.peer)) {
+    History& history = histories_[event.peer];
+    track(history.troubled_since, !is_well, now);
+    // No member serves during an election, so a brief trouble does not count.
+    if (history.troubled_since <= now - timeout()) history.recovers_at = now + timeout() * recovery_time;
+    was_sick = now < history.recovers_at;
+  }
+  const std::uint8_t handicap = !report.can_vote ? 4 : !is_well ? 3 : !report.can_lead ? 2 : was_sick ? 1 : 0;
+  state_.raft.rate(now, event.peer, {handicap, keeps_up && !report.is_blocked, event.at + timeout() * 2});
+}
+
+bool Health::try_step_down(Instant now, const Followers& followers) {
   raft::Raft& raft = state_.raft;
   // Evidence from before the election may count on the former leader, which may be dead.
-  const auto would_elect = [&](const raft::PeerStatus& one) {
-    if (!has_report(now, one.id) || !changes_.is_connected(one.id, now)) return false;
-    const Reporter& peer = peers_.at(one.id);
+  const auto would_vote = [&](MemberId id) {
+    if (!has_report(now, id) || !changes_.is_connected(id, now)) return false;
+    const Reporter& peer = peers_.at(id);
     return has_lasted(now, std::max(peer.blocked_since, leads_since_)) && peer.report.can_vote &&
-           raft::is_voter(raft.conf_state(), one.id) && one.match_index <= successor.match_index;
+           raft::is_voter(raft.conf_state(), id);
   };
-  if (!would_elect(successor) || successor.is_snapshotted || !may_choose(now, successor.id)) return false;
-  std::vector<MemberId> electors;
+  const auto quorum_for = [&](const raft::PeerStatus& candidate) {
+    std::vector<MemberId> electors;
+    for (const raft::PeerStatus& one : followers) {
+      if (would_vote(one.id) && one.match_index <= candidate.match_index) electors.push_back(one.id);
+    }
+    return probed_quorum(now, candidate.id, electors);
+  };
+  std::vector<MemberId> candidates;
   for (const raft::PeerStatus& one : followers) {
-    if (would_elect(one)) electors.push_back(one.id);
+    if (would_vote(one.id) && !one.is_snapshotted && may_choose(now, one.id) && !quorum_for(one).empty())
+      candidates.push_back(one.id);
   }
-  const std::vector<MemberId> quorum = probed_quorum(now, successor.id, electors);
-  if (quorum.empty()) return false;
+  if (candidates.empty()) return false;
+  const MemberId successor = raft.choose_successor(now, candidates);
+  const std::vector<MemberId> quorum = quorum_for(*std::ranges::find(followers, successor, &raft::PeerStatus::id));
+  left_out_at_ = now;
+  loses_writes_ = true;
   ++state_.counts.step_downs;
   back_off(now);
   state_.raft_output.log_lines.push_back({LogLevel::warn,
@@ -105,28 +146,29 @@ bool Health::try_step_down(Instant now, const raft::PeerStatus& successor, const
                                            {"commit-index", raft.commit_index().value()},
                                            {"last-index", raft.last_index().value()},
                                            {"back-off-ms", back_off_.milliseconds()}}});
-  raft.step_down(now, successor.id, state_.raft_output);
+  raft.step_down(now, successor, state_.raft_output);
   return true;
 }
 
-void Health::try_hand_over(Instant now, const raft::PeerStatus& successor, const Followers& followers) {
+void Health::try_hand_over(Instant now, const Followers& followers) {
   raft::Raft& raft = state_.raft;
-  Reporter& peer = peers_.at(successor.id);
-  // Under load a follower always lags a little. It must have what was committed at its previous report.
-  const bool is_caught_up = peer.term == raft.term() && successor.match_index >= peer.commit;
-  peer.term = raft.term();
-  peer.commit = raft.commit_index();
-  const std::vector<MemberId> gained = gained_by(now, successor.id, followers);
-  track(peer.better_since, is_caught_up && peer.report.serves && !gained.empty(), now);
-  if (!has_lasted(now, peer.better_since) || !may_choose(now, successor.id)) return;
+  std::vector<MemberId> candidates;
+  for (const auto& [id, peer] : peers_) {
+    if (has_lasted(now, std::max(peer.better_since, leads_since_)) && is_fresh(now, peer.at) && may_choose(now, id) &&
+        raft::is_voter(raft.conf_state(), id) && !gained_by(now, id, followers).empty())
+      candidates.push_back(id);
+  }
+  if (candidates.empty()) return;
+  const MemberId successor = raft.choose_successor(now, candidates);
+  const std::vector<MemberId> gained = gained_by(now, successor, followers);
   ++state_.counts.handovers;
   back_off(now);
   state_.raft_output.log_lines.push_back({LogLevel::warn,
                                           "another member reaches more voters -> hand over",
-                                          {{"to", raft::describe(successor.id)},
+                                          {{"to", raft::describe(successor)},
                                            {"unreached-voters", ids_text(gained)},
                                            {"back-off-ms", back_off_.milliseconds()}}});
-  raft.transfer_leadership(now, successor.id, state_.raft_output);
+  raft.transfer_leadership(now, successor, state_.raft_output);
 }
 
 std::vector<MemberId> Health::gained_by(Instant now, MemberId peer, const Followers& followers) const {
@@ -165,7 +207,9 @@ void Health::run(Instant now, Effects& effects) {
   if (peers_.empty()) return;
   track_leadership(now);
   track_service(now);
+  track_lost_writes(now);
   direct_clients(now, effects);
+  end_failed_streams(now, effects);
   warn(now, effects);
 }
 
@@ -187,6 +231,7 @@ void Health::track_leadership(Instant now) {
 
 void Health::track_service(Instant now) {
   if (serving_ && !is_fresh(now, serving_->at)) serving_.reset();
+  while (peers_applied_.size() > 1 && !is_fresh(now, peers_applied_[1].first)) peers_applied_.pop_front();
   const bool has_applied = applied_ != state_.applied_index;
   applied_ = state_.applied_index;
   track(stuck_since_, !has_applied && (is_behind() || applied_ < state_.raft.commit_index()), now);
@@ -202,10 +247,24 @@ Instant Health::left_out_since(Instant now) const {
   return has_quorum ? leader->second.blocked_since : Instant::never();
 }
 
+void Health::track_lost_writes(Instant now) {
+  if (left_out_since(now) != Instant::never()) left_out_at_ = now;
+  if (!left_out_at_) return;
+  if (large_write_ && !is_fresh(now, large_write_->second)) loses_writes_ = true;
+  const auto leader = peers_.find(state_.raft.leader());
+  const bool has_passed_probe = leader != peers_.end() && !leader->second.report.is_blocked &&
+                                std::ranges::count(leader->second.report.probed, state_.config.member) > 0;
+  if (!has_passed_probe && now < *left_out_at_ + timeout() * loss_memory) return;
+  left_out_at_.reset();
+  large_write_.reset();
+  loses_writes_ = false;
+}
+
 void Health::direct_clients(Instant now, Effects& effects) {
-  const Instant blocked_since = left_out_since(now);
+  // After a single loss, all other calls may still work.
+  const Instant blocked_since = loses_writes_ ? left_out_since(now) : Instant::never();
   const Instant sick_since = std::min({stuck_since_, read_waits_since_, leaderless_since_, blocked_since});
-  if (is_away_ && (!serving_ || (!is_behind() && state_.has_leader() && is_fresh(now, std::min(sick_since, now))))) {
+  if (is_away_ && (!serving_ || (has_caught_up() && state_.has_leader() && is_fresh(now, std::min(sick_since, now))))) {
     effects.send_away = is_away_ = false;
     const std::string reason = serving_ ? "it has caught up" : "no peer serves";
     effects.log_lines.push_back({LogLevel::info, "this member takes clients again", {{"reason", reason}}});
@@ -225,6 +284,19 @@ void Health::direct_clients(Instant now, Effects& effects) {
                                   {"applied-index", applied_.value()},
                                   {"serving-peer", raft::describe(serving_->peer)},
                                   {"peer-applied-index", serving_->report.applied.value()}}});
+  }
+}
+
+void Health::end_failed_streams(Instant now, Effects& effects) {
+  // The gateway ends the watches, because it spares some local ones.
+  const bool is_stale = is_away_ && has_lasted(now, std::min(stuck_since_, leaderless_since_));
+  if (std::exchange(is_stale_, is_stale) != is_stale) effects.stale_watches = is_stale;
+  if (!is_away_ || now < checks_streams_at_) return;
+  checks_streams_at_ = now + timeout() / 10;
+  const Instant overdue = now - timeout() * 3;
+  for (const RequestId id : leaderless_since_ <= overdue ? calls_.streams.all() : calls_.waiting.older_than(overdue)) {
+    if (calls_.streams.find(id) == kv::Method::lease_keep_alive && !LeaderCalls::is_from_peer(id))
+      calls_.end_stream(id, ErrorCode::stopped, effects);
   }
 }
 

@@ -7,8 +7,10 @@
 namespace metastore {
 namespace {
 
-MemberId best_of(const std::vector<raft::PeerStatus>& voters) {
-  return std::ranges::max(voters, {}, &raft::PeerStatus::match_index).id;
+MemberId best_of(const raft::Raft& raft, Instant now, const std::vector<raft::PeerStatus>& voters) {
+  std::vector<MemberId> ids(voters.size());
+  std::ranges::transform(voters, ids.begin(), &raft::PeerStatus::id);
+  return raft.choose_successor(now, ids);
 }
 
 }  // namespace
@@ -46,7 +48,7 @@ std::vector<raft::PeerStatus> LeaderTransfers::reachable_voters(Instant now) con
 void LeaderTransfers::begin_to_best_voter(Instant now) {
   const std::vector<raft::PeerStatus> voters = reachable_voters(now);
   if (voters.empty() || state_.raft.transferee() != MemberId()) return;
-  state_.raft.transfer_leadership(now, best_of(voters), state_.raft_output);
+  state_.raft.transfer_leadership(now, best_of(state_.raft, now, voters), state_.raft_output);
 }
 
 void LeaderTransfers::resign(Instant now) {
@@ -60,7 +62,7 @@ void LeaderTransfers::resign(Instant now) {
   std::erase_if(voters, [](const raft::PeerStatus& peer) { return peer.match_index == LogIndex() || peer.is_probed; });
   if (voters.empty()) return;
   resigned_in_ = raft.term();
-  raft.transfer_leadership(now, tried_.emplace_back(best_of(voters)), state_.raft_output);
+  raft.transfer_leadership(now, tried_.emplace_back(best_of(raft, now, voters)), state_.raft_output);
 }
 
 }  // namespace metastore

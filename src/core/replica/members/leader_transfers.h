@@ -1,5 +1,5 @@
 // Transfers of leadership (Ongaro's thesis, 3.10): those that operators request, and the transfer of a leader that
-// stops. Raft carries them out. This part picks the target and answers the requests.
+// stops. Raft carries them out. This part names the candidates and answers the requests.
 #ifndef METASTORE_CORE_REPLICA_MEMBERS_LEADER_TRANSFERS_H_
 #define METASTORE_CORE_REPLICA_MEMBERS_LEADER_TRANSFERS_H_
 
@@ -16,7 +16,7 @@ class LeaderTransfers {
   LeaderTransfers(ReplicaState& state, Calls& calls) : state_(state), calls_(calls) {}
 
   void begin(Instant now, const kv::MoveLeaderRequest& request, RequestId id, Instant deadline, Effects& effects);
-  /// If this member leads, transfers leadership to the reachable voter with the highest match index.
+  /// If this member leads, transfers leadership to the best reachable voter.
   void begin_to_best_voter(Instant now);
   /// The same for a member that stops, once in each term that it leads. It may be elected during its shutdown, for
   /// example by a leader that stops too. It tries each voter only once, so that two such members do not take turns.

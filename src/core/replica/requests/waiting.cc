@@ -61,6 +61,13 @@ Waiting::Key Waiting::prolong(Key key, Instant now) {
   return add(request.id, request.what, now, request.client_deadline);
 }
 
+std::vector<RequestId> Waiting::older_than(Instant time) const {
+  std::vector<RequestId> ids;
+  for (auto one = requests_.begin(); one != requests_.end() && one->second.since <= time; ++one)
+    ids.push_back(one->second.id);
+  return ids;
+}
+
 void Waiting::expire(const absl::btree_set<RequestId>& ids, Instant now) {
   for (auto& [key, request] : requests_) {
     if (!ids.contains(request.id)) continue;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "core/base/deadlines.h"
 #include "core/base/error.h"
@@ -61,6 +62,9 @@ class Waiting {
   [[nodiscard]] Key prolong(Key key, Instant now);
   /// Makes `now` the client's deadline of those of `ids` that wait.   Bounds: O(size()).
   void expire(const absl::btree_set<RequestId>& ids, Instant now);
+
+  /// The requests that have waited since `time`, or longer.
+  std::vector<RequestId> older_than(Instant time) const;
 
   Instant next_deadline() const { return next().first; }
   std::size_t size() const { return requests_.size(); }

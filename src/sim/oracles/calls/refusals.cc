@@ -95,6 +95,8 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::corrupt:
       return alarmed_at_ >= call.since;
     case ErrorCode::stopped:
+      // The oracle liveness/keeps-working-streams checks these.
+      if (call.method == kv::Method::lease_keep_alive && replica_.health().sends_clients_away()) return true;
       return (is_stopping_ && is_endless(call.method)) || has_run_ || !had_store_ || !replica_.has_store() ||
              replica_.status().is_removed;
     case ErrorCode::no_leader:
