@@ -11,7 +11,7 @@ import unittest
 
 from tests.integration.drawn_history import History
 from tests.integration.drawn_requests import REQUEST_BYTES_MAX
-from tests.integration.servers import Server, version_of
+from tests.integration.servers import Cluster, Server, version_of
 from tests.integration.transports import Grpc, Json, methods_of
 from tests.options import DESCRIPTORS, ETCD, METASTORE
 
@@ -29,6 +29,15 @@ def etcd_of(path):
     return [subprocess.check_output(["go", "-C", path, "tool", "-n", "server"], text=True) for _ in range(2)][1].strip()
 
 
+def followers(stack, binaries):
+    """No election may come between the calls, so the timeout is long."""
+    flags = [*FLAGS, "--heartbeat-interval=100", "--election-timeout=4000"]
+    for binary in binaries:
+        cluster = stack.enter_context(Cluster(binary, arguments=flags))
+        leader = cluster.leader()
+        yield next(member for member in cluster.members if member is not leader)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--json", action="store_true", help="use the JSON gateway instead of gRPC")
@@ -41,7 +50,11 @@ def main():
     counts = collections.Counter()
     for seed in range(options.seeds[0], options.seeds[1] + 1):
         with contextlib.ExitStack() as stack:
-            servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (METASTORE, etcd)]
+            # An older leader answers forwarded lease calls before it has applied what the follower has.
+            if seed % 10 == 0 and not is_old:
+                servers = list(followers(stack, (METASTORE, etcd)))
+            else:
+                servers = [stack.enter_context(Server(binary, FLAGS)) for binary in (METASTORE, etcd)]
             sides = [Json(server.endpoint) if options.json else Grpc(server.endpoint, methods) for server in servers]
             history = History(*(stack.enter_context(contextlib.closing(side)) for side in sides), seed, is_old)
             try:

@@ -3,6 +3,8 @@ everything that it compares. Each difference that it allows quotes docs/referenc
 
 import base64
 import collections
+import concurrent.futures
+import contextlib
 import pathlib
 
 from tests.integration.drawn_requests import ALL, KEYS, Draws, text
@@ -22,7 +24,7 @@ def listed(words):
 
 
 def without_ids(message):
-    """The servers have different ids and terms. What counts is that a header has them, and their type."""
+    """The servers have different ids and terms. Here counts only that a header has them, and their type."""
     if isinstance(message, list):
         return [without_ids(item) for item in message]
     if isinstance(message, dict):
@@ -57,17 +59,22 @@ def joined(parts):
     """The responses of RangeStream as one of Range. Only the last has more than keys."""
     if "code" in parts[-1]:
         return parts[-1]
+    listed("The parts of RangeStream have other sizes")
     assert all(list(part["range_response"]) == ["kvs"] for part in parts[:-1]), parts
     kvs = [kv for part in parts for kv in part["range_response"].get("kvs", [])]
     return parts[-1]["range_response"] | ({"kvs": kvs} if kvs else {})
 
 
 class WatchStream:
-    """What each watcher of a stream has received, however the server groups events into responses."""
+    """What each watcher of a stream has received. The watchers in `live` keep their whole responses. The others keep
+    only their events, because time decides how a server groups those."""
 
     def __init__(self, stream):
         self.stream = stream
         self.received = collections.defaultdict(list)
+        self.live = set()
+        self.order = []  # The headers of the live watchers' events.
+        self.covered = {}  # By watcher: the last header of events.
 
     def read_until(self, condition):
         """Returns the id of the first response that meets `condition`."""
@@ -78,7 +85,11 @@ class WatchStream:
             if "events" in response:
                 assert set(response) <= {"header", "watch_id", "events"}, response
                 assert int(response["header"]["revision"]) >= int(response["events"][-1]["kv"]["mod_revision"])
-            self.received[watch_id] += response.get("events", [response])
+                assert int(response["events"][0]["kv"]["mod_revision"]) > self.covered.get(watch_id, 0), response
+                self.covered[watch_id] = int(response["header"]["revision"])
+                if watch_id in self.live:
+                    self.order.append(self.covered[watch_id])
+            self.received[watch_id] += [response] if watch_id in self.live else response.get("events", [response])
             if condition(response):
                 return watch_id
 
@@ -86,7 +97,8 @@ class WatchStream:
         """Until the watcher is canceled, or has the events of `revision`."""
         def is_there(_=None):
             last = self.received[watch_id][-1]
-            return "canceled" in last or last.get("kv", {}).get("mod_revision") == str(revision)
+            event = last.get("events", [last])[-1]
+            return "canceled" in last or event.get("kv", {}).get("mod_revision") == str(revision)
         if not is_there():
             self.read_until(is_there)
 
@@ -111,19 +123,27 @@ class History:
         self.streams = []  # Pairs: ours and theirs.
         self.watchers = []
         self.compactions = set()
+        self.identities = {}  # By side: its cluster and its member.
         self.only_puts = set()  # Revisions that are known to have no delete.
 
     def run(self, operations):
         while self.counts["operations"] < operations:
             for _ in range(70):
                 self.draw.choices([self.request, self.compact, self.hash, self.under_alarms], [90, 4, 5, 1])[0]()
-            try:
+            with self.watching():
                 self.watch()
-            finally:
-                for pair in self.streams:
-                    for one in pair:
-                        one.stream.close()
-                self.streams, self.watchers = [], []
+        with self.watching():
+            self.watch_bursts_and_expiry()
+
+    @contextlib.contextmanager
+    def watching(self):
+        try:
+            yield
+        finally:
+            for pair in self.streams:
+                for one in pair:
+                    one.stream.close()
+            self.streams, self.watchers = [], []
 
     def expect(self, what, ours, theirs):
         assert without_ids(ours) == without_ids(theirs), (
@@ -153,6 +173,9 @@ class History:
                 for kv in answered.get("kvs", []):
                     kv.pop("lease", None)
         for side, response in zip(self.sides, (ours, theirs), strict=True):
+            if "member_id" in response.get("header", {}):
+                identity = response["header"]["cluster_id"], response["header"]["member_id"]
+                assert self.identities.setdefault(side, identity) == identity, response
             for field in {"alarms", "leases", "keys"} & set(response):
                 listed("Alarms, leases and the keys of a lease are listed in a fixed order")
                 response[field].sort(key=str)
@@ -161,6 +184,7 @@ class History:
                 response["TTL"] = "counts down"
             # The server has chosen the id. The lease is short, and may have expired already.
             if method == "LeaseGrant" and "ID" not in request and "ID" in response:
+                listed("Lease ids that the member chooses are random")
                 side.call("LeaseRevoke", {"ID": response["ID"]})
                 response["ID"] = int(response["ID"]) > 0
 
@@ -257,8 +281,36 @@ class History:
         for _ in range(8):
             self.request()
         self.compare_watchers()
-        self.counts["events"] += sum("kv" in item for _, one in self.streams for items in one.received.values()
-                                     for item in items)
+        items = [item for _, one in self.streams for items in one.received.values() for item in items]
+        self.counts["whole watch responses"] += sum("events" in item for item in items)
+        self.counts["other events"] += sum("kv" in item for item in items)
+
+    def watch_bursts_and_expiry(self):
+        first = self.draw.revision + 1
+        for request in ALL, ALL | {"prev_kv": True}:
+            self.add_watcher(request, keeps_responses=not (self.is_json and listed("A JSON watch gets the events")))
+        # All puts are equal, so their order does not matter. etcd queues 128 responses for a stream before it merges.
+        put = {"key": text(KEYS[0]), "prev_kv": True}
+
+        def write(side):
+            with contextlib.closing(Json(side.endpoint)) if self.is_json else contextlib.nullcontext(side) as own:
+                return own.call("Put", put)
+
+        with concurrent.futures.ThreadPoolExecutor(10) as pool:
+            self.expect("concurrent puts", *(
+                sorted(pool.map(write, [side] * 50), key=lambda one: int(one["header"]["revision"]))
+                for side in self.sides))
+        leased = {"success": [{"request_put": {"key": text(key), "lease": 77}} for key in reversed(KEYS)]}
+        for side in self.sides:
+            # A lease that expires before it gets its keys leaves no revision.
+            while side.call("Txn", leased).get("message") == "etcdserver: requested lease not found":
+                side.call("LeaseGrant", {"ID": 77, "TTL": 1})
+        self.draw.revision += 52
+        self.await_watchers()
+        self.ask("Range", ALL)
+        # Nothing is written meanwhile, so a catch-up has a fixed shape too.
+        self.add_watcher(ALL | {"start_revision": first}, keeps_responses=True)
+        self.await_watchers()
 
     def create_watcher(self):
         draw = self.draw
@@ -268,6 +320,9 @@ class History:
         if self.is_old and request.get("start_revision") == draw.compacted and draw.compacted not in self.only_puts:
             listed("loses a delete at the compacted revision")
             del request["start_revision"]
+        self.add_watcher(request, keeps_responses=not 0 < request.get("start_revision", 0) <= draw.revision)
+
+    def add_watcher(self, request, keeps_responses):
         if self.is_json or not self.streams:
             self.streams.append([WatchStream(side.open("Watch", {"create_request": request})) for side in self.sides])
         else:
@@ -276,7 +331,9 @@ class History:
         ids = [one.read_until(lambda response: "created" in response) for one in self.streams[-1]]
         self.expect(request, *(one.received[ids[0]][-1:] for one in self.streams[-1]))
         if ids[0] != -1:
-            self.watchers.append(Watcher(self.streams[-1], ids[0], request, draw.compacted))
+            self.watchers.append(Watcher(self.streams[-1], ids[0], request, self.draw.compacted))
+            for one in self.streams[-1] if keeps_responses else ():
+                one.live.add(ids[0])
 
     def cancel(self, watcher):
         self.watchers.remove(watcher)
@@ -297,6 +354,9 @@ class History:
         for method, request in ("Txn", fill), ("DeleteRange", ALL), ("Txn", fill):
             self.ask(method, request)
         self.only_puts.add(self.draw.revision)
+        self.await_watchers()
+
+    def await_watchers(self):
         for watcher in self.watchers:
             if watcher.is_compacted or watcher.sees_puts or watcher.sees_deletes:
                 for one in watcher.streams:
@@ -305,3 +365,4 @@ class History:
                 self.expect(watcher.request, ours, theirs)
         for ours, theirs in self.streams:
             self.expect("all responses of a stream", ours.received, theirs.received)
+            self.expect("the order of a stream", ours.order, theirs.order)
