@@ -61,15 +61,19 @@ class BacklogRows:
         if not self.bench.wanted(name := f"100 lagging watchers, {100 // streams} on a stream"):
             return
 
+        batches: dict[Server, float] = {}
+
         def measure(server: Any) -> dict[str, float]:
             before = cpu_seconds(server.process.pid)
             seen = self.bench.client(server, "catch_up", watchers=100, connections=streams, requests=puts)
+            batches[server] = seen["done"] / seen["responses"]
             return {": all catch up": seen["seconds"], ": the latest first event": seen["pause_us"] / 1e6,
                     ": CPU": cpu_seconds(server.process.pid) - before}
         with self.bench.servers() as servers:
             for server in servers.values():
                 self.bench.client(server.start(), "put", requests=puts)
             self.add(name, servers, measure)
+            self.bench.add(name + ": in a response", {side: batches[one] for side, one in servers.items()}, "events")
 
     def cold_hash(self, value_bytes: int) -> None:
         megabytes = 150 // self.scale

@@ -394,20 +394,21 @@ class Bench:
                                   3, 0.1)
 
     def stream_rows(self, servers):
-        for watchers in (100, 1_000):
+        for watchers, streams in (100, 10), (1_000, 10), (1_000, 1_000):
             if not self.wanted("watch"):
                 continue
-            name = f"watch fan-out to {watchers}"
+            name = f"watch fan-out to {watchers}" + (" streams" if streams == watchers else "")
 
-            def load(server, events, watchers=watchers):
+            def load(server, events, watchers=watchers, streams=streams):
                 seen = self.measured(server, events, lambda: self.client(
-                    server, "watch", watchers=watchers, connections=10, requests=events,
+                    server, "watch", watchers=watchers, streams=streams, connections=10, requests=events,
                     in_flight=64 if watchers == 100 else 16))
                 if seen["done"] != events * watchers:
                     raise Invalid(f"{seen['done']} events of {events * watchers}")
-                return seen
-            found = self.rounds(name, servers, load, [*COSTS, "p99_us"])
-            self.add_rate_and_cpu(name + ", events", found, 8, 0.1)
+                return seen | {"batch": seen["done"] / seen["responses"]}
+            found = self.rounds(name, servers, load, [*COSTS, "p99_us", "batch"])
+            self.add_rate_and_cpu(name + ", events", found, 5, 0.1)
+            self.add(name + ": in a response", found["batch"], "events")
             self.add(name + ": p99", found["p99_us"], "µs", 0.3, smaller_is_better=True)
         for workload, what, targets in (("grant", "lease grant", (5, 0.08)),
                                         ("keep_alive", "lease keep-alive", (3, 0.2))):

@@ -24,9 +24,10 @@ using Clock = std::chrono::steady_clock;
 struct Options {
   std::string endpoint;
   std::string workload;
-  std::map<std::string, std::uint64_t> numbers = {
-      {"requests", 1'000}, {"in_flight", 64}, {"connections", 1},  {"keys", 100'000},  {"value", 256},
-      {"watchers", 100},   {"seed", 1},       {"milliseconds", 0}, {"interval_ms", 0}, {"first_key", 0}};
+  std::map<std::string, std::uint64_t> numbers = {{"requests", 1'000}, {"in_flight", 64},   {"connections", 1},
+                                                  {"keys", 100'000},   {"value", 256},      {"watchers", 100},
+                                                  {"seed", 1},         {"milliseconds", 0}, {"interval_ms", 0},
+                                                  {"first_key", 0},    {"streams", 0}};
   std::uint64_t operator[](const char* name) const { return numbers.at(name); }
 };
 
@@ -122,6 +123,7 @@ class Workload {
 
 struct Report {
   std::uint64_t done = 0;
+  std::uint64_t responses = 0;  ///< Of watches, with events.
   std::uint64_t errors = 0;
   std::string first_error;
   double seconds = 0;
@@ -298,7 +300,7 @@ Report run_keep_alive(Links granting, LeanLinks links, const Options& options) {
   return report;
 }
 
-/// One writer and many watchers of its key, with one watch stream per connection. Each watcher must get each event once
+/// One writer and many watchers of its key, on at least one stream per connection. Each must get each event once
 /// and in order. Latency is measured from the sending of the put. In the workload "watched_update", the writer
 /// updates random keys, and the watchers get all of them with their previous values.
 class FanOut {
@@ -308,16 +310,16 @@ class FanOut {
   Report run() {
     writer_ = links_.back().get();
     const std::uint64_t watchers = options_["watchers"];
-    for (std::size_t i = 0; i + 1 < links_.size(); ++i) {
+    for (std::size_t i = 0; i < std::max(options_["streams"], options_["connections"]); ++i) {
       streams_.push_back(
-          links_[i]->client.open("/etcdserverpb.Watch/Watch", [this, i](BytesView response) { take(i, response); }));
+          link_of(i).client.open("/etcdserverpb.Watch/Watch", [this, i](BytesView response) { take(i, response); }));
       seen_.emplace_back();
     }
     const std::string request = updates_ ? bytes_field(1, "/bench/") + bytes_field(2, "/bench0") + number_field(6, 1)
                                          : bytes_field(1, "/watched");
     for (std::uint64_t i = 0; i < watchers; ++i) {
-      const std::size_t link = i % streams_.size();
-      links_[link]->client.send(streams_[link], bytes_field(1, request));
+      const std::size_t stream = i % streams_.size();
+      link_of(stream).client.send(streams_[stream], bytes_field(1, request));
     }
     while (created_ < watchers) step();
 
@@ -331,6 +333,19 @@ class FanOut {
   }
 
  private:
+  struct Event {
+    std::uint64_t revision;
+    Clock::time_point sent_at;
+  };
+  /// The events of a response.
+  struct Batch {
+    std::string bytes;
+    std::vector<Event> events;
+    std::uint32_t responses = 0;  ///< Not counted yet.
+  };
+
+  LeanLink& link_of(std::size_t stream) { return *links_[stream % (links_.size() - 1)]; }
+
   void put() {
     std::string value(static_cast<std::size_t>(std::max<std::uint64_t>(options_["value"], 8)), 'v');
     const std::uint64_t number = sent_.size();
@@ -345,17 +360,17 @@ class FanOut {
 
   void step() {
     turn(links_);
-    count_events();
+    for (Batch& batch : batches_) count_events(batch);
     for (const LeanClient::Result& result : std::exchange(writer_->results, {})) {
       ++answered_;
       if (!result.is_ok) die("a put failed: " + result.text);
     }
-    for (std::size_t i = 0; i < streams_.size(); ++i) {
+    for (std::size_t i = 0; i + 1 < links_.size(); ++i) {
       if (!links_[i]->results.empty()) die("a watch ended: " + links_[i]->results[0].text);
     }
   }
 
-  void take(std::size_t link, std::string_view response) {
+  void take(std::size_t stream, std::string_view response) {
     // The events are the last field.
     constexpr char events_tag = 11 << 3 | 2;
     std::uint64_t watch = 0;
@@ -365,43 +380,41 @@ class FanOut {
       if (field.number == 3) ++created_;
       if (field.number == 4) die("a watch was canceled");
     }
-    // Most responses have the same events as the one before. Comparing them is cheaper than reading them again.
-    if (response != events_bytes_) read_events(response);
-    if (events_.empty()) return;
-    check_order(std::exchange(seen_[link][watch], events_.back().revision), events_.front().revision);
-    ++responses_;
+    if (response.empty()) return;
+    // Most watchers get the same events after a revision. Comparing them is cheaper than reading them again.
+    std::uint64_t& seen = seen_[stream][watch];
+    Batch& batch = batches_[seen % batches_.size()];
+    if (response != batch.bytes) read_events(response, batch);
+    check_order(std::exchange(seen, batch.events.back().revision), batch.events.front().revision);
+    ++batch.responses;
   }
 
   void check_order(std::uint64_t earlier, std::uint64_t later) {
     if (later <= earlier) report_.error("an event again, or out of order");
   }
 
-  void count_events() {
-    if (responses_ == 0) return;
+  void count_events(Batch& batch) {
+    if (batch.responses == 0) return;
     const Clock::time_point now = Clock::now();
-    for (const Event& event : events_) report_.latency(now - event.sent_at, responses_);
-    report_.done += events_.size() * std::exchange(responses_, 0);
+    for (const Event& event : batch.events) report_.latency(now - event.sent_at, batch.responses);
+    report_.responses += batch.responses;
+    report_.done += batch.events.size() * std::exchange(batch.responses, 0);
   }
 
-  void read_events(std::string_view bytes) {
-    count_events();
-    events_bytes_ = bytes;
-    events_.clear();
-    each_field(bytes, [this](int, std::uint64_t, std::string_view event) {
+  void read_events(std::string_view bytes, Batch& batch) {
+    count_events(batch);
+    batch.bytes = bytes;
+    batch.events.clear();
+    each_field(bytes, [&](int, std::uint64_t, std::string_view event) {
       const std::string_view record = bytes_in(event, 2);
       if (updates_ && bytes_in(event, 3).size() < options_["value"]) report_.error("an event lacks its previous value");
       std::uint64_t put = UINT64_MAX;
       bytes_in(record, 5).copy(reinterpret_cast<char*>(&put), sizeof put);
       const std::uint64_t revision = number_in(record, 3);
-      if (!events_.empty()) check_order(events_.back().revision, revision);
-      events_.push_back({revision, sent_.at(put)});
+      if (!batch.events.empty()) check_order(batch.events.back().revision, revision);
+      batch.events.push_back({revision, sent_.at(put)});
     });
   }
-
-  struct Event {
-    std::uint64_t revision;
-    Clock::time_point sent_at;
-  };
 
   LeanLinks links_;
   const Options& options_;
@@ -409,10 +422,8 @@ class FanOut {
   Prng prng_{options_["seed"], "bench"};
   LeanLink* writer_ = nullptr;
   std::vector<std::size_t> streams_;
-  std::vector<std::map<std::uint64_t, std::uint64_t>> seen_;  ///< The last revision, by connection and watcher.
-  std::string events_bytes_;                                  ///< Of the last response.
-  std::vector<Event> events_;
-  std::uint32_t responses_ = 0;  ///< With those events, and not counted yet.
+  std::vector<std::map<std::uint64_t, std::uint64_t>> seen_;  ///< The last revision, by stream and watcher.
+  std::array<Batch, 256> batches_;                            ///< By the revision before them.
   std::uint64_t created_ = 0;
   std::vector<Clock::time_point> sent_;
   std::uint64_t answered_ = 0;
@@ -465,6 +476,7 @@ Report run_catch_up(Links observer, LeanLinks links, const Options& options) {
   const Clock::time_point begin = Clock::now();
   const auto take = [&](BytesView response) {
     std::uint64_t id = 0;
+    const std::uint64_t before = report.done;
     each_field(response, [&](int number, std::uint64_t value, std::string_view event) {
       if (number == 2) id = value;
       if (number == 4) die("a watch was canceled");
@@ -476,6 +488,7 @@ Report run_catch_up(Links observer, LeanLinks links, const Options& options) {
       if (number_in(bytes_in(event, 2), 3) != next[id]++) die("an event is missing, repeated or out of order");
       ++report.done;
     });
+    report.responses += report.done > before;
   };
   for (const auto& link : links) link->client.open("/etcdserverpb.Watch/Watch", take);
   std::uint64_t events = 0;
@@ -533,11 +546,13 @@ int run(int argc, char** argv) {
   std::replace(report.first_error.begin(), report.first_error.end(), '"', '\'');
   std::printf(
       "{\"done\": %llu, \"errors\": %llu, \"first_error\": \"%s\", \"seconds\": %.6f, \"revisions\": %llu, "
-      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u, \"max_us\": %u, \"pause_us\": %llu, \"lost\": %llu}\n",
+      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u, \"max_us\": %u, \"pause_us\": %llu, \"lost\": %llu, "
+      "\"responses\": %llu}\n",
       static_cast<unsigned long long>(report.done), static_cast<unsigned long long>(report.errors),
       report.first_error.c_str(), report.seconds, static_cast<unsigned long long>(after - before),
       report.percentile(500), report.percentile(990), report.percentile(999), report.percentile(1000),
-      static_cast<unsigned long long>(report.pause_us), static_cast<unsigned long long>(report.lost));
+      static_cast<unsigned long long>(report.pause_us), static_cast<unsigned long long>(report.lost),
+      static_cast<unsigned long long>(report.responses));
   return 0;
 }
 
