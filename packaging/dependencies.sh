@@ -93,6 +93,10 @@ want_etcd() {
     say "dev: going on without Debian's etcd. Comparisons use the etcd on the path, or are skipped"
 }
 
+want_nginx() {
+  [[ -x build/nginx/usr/sbin/nginx ]] || unpack nginx build/nginx || say "dev: going on without nginx"
+}
+
 want_prometheus() {
   local promtool=build/prometheus/usr/bin/promtool
   [[ ! -x $promtool ]] || return 0

@@ -475,6 +475,7 @@ command_test() {
   if [[ -n $is_deep ]]; then
     want_packages "${deep_packages[@]}"
     want_prometheus
+    want_nginx
   fi
   run_stages "${stages[@]}"
 }

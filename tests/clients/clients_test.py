@@ -65,6 +65,8 @@ class Clients(unittest.TestCase):
     def test_node(self):
         self.install("node", ["npm", "install", "--ignore-scripts"])
         self.check("node", "main.js")
+        with Server(METASTORE) as plain:
+            self.assertEqual("300 events\n", self.output_of("node", "resume.js", HOST, str(plain.client_port)))
 
     def test_java(self):
         self.install("java", ["mvn", "-B", "-q", "dependency:copy-dependencies"])

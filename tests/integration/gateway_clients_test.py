@@ -13,13 +13,14 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient
+from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Server, free_ports
 from tests.leftovers import temporary_directory
-from tests.options import METASTORE
+from tests.options import METASTORE, ROOT
 from tests.waiting import wait_until
 
 POSTGRES = max(map(os.path.dirname, glob.glob("/usr/lib/postgresql/*/bin/initdb")), default=None)
+NGINX = shutil.which(Path(ROOT, "build/nginx/usr/sbin/nginx")) or shutil.which("nginx")
 # PostgreSQL refuses to run as root.
 USER = "nobody" if os.getuid() == 0 else None
 PATIENCE_SECONDS = 150
@@ -61,6 +62,28 @@ class GatewayClients(unittest.TestCase):
             self.assertFalse(client.lock("job").acquire())
         self.assertTrue(client.lock("job").acquire())
         self.assertEqual([member["name"] for member in client.members()], ["m1"])
+
+    @unittest.skipUnless(NGINX, "nginx is not installed")
+    def test_etcd3gw_gets_a_burst_behind_nginx(self):
+        """nginx joins the responses that it reads at once, and etcd3gw fails on a chunk with two."""
+        import etcd3gw.watch
+
+        folder, (port,) = Path(self.enterContext(temporary_directory())), free_ports(1)
+        (folder / "nginx.conf").write_text(f"""daemon off; master_process off; pid pid; error_log stderr; events {{}}
+            http {{ access_log off; client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .; uwsgi_temp_path .;
+                scgi_temp_path .; proxy_http_version 1.1; proxy_buffering off; proxy_buffer_size 8k;
+                server {{ listen {HOST}:{port}; location / {{ proxy_pass http://{self.server.endpoint}; }} }} }}""")
+        nginx = self.enterContext(subprocess.Popen([NGINX, "-p", folder, "-e", "stderr", "-c", "nginx.conf"]))
+        self.addCleanup(nginx.kill)
+        wait_until((folder / "pid").exists)
+        events, http = queue.Queue(), HttpClient(self, self.server.endpoint)
+        watcher = etcd3gw.watch.Watcher(etcd3gw.client(host=HOST, port=port), "a", events.put)
+        self.addCleanup(watcher.stop)
+        # The puts share one or two syncs, and the turns that apply them lie far apart.
+        with self.server.slow_syncs(2):
+            for _ in range(20):
+                http.send("POST", "/v3/kv/put", {"key": b64("a")})
+            self.assertEqual([int(events.get(timeout=60)["kv"]["version"]) for _ in range(20)], list(range(1, 21)))
 
     @unittest.skipUnless(POSTGRES, "PostgreSQL is not installed (Debian: postgresql)")
     def test_patroni_elects_a_leader_and_fails_over(self):
