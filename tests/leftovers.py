@@ -35,14 +35,15 @@ def end_processes(is_chosen: Callable[[int], bool]) -> None:
                 state, parent, flags, threads = stat[0], int(stat[1]), int(stat[6]), int(stat[17])
                 if state != b"Z" or threads > 1:
                     children.setdefault(parent, []).append((int(name), bool(flags & PF_EXITING)))
-        family, found, is_any_exiting = [SUPERVISOR], set(), False
+        family, found, is_any_exiting = [SUPERVISOR], [], False
         for parent in family:
             for pid, is_exiting in children.get(parent, []):
                 family.append(pid)
                 # An exiting process no longer shows what it uses, but its other threads may still write.
                 is_any_exiting |= is_exiting
                 if pid != os.getpid() and (parent in found or pid in killed or is_chosen(pid)):
-                    found.add(pid)
+                    found.append(pid)
+        # Parents go first, so that none reacts to the death of its child.
         for pid in found:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
