@@ -351,7 +351,7 @@ void ClientConnection::set_timer() {
 void ClientConnection::run() {
   const Instant now = loop_.now();
   if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_)) return drop();
-  if (now >= dismissed_at()) end_shutdown();
+  if (now >= dismissed_at()) get_as<Http2Calls>(protocol_).dismiss();
   if (is_parked) parked_until_ = now;
   if (now >= too_slow_at()) return evict(&Limits::client_deadline_ms, "closed: it has left a request unfinished");
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.

@@ -172,7 +172,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Instant too_slow_at() const;
   /// When a silent client is pinged, or has not answered the ping in time.
   Instant silent_at() const;
-  /// When a client that waits for withheld settings gets them, together with GOAWAY.
+  /// When a client that waits for withheld settings gets them.
   Instant dismissed_at() const;
   void set_timer();
 

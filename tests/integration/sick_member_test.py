@@ -12,7 +12,8 @@ from tests.options import METASTORE, SIMULATOR
 from tests.waiting import wait_until
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
-SETTINGS, GOAWAY = 4, 7
+GRPC_CORE_PREFACE = PREFACE[:24] + bytes.fromhex("000006 04 00 00000000 fe03 00000001")
+SETTINGS, PING, GOAWAY = 4, 6, 7
 
 
 def frame_types(connection):
@@ -38,9 +39,9 @@ class SickMember(unittest.TestCase):
         self.assertIn(b"created", stream.readline())
         return stream
 
-    def dial(self):
+    def dial(self, preface=PREFACE):
         connection = self.enterContext(socket.create_connection((HOST, self.follower.client_port), 60))
-        connection.sendall(PREFACE)
+        connection.sendall(preface)
         return connection
 
     def elections(self):
@@ -67,6 +68,13 @@ class SickMember(unittest.TestCase):
             with self.dial().makefile("rb") as later:
                 frames = later.read()
             self.assertEqual((SETTINGS, bytes([0, 0, 8, GOAWAY]) + bytes(13)), (frames[3], frames[-17:]))
+            core = self.dial(GRPC_CORE_PREFACE)
+            types = frame_types(core)
+            self.assertEqual(SETTINGS, next(types))
+            core.sendall(bytes([0, 0, 8, PING]) + bytes(13))
+            self.assertEqual(PING, next(one for one in types if one in (PING, GOAWAY)))
+            core.sendall(bytes.fromhex("000003 01 05 00000001 828684"))  # GET /
+            self.assertEqual([GOAWAY], list(types))
             # On a busy machine, the put may time out before the member acts.
             with contextlib.suppress(ConnectionError):
                 self.assertIn(b"timed out", waiting.getresponse().read())

@@ -53,6 +53,7 @@ enum class Setting : std::uint16_t {
   initial_window_size,
   max_frame_size,
   max_header_list_size,
+  grpc_true_binary_metadata = 0xfe03,
 };
 
 enum class Code : std::uint8_t {

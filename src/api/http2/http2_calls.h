@@ -63,6 +63,10 @@ class Http2Calls final : public port::CallSink {
   void begin_shutdown() { http2_.begin_shutdown(); }
   /// Whether the client waits for our settings, while the member sends its clients away.
   bool withholds_settings() const { return calls_.sends_away(context_.account) && http2_.is_unused(); }
+  void dismiss() {
+    http2_.dismiss();
+    context_.flush.run();
+  }
   void end_shutdown() { http2_.end_shutdown(); }
   bool is_announcing_shutdown() const { return http2_.is_announcing_shutdown(); }
   bool is_finished() const { return http2_.is_finished(); }

@@ -128,6 +128,13 @@ void Transport::end_shutdown() {
   add_goaway(last_opened_, {Code::no_error, {}});
 }
 
+void Transport::dismiss() {
+  is_dismissed_ = true;
+  // grpcio 1.86 can miss a GOAWAY that comes with the settings, and then never dials again. So that client gets it
+  // when it opens its first stream, which it then repeats elsewhere.
+  if (!is_grpc_core_) end_shutdown();
+}
+
 void Transport::fail(const Failure& failure) {
   if (std::exchange(has_failed_, true)) return;
   receiving_ = nullptr;
@@ -282,6 +289,7 @@ void Transport::begin_headers() {
     return;
   }
   last_seen_ = frame.stream;
+  if (is_dismissed_) end_shutdown();
   if (shutdown_ == Shutdown::ended) return;
   if (streams_.size() >= limits_.connection_streams_max)
     return add_control(FrameType::reset, 0, frame.stream,
@@ -356,6 +364,7 @@ void Transport::on_settings() {
 }
 
 void Transport::on_setting(Setting setting, std::uint32_t value) {
+  if (setting == Setting::grpc_true_binary_metadata) is_grpc_core_ = true;
   if (setting == Setting::header_table_size) encoder_->limit_table(value);
   if ((setting == Setting::enable_push && value > 1) ||
       (setting == Setting::max_frame_size && (value < frame_bytes_max || value >= 1 << 24))) {

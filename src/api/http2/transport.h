@@ -88,7 +88,11 @@ class Transport {
   bool has_failed() const { return has_failed_; }
 
   /// Neither side has said more than its settings, and ours are not written yet.
-  bool is_unused() const { return !has_written_ && last_seen_ == 0 && !has_failed_ && !is_shutting_down(); }
+  bool is_unused() const {
+    return !has_written_ && last_seen_ == 0 && !has_failed_ && !is_shutting_down() && !is_dismissed_;
+  }
+  /// Ends an unused connection by a GOAWAY with last stream 0, so that its client dials again.
+  void dismiss();
   bool has_preface() const { return parser_.has_preface(); }
   /// Frames that wait to be written, without bodies and trailers.
   std::size_t waiting_frames() const { return control_frames_ + heads_owed_; }
@@ -159,6 +163,8 @@ class Transport {
 
   Shutdown shutdown_ = Shutdown::none;
   bool is_client_leaving_ = false;
+  bool is_grpc_core_ = false;  ///< The client's settings show gRPC's C core, as in Python, C++ and Ruby.
+  bool is_dismissed_ = false;
   bool has_written_ = false;
   bool has_failed_ = false;
 };
