@@ -330,6 +330,7 @@ void Machine::on_effects(const Effects& effects) {
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
   trace_.on_effects(effects);
   disks_.on_turn(replica(), status, effects);
+  if (effects.send_away) transport_.set_away(*effects.send_away);
   if (effects.send_away && !is_draining())
     around_.history.set(History::Spell::stopping, number_, *effects.send_away, around_.world.now());
   // A removed member may die while it marks its directory, before it is asked to stop.

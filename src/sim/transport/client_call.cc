@@ -70,7 +70,8 @@ void ClientCall::read_on(bool wants_more) {
 }
 
 void ClientCall::on_news() {
-  if (error() == "" && fault().empty() && !exchange_.may_break && !transport_.may_have_broken(began_))
+  const bool is_sent_away = http1_ != nullptr && transport_.was_away_since(began_);
+  if (error() == "" && fault().empty() && !is_sent_away && !exchange_.may_break && !transport_.may_have_broken(began_))
     exchange_.fault = "the member closed the connection without a cause";
   if (!is_unary()) return news_.run();
   World& world = transport_.world();

@@ -100,6 +100,7 @@ void ClientTransport::close() {
   loop_ = nullptr;
   backlog_.reset();
   expect_breaks();
+  set_away(false);
   break_off();
 }
 

@@ -77,6 +77,9 @@ class ClientTransport final : public port::ClientExecutor {
   void expect_breaks() { steady_since_ = Instant::never(); }
   /// Whether a call that began then has a cause to lose its connection.
   bool may_have_broken(Instant began) const;
+  /// While the member sends its clients away, it closes the connections of calls over HTTP/1.
+  void set_away(bool is_away) { away_until_ = is_away ? Instant::never() : std::min(away_until_, world_.now()); }
+  bool was_away_since(Instant began) const { return began <= away_until_; }
   bool draws_http1(const Exchange& exchange);
   /// Over sockets, a call carries its user's token, and a connection has its user's certificate.
   CallTerms with_token(CallTerms terms) const;
@@ -131,6 +134,7 @@ class ClientTransport final : public port::ClientExecutor {
   const port::Loop* loop_ = nullptr;
   bool is_out_of_reach_ = false;
   Instant steady_since_ = Instant::never();
+  Instant away_until_;
   std::uint64_t next_request_ = 1;
   std::uint64_t parts_left_lying_ = 0;
   std::uint64_t backlogs_ = 0;
