@@ -33,6 +33,20 @@ Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
   return survey;
 }
 
+/// A physical compaction responds once it has freed the history, in steps with the configured pause between them.
+Duration time_to_free(const Subject& subject, const ClientRequest& request) {
+  kv::CompactionRequest compaction;
+  if (request.method != kv::Method::compact || !kv::read(request.message.view(), compaction) || !compaction.physical)
+    return {};
+  std::uint64_t records = 0;
+  subject.replica().store().unfreed_history({}, [&](mvcc::Record) {
+    ++records;
+    return true;
+  });
+  const Config& config = subject.replica().config();
+  return config.compaction_pause * static_cast<std::int64_t>(records / config.limits.compact_records_a_step);
+}
+
 }  // namespace
 
 void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boots) {
@@ -87,7 +101,9 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   if (leadership_) leadership_->on_input(input, allegiance());
   if (excuses_) excuses_->on_input(input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
-    oracles_.take(oracles_.replies_of(subject_.id).on_request(input.now, request->id, request->deadline));
+    const Instant deadline =
+        request->deadline != Instant::never() ? request->deadline : input.now + time_to_free(subject_, *request);
+    oracles_.take(oracles_.replies_of(subject_.id).on_request(input.now, request->id, deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
     hear_of_change(*request, input.now);
     if (request->method == kv::Method::hash) hashes_asked_.emplace(request->id, HashState{});
