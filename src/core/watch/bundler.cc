@@ -13,7 +13,7 @@ std::uint64_t Bundler::add(const Recipient& recipient) {
   recipients_.push_back(recipient);
   const Batches::Totals totals = batches_.totals_of(recipient.batch);
   // Two consecutive fragments together exceed the size of one.
-  const std::uint64_t fragments_max = 2 * totals.bytes / recipient.fragment_bytes_max;
+  const std::uint64_t fragments_max = 2 * totals.bytes / std::max<std::uint64_t>(recipient.fragment_bytes_max, 1);
   return totals.bytes + head_bytes_max * (totals.revisions + fragments_max);
 }
 

@@ -60,6 +60,12 @@ TEST_CASE("the fragments of a live revision share its header") {
   CHECK_FALSE(responses[1].fragment());
 }
 
+TEST_CASE("a live event is sent even if the limit of replies leaves no room for it") {
+  Bundled driver({.reply_bytes_max = 128});
+  driver.change("a");
+  CHECK(driver.flush().size() == 2);
+}
+
 TEST_CASE("no header covers an event that is still to come") {
   for (const bool takes_bundles : {false, true}) {
     Driver driver({.watch_catch_up_records = 2});
