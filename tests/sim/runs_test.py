@@ -132,10 +132,12 @@ class ManySeeds(unittest.TestCase):
     def test_the_fixed_range_reaches_every_row_and_other_ranges_need_not(self):
         result = run("swarm", "--seeds", "1..300")
         self.assertEqual(result.returncode, 0, result.stdout)
-        # Few of those seeds have the mistakes that only this profile draws.
-        more = run("swarm", "--seeds", "1..80", "--profile", "rejoin")
-        self.assertEqual(more.returncode, 0, more.stdout)
-        reached = set(re.findall(r"^ +[1-9]\d*  (.*)$", more.stdout, re.MULTILINE))
+        # Few of those seeds have the faults that only these profiles draw.
+        reached = set()
+        for profile, seeds in (("rejoin", "1..80"), ("sick_member", "1..40")):
+            more = run("swarm", "--seeds", seeds, "--profile", profile)
+            self.assertEqual(more.returncode, 0, more.stdout)
+            reached.update(re.findall(r"^ +[1-9]\d*  (.*)$", more.stdout, re.MULTILINE))
         self.assertEqual(set(), set(re.findall(r"^ +0  (.*)  <- never$", result.stdout, re.MULTILINE)) - reached)
         self.assertIn("judged: O4 replies", result.stdout)
         self.assertRegex(result.stdout, r"[1-9]\d*  fault: downgrades\n")
