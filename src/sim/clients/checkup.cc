@@ -55,7 +55,7 @@ void Checkup::choose_member() {
     const Machine& machine = *machines_[number - 1];
     if (!machine.is_admitted()) continue;
     if (machine.is_down() || !machine.is_ready() || machine.status().leader != leader.id()) return;
-    if (machine.replica().members().is_provisional()) return;
+    if (machine.replica().members().is_provisional() || machine.replica().health().sends_clients_away()) return;
     const auto is_cut = [&](const auto& other) {
       return other->is_admitted() && other.get() != &machine && !machine.is_connected(other->id());
     };
