@@ -24,8 +24,9 @@ std::string_view newer_name(std::string_view name) {
 }
 
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",   "keeps_erases_", "credit",      "is_paused_",         "is_ready",   "undrained_bytes",
-    "undrained_bytes_", "keys_left_",    "bytes_left_", "watches_have_more_", "recovered_", "is_expelled_"};
+    "txn_keys_read_",  "keeps_erases_",    "credit",     "is_paused_",  "is_ready",
+    "undrained_bytes", "undrained_bytes_", "keys_left_", "bytes_left_", "watches_have_more_",
+    "recovered_",      "is_expelled_",     "has_store_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {
@@ -113,7 +114,7 @@ class BlockReader : public Decoder {
   void get_fields(T& value, std::string_view former_names = {}) {
     Fields::visit(value, [this, former_names](std::string_view names, auto&... fields) {
       const Target targets[] = {{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}...};
-      if constexpr (std::is_same_v<T, watch::Hub>) (note_moved(fields), ...);
+      if constexpr (std::is_same_v<T, watch::Hub> || std::is_same_v<T, Replica>) (note_moved(fields), ...);
       read_fields(names, former_names.empty() ? names : former_names, targets);
     });
     if (!ok()) return;
@@ -159,10 +160,11 @@ class BlockReader : public Decoder {
     });
   }
 
-  /// Released builds had the fields of these classes in the hub itself.
+  /// Released builds had the fields of these classes in the hub or the replica itself.
   template <typename T>
   void note_moved(T& part) {
-    if constexpr (std::is_same_v<T, watch::Watchers> || std::is_same_v<T, watch::Surveys>) {
+    if constexpr (std::is_same_v<T, watch::Watchers> || std::is_same_v<T, watch::Surveys> ||
+                  std::is_same_v<T, Router> || std::is_same_v<T, ReadServer>) {
       Fields::visit(part, [this](std::string_view names, auto&... fields) {
         (moved_.emplace(take_field_name(names), Target{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}),
          ...);

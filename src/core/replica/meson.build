@@ -2,7 +2,7 @@
 # the compiler inlines freely.
 is_split = optimises_less and get_option('b_pgo') == 'off' and not meson.is_cross_build()
 replica_lib = static_library('replica', host_sources,
-  'catch_up_pace.cc', 'lease_duty.cc', 'replica.cc', 'trail.cc', 'boundary/effects.cc', 'boundary/input.cc',
+  'catch_up_pace.cc', 'lease_duty.cc', 'replica.cc', 'boundary/effects.cc', 'boundary/input.cc',
   'boundary/peer_messages.cc', 'maintenance/auto_compaction.cc', 'maintenance/backups.cc', 'maintenance/compactions.cc',
   'maintenance/defragmentation.cc', 'maintenance/initial_check.cc', 'maintenance/key_hashes.cc',
   'maintenance/outvote_check.cc', 'maintenance/space_alarm.cc', 'maintenance/state_baseline.cc',
@@ -12,6 +12,7 @@ replica_lib = static_library('replica', host_sources,
   'requests/keep_alives.cc', 'requests/large_answers.cc', 'requests/large_transactions.cc', 'requests/leader_calls.cc',
   'requests/logins.cc', 'requests/proposal_router.cc', 'requests/proposals.cc', 'requests/reads.cc',
   'requests/prefix_quotas.cc', 'members/health.cc', 'members/initial_root.cc',
+  'requests/read_server.cc', 'requests/router.cc', 'requests/trail.cc',
   'requests/reconfiguration.cc', 'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc',
   'shared/replica_state.cc', 'shared/write_backlog.cc', 'snapshots/checkpoint_schedule.cc',
   'snapshots/snapshot_exchange.cc', 'snapshots/snapshot_receiver.cc', 'snapshots/snapshot_sender.cc',
@@ -19,7 +20,7 @@ replica_lib = static_library('replica', host_sources,
   'stored/command_level.cc', 'stored/conf_change.cc', 'stored/image.cc', 'stored/image_reader.cc',
   'stored/member_id.cc', 'stored/members.cc', 'stored/state_rows.cc', 'values/prefetcher.cc', 'values/value_cache.cc',
   include_directories: root_inc, dependencies: [proto_dep, raft_dep, kv_dep, watch_dep, absl_dep],
-  override_options: 'unity_size=' + (is_split ? '16' : '64'))
+  override_options: 'unity_size=' + (is_split ? '17' : '80'))
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc,
   dependencies: [proto_dep, raft_dep, kv_dep, watch_dep])
 if part == 'all' or part == 'checked'

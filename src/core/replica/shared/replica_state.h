@@ -75,8 +75,10 @@ struct ReplicaState {
   std::uint64_t unsaved_entries_bytes = 0;  ///< Applied since the last checkpoint was taken.
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
+  /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
+  bool has_store = true;
   METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index,
-                   unsaved_entries_bytes, counts, last_proposal_id);
+                   unsaved_entries_bytes, counts, last_proposal_id, has_store);
 };
 
 }  // namespace metastore

@@ -1,7 +1,7 @@
 // Measures how much of a step's budget was used since its construction. The unit is a byte of a reply, and other
 // work counts by its equivalent.
-#ifndef METASTORE_CORE_REPLICA_REPLY_COST_H_
-#define METASTORE_CORE_REPLICA_REPLY_COST_H_
+#ifndef METASTORE_CORE_REPLICA_REQUESTS_REPLY_COST_H_
+#define METASTORE_CORE_REPLICA_REQUESTS_REPLY_COST_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -34,4 +34,4 @@ class ReplyCost {
 
 }  // namespace metastore
 
-#endif  // METASTORE_CORE_REPLICA_REPLY_COST_H_
+#endif  // METASTORE_CORE_REPLICA_REQUESTS_REPLY_COST_H_

@@ -1,7 +1,7 @@
 // What a turn did that its effects do not show: which request became which entry, and what the entry changed. Only a
 // replay keeps a trail, for `explain` and the oracles. No decision reads it.
-#ifndef METASTORE_CORE_REPLICA_TRAIL_H_
-#define METASTORE_CORE_REPLICA_TRAIL_H_
+#ifndef METASTORE_CORE_REPLICA_REQUESTS_TRAIL_H_
+#define METASTORE_CORE_REPLICA_REQUESTS_TRAIL_H_
 
 #include <optional>
 #include <utility>
@@ -40,4 +40,4 @@ struct Trail {
 
 }  // namespace metastore
 
-#endif  // METASTORE_CORE_REPLICA_TRAIL_H_
+#endif  // METASTORE_CORE_REPLICA_REQUESTS_TRAIL_H_

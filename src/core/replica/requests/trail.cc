@@ -1,4 +1,4 @@
-#include "core/replica/trail.h"
+#include "core/replica/requests/trail.h"
 
 namespace metastore {
 

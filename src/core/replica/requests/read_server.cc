@@ -1,0 +1,168 @@
+#include "core/replica/requests/read_server.h"
+
+#include <algorithm>
+
+#include "core/kv/cost.h"
+#include "core/kv/first_key.h"
+#include "core/replica/parts.h"
+#include "core/replica/requests/reply_cost.h"
+#include "core/replica/requests/responses.h"
+#include "core/replica/stored/cluster_version.h"
+
+namespace metastore {
+
+void ReadServer::run(Instant now, Effects& effects) {
+  std::uint64_t bytes_left = state_.config.limits.range_bytes_a_step;
+  const auto key_at = [this](std::size_t number) {
+    const kv::Request& request = calls_.reads.ready()[number].request;
+    return kv::has_keys(request.method()) ? kv::first_key(request.method(), request.message()) : BytesView();
+  };
+  const auto is_of_client = [this](const Read& read) {
+    const std::optional<RequestId> id = calls_.waiting.find(read.key);
+    return id.has_value() && !LeaderCalls::is_from_peer(*id);
+  };
+  for (std::size_t warmed = 0; calls_.reads.has_ready() && bytes_left > 0; --warmed) {
+    if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
+    Read read = calls_.reads.take_next();
+    const ReplyCost cost(effects, *state_.applier);
+    const kv::Method method = read.request.method();
+    state_.holds.release({mvcc::Holder::Kind::read, read.key});
+    if (state_.applier->is_half_applied() &&
+        (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
+      // The keys of leases would show that entry. Another round waits for it.
+      calls_.reads.gather(std::move(read));
+    } else if (parts_.quotas.holds(read.key)) {
+      decide_write(now, read, effects);
+    } else if (!state_.has_store && read.caller.kind != auth::Caller::Kind::member) {
+      calls_.answer(read.key, ErrorCode::stopped, effects);
+    } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
+      calls_.answer(read.key, *denial, effects);
+    } else if (!read.leaders_answer.empty()) {
+      calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
+    } else if (method == kv::Method::lease_time_to_live && !state_.is_leader() && is_of_client(read)) {
+      // This member has lost leadership since the call came, so the new leader must answer.
+      parts_.leader_calls.ask({read.key, method, Bytes::copy_of(read.request.message()), read.caller});
+    } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
+      parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
+    } else if (awaits_values(read, effects)) {
+      // It is served again when they have come.
+    } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
+      if (kv::has_keys(method)) calls_.watches.on_read(read.caller.connection);
+      if (is_large_get(read)) {
+        list(read.request, *asker, effects);
+        bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
+        continue;
+      }
+      serve(now, read.request, *asker, effects);
+    }
+    bytes_left -= std::min(bytes_left, cost.bytes());
+  }
+  reads_are_behind_ = calls_.reads.has_ready();
+}
+
+void ReadServer::decide_write(Instant now, Read& read, Effects& effects) {
+  const Waiting::Key key = read.key;
+  if (const auto error = state_.has_store ? state_.denial(now, read.caller, read.request.body()) : ErrorCode::stopped) {
+    calls_.answer(key, *error, effects);
+  } else if (!parts_.quotas.can_compare(read.request) || !awaits_values(read, effects)) {
+    parts_.quotas.decide(read, effects);
+  }
+  if (!calls_.waiting.contains(key)) parts_.quotas.forget(key);
+}
+
+bool ReadServer::awaits_values(Read& read, Effects& effects) {
+  const mvcc::Store& store = state_.store();
+  if (!store.values().has_missing() || !calls_.waiting.contains(read.key)) return false;
+  const std::vector<mvcc::Record> records = state_.applier->values_to_read(read.request);
+  std::uint64_t bytes = 0;
+  for (const mvcc::Record record : records) bytes += record.is_missing() ? record.size() : 0;
+  if (const Limit limit = state_.memory.exceeded(Use::reads, bytes, &Limits::held_values_bytes_max)) {
+    calls_.refuse_at(limit, *calls_.waiting.take(read.key), effects);
+  } else if (bytes > 0) {
+    // Its keys may change meanwhile. Their new values stay in memory, so that it never waits twice.
+    state_.holds.hold({mvcc::Holder::Kind::read, read.key}, records, store.current_revision());
+    calls_.reads.suspend(std::move(read));
+  }
+  return bytes > 0;
+}
+
+bool ReadServer::is_large_get(const Read& read) const {
+  // With credit, the budget of a step bounds large gets. But many would keep small reads waiting.
+  if (!reads_are_behind_ && calls_.scheduler.has_credit(read.caller.connection)) return false;
+  const auto* get = get_if<kv::RangeRequest>(&read.request.body());
+  if (get == nullptr || !get->range.is_single()) return false;
+  const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
+  return record && record.size() > calls_.scheduler.reply_bytes_max(read.caller.connection);
+}
+
+void ReadServer::serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects) {
+  const RequestId id = asker.id;
+  const auto reply = [&](Bytes response) { effects.replies.push_back({id, std::move(response)}); };
+  switch (request.method()) {
+    case kv::Method::member_list:
+      return reply(members_response(state_.header(), state_.members));
+    case kv::Method::status:
+      return reply(status_response(state_.header(), status()));
+    case kv::Method::health_check:
+      if (!get_as<kv::HealthCheckRequest>(request.body()).service.empty()) {
+        return calls_.refuse(id, ErrorCode::unknown_service, effects);
+      }
+      return reply(health_response(parts_.defragmentation.health()));
+    case kv::Method::txn:
+    case kv::Method::range_stream:
+      return list(request, asker, effects);
+    case kv::Method::range:
+      if (get_if<kv::RangeRequest>(&request.body())->range.is_single()) break;
+      return list(request, asker, effects);
+    case kv::Method::hash:
+      return reply(hash_response(state_.header(), state_.store().current_revision(), state_.hash()));
+    case kv::Method::downgrade:
+      if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
+      // A downgrade is refused, because no earlier release can read this one's data.
+      if (const auto& asked = get_as<kv::DowngradeRequest>(request.body());
+          asked.action != kv::DowngradeAction::cancel) {
+        // Clients compare etcd's texts, so only a refusal that etcd would not give has our advice.
+        const bool is_valid = is_downgrade_target(asked.version, state_.cluster_version);
+        return calls_.refuse(
+            id, is_valid ? ErrorCode::downgrade_needs_revert : ErrorCode::invalid_downgrade_target_version, effects);
+      }
+      return reply(downgrade_response(state_.header(), state_.store().current_revision(), state_.cluster_version));
+    case kv::Method::move_leader:
+      return parts_.transfers.begin(now, get_as<kv::MoveLeaderRequest>(request.body()), id, asker.deadline, effects);
+    default:
+      break;
+  }
+  Result<Bytes> response = state_.applier->read(request, state_.header(), now);
+  if (!response) return effects.replies.push_back({id, response.error()});
+  reply(std::move(response).value());
+}
+
+void ReadServer::list(const kv::Request& request, const Asker& asker, Effects& effects) {
+  const RequestId id = asker.id;
+  const std::uint64_t pending = calls_.large_answers.size() - calls_.large_answers.of_proposals();
+  if (calls_.refuse_if_crowded(Waiting::For::read, pending, id, effects)) return;
+  Result<kv::Answer> answer = state_.applier->list(request, state_.header());
+  if (!answer) return effects.replies.push_back({id, answer.error()});
+  calls_.large_answers.begin(state_.store(), asker, std::move(answer).value(), effects);
+}
+
+ReplicaStatus ReadServer::status() const {
+  return {.leader = state_.raft.leader(),
+          .is_leader = state_.is_leader(),
+          .is_learner = state_.is_learner(),
+          .term = state_.raft.term(),
+          .commit_index = state_.raft.commit_index(),
+          .applied_index = state_.applied_index,
+          .revision = state_.store().current_revision(),
+          .size_in_use_bytes = kv::size_in_use(*state_.applier),
+          .size_bytes = parts_.space.quota().size_bytes(),
+          .quota_bytes = parts_.space.quota().bytes(),
+          .alarms = state_.applier->alarms().list(kv::AlarmType::none),
+          .cluster_version = state_.cluster_version,
+          .is_published = state_.is_published(),
+          .is_idle = calls_.waiting.empty() && calls_.large_answers.size() == 0 && parts_.backups.is_idle(),
+          .is_handing_over = state_.raft.transferee() != MemberId(),
+          .is_removed = parts_.peers.has_left()};
+}
+
+}  // namespace metastore
