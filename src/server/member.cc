@@ -22,13 +22,8 @@
 namespace metastore::server {
 namespace {
 
-/// How long clients may take to disconnect after the last call.
-constexpr Duration closing_time = Duration::seconds(1);
-/// How long clients have to read that this member stops.
-constexpr Duration announcement_time = Duration::milliseconds(300);
 /// Two layers of DNS caches may each keep a peer's former address for 30 s.
 constexpr Duration meeting_time = Duration::seconds(65);
-constexpr Duration drain_glance = Duration::milliseconds(5);
 
 std::string milliseconds(Duration duration) { return std::to_string(duration.milliseconds()) + "ms"; }
 
@@ -151,7 +146,6 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
       locks_(options.config.limits, ports_.loop, authenticator_, *this),
       gateway_(options.sessions, ports_.loop, locks_, *this),
       log_memory_(host_) {
-  if (ports_.process != nullptr) meter_.emplace(*ports_.process, options.follows_cgroup);
   authenticator_.log_to(limit_log_);
   locks_.log_to(limit_log_);
   gateway_.log_to(limit_log_);
@@ -161,7 +155,6 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
 }
 
 LocalMember::~LocalMember() {
-  ports_.loop.cancel(*this);
   // The parts that submit jobs must outlive the workers' last ones.
   ports_.storage.reset();
 }
@@ -293,13 +286,15 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
       config.limits, config.seed,
-      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger, this},
+      net::PeerPorts{ports_.loop, {ports_.network, ports_.peer_tls}, host_, ports_.logger, &table_},
       net::PeerFlags{config.name, options.peer_urls, options.token});
   retirement_.watch(scrub_.get(), *peers_.link);
   peers_.link->acceptor().pass_http_to(gateway_.peer_pages());
   auto replica = ports_.forked ? std::move(ports_.forked)
                                : std::make_unique<Replica>(config, std::move(recovery.recovered), ports_.loop.now());
   if (options.is_contradicted && has_always_been_alone(*replica, options.token)) return port::second_cluster_error();
+  meter_.emplace(MemoryMeter::Sources{host_, gateway_, locks_, *peers_.link, archiver_, ports_.process},
+                 options.follows_cgroup);
   host_.start({.log = log_store_ ? static_cast<port::LogExecutor&>(*log_store_) : log_memory_,
                .log_reads = entry_reader_.get(),
                .checkpoints = checkpointer_ ? static_cast<port::CheckpointExecutor&>(*checkpointer_) : log_memory_,
@@ -310,7 +305,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                .peers = ports_.peers != nullptr ? *ports_.peers : static_cast<port::PeerExecutor&>(*peers_.link),
                .logger = limit_log_,
                .supervisor = retirement_,
-               .meter = *this,
+               .meter = *meter_,
                .observer = ports_.observer},
               std::move(replica));
   if (!ports_.storage || ports_.storage->archive == nullptr) return Done{};
@@ -377,36 +372,9 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
 }
 
 void LocalMember::drain(port::Task& drained) {
-  ASSERT(drained_ == nullptr);
-  drained_ = &drained;
-  announced_by_ = ports_.loop.now() + announcement_time;
-  closed_by_ = ports_.loop.now() + closing_time;
-  // A removed member learns the outcome of no more calls. Source: etcd's embed/etcd.go, Close.
-  drained_by_ = replica().status().is_removed ? closed_by_ : ports_.loop.now() + replica().config().request_timeout();
+  ASSERT(!shutdown_);
   listeners_.clear();
-  gateway_.begin_shutdown();
-  if (archiver_ != nullptr) archiver_->hurry();
-  ports_.loop.run_soon(*this);
-}
-
-void LocalMember::run() {
-  const Instant now = ports_.loop.now();
-  if (!is_stopping_) {
-    if (gateway_.is_announcing_shutdown() && now < announced_by_) {
-      return ports_.loop.run_at(*this, now + drain_glance);
-    }
-    is_stopping_ = true;
-    gateway_.end_shutdown();
-    host_.post(Stopping{});
-    // The replica must have had its turn, in which a leader begins to hand over.
-    return ports_.loop.run_at(*this, now + drain_glance);
-  }
-  const bool has_calls = ports_.clients == nullptr ? gateway_.has_finite_calls() : !replica().status().is_idle;
-  if (has_calls) closed_by_ = now + closing_time;
-  const bool is_done = !has_calls && gateway_.connections() == 0 && !replica().is_resigning() &&
-                       (archiver_ == nullptr || archiver_->is_settled());
-  if (is_done || now >= std::min(closed_by_, drained_by_)) return ports_.loop.run_soon(*drained_);
-  ports_.loop.run_at(*this, now + drain_glance);
+  shutdown_.emplace(Shutdown::Ports{ports_.loop, host_, gateway_, ports_.clients != nullptr, archiver_.get(), drained});
 }
 
 bool LocalMember::has_leader() const { return replica().raft().leader() != MemberId(); }
@@ -443,26 +411,6 @@ bool LocalMember::awaits_peers() const {
   };
   if (has_started() && std::ranges::all_of(replica().raft().conf_state().voters, is_settled)) has_met_peers_ = true;
   return !has_met_peers_ && gateway_.serves_since() > now - meeting_time;
-}
-
-void LocalMember::measure(Instant now, std::vector<Input>& inputs) {
-  peers_.link->take_reports(inputs);
-  const auto report = [&](Use use, std::uint64_t bytes) {
-    if (memory().is_outdated(use, bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});
-  };
-  report(Use::locks, locks_.held_bytes());
-  report(Use::peers, peers_.link->held_bytes());
-  report(Use::recorder, host_.recorder_bytes() + (archiver_ != nullptr ? archiver_->held_bytes() : 0));
-  // Idle clients give the gateway no turn.
-  if (memory().excess_of_clients() > 0) gateway_.run_soon();
-  if (!meter_) return;
-  // The store's charge is an estimate. If it is much too low, the rest must not count as untracked.
-  const mvcc::Store& store = replica().store();
-  const std::uint64_t charged = store.resident_bytes() + store.values().cached_bytes() + store.values().lent_bytes();
-  report(Use::gaps,
-         std::max(store.gap_bytes(), left_of(store.memory().total(), charged + memory().limit_bytes() / 16)));
-  meter_->measure(now, memory(), gateway_.budget().socket_bytes, inputs);
-  if (const port::StorageStatus room = meter_->check_room(replica()); !room) host_.storage_failed(room.error());
 }
 
 std::vector<std::string> LocalMember::alarms() const {

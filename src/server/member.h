@@ -9,10 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "api/gateway.h"
 #include "api/locks/lock_service.h"
-#include "archive/archiver.h"
-#include "core/host/host.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/files.h"
@@ -29,6 +26,7 @@
 #include "server/logging/limit_log.h"
 #include "server/memory_meter.h"
 #include "server/metrics/metrics.h"
+#include "server/shutdown.h"
 #include "server/startup/retirement.h"
 #include "storage/checkpointer.h"
 #include "storage/entry_reader.h"
@@ -76,7 +74,7 @@ struct MemberPorts {
 /// Why a member cannot start, as a sentence for operators.
 using BootError = port::StorageError;
 
-class LocalMember final : private port::MemberFacts, private port::Meter, private net::MemberTable, private port::Task {
+class LocalMember final : private port::MemberFacts {
  public:
   /// Listens and recovers. The member serves once the loop runs.
   static Result<std::unique_ptr<LocalMember>, BootError> boot(const MemberOptions& options, MemberPorts ports);
@@ -84,8 +82,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   LocalMember(const LocalMember&) = delete;
   LocalMember& operator=(const LocalMember&) = delete;
 
-  /// Sends GOAWAY to the clients and ends their endless streams. Unary calls and backups get the request timeout to
-  /// finish. Then it runs `drained` once. Call it once.
+  /// Begins the Shutdown. Call it once.
   void drain(port::Task& drained);
 
   const Replica& replica() const { return host_.replica(); }
@@ -110,6 +107,16 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
     std::unique_ptr<net::PeerLink> link;
   };
 
+  struct Table final : net::MemberTable {
+    explicit Table(const LocalMember& owner) : member(owner) {}
+    const Member* find(MemberId id) const { return member.replica().members().find(id); }
+    LogIndex applied_index() const override { return member.replica().progress().applied; }
+    bool has_member(MemberId id) const override { return find(id) != nullptr; }
+    bool has_voter(MemberId id) const override { return has_member(id) && !find(id)->is_learner; }
+    std::optional<HealthReport> health() const override { return member.health(); }
+    const LocalMember& member;
+  };
+
   LocalMember(const MemberOptions& options, MemberPorts ports);
 
   Status<BootError> listen(const std::vector<ListenAddress>& addresses, port::Acceptor& acceptor,
@@ -120,19 +127,15 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   Result<storage::Recovery, BootError> begin_anew(const MemberOptions& options);
   void announce(const MemberOptions& options, const Config& config, const storage::Recovery& recovery);
 
-  LogIndex applied_index() const override { return replica().status().applied_index; }
-  bool has_member(MemberId id) const override { return replica().members().find(id) != nullptr; }
-  bool has_voter(MemberId id) const override { return has_member(id) && !replica().members().find(id)->is_learner; }
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
-  std::optional<HealthReport> health() const override;
+  std::optional<HealthReport> health() const;
   bool has_started() const override { return gateway_.serves_since() != Instant::never(); }
   bool sends_clients_away() const override { return replica().health().sends_clients_away(); }
   bool awaits_peers() const override;
   bool is_engine_behind() const override { return replica().is_engine_behind(); }
   const Memory& memory() const override { return replica().memory(); }
-  void measure(Instant now, std::vector<Input>& inputs) override;
   std::string cluster_id() const override;
   std::string members() const override;
   std::vector<std::string> alarms() const override;
@@ -145,8 +148,6 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::string user_of(const port::Credentials& credentials) const override;
   port::Waits waits(port::Awaited awaited, Instant began, Instant now) const override;
   AccountingSources accounting_sources() const;
-  /// Checks whether everything is drained.
-  void run() override;
 
   MemberPorts ports_;
   const MetricsDetail metrics_detail_;
@@ -158,6 +159,7 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   Retirement retirement_;
   login::Authenticator authenticator_;
   api::LockService locks_;
+  Table table_{*this};
   PeerForwarder peers_;
   api::Gateway gateway_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;  ///< All but those of clients.
@@ -169,13 +171,9 @@ class LocalMember final : private port::MemberFacts, private port::Meter, privat
   std::unique_ptr<storage::Scrub> scrub_;
   std::unique_ptr<port::BackupExecutor> exporter_;
   std::unique_ptr<archive::Archiver> archiver_;
-  port::Task* drained_ = nullptr;
-  Instant announced_by_;
-  Instant closed_by_;
-  Instant drained_by_;
-  std::optional<MemoryMeter> meter_;  ///< None without a process.
+  std::optional<MemoryMeter> meter_;
+  std::optional<Shutdown> shutdown_;
   mutable bool has_met_peers_ = false;
-  bool is_stopping_ = false;  ///< The replica knows.
 };
 
 }  // namespace metastore::server

@@ -1,7 +1,7 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, replica_dep, login_dep, peer_dep, archive_dep]
 member_lib = static_library('member',
-  'member.cc', 'memory_meter.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc',
+  'member.cc', 'memory_meter.cc', 'shutdown.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc',
   'metrics/constant_metrics.cc', 'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   'startup/bootstrap.cc', 'startup/directory.cc', 'startup/retirement.cc', 'startup/rules.cc', 'startup/startup.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])

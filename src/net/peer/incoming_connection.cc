@@ -35,7 +35,7 @@ PeerTraffic* PeerAcceptor::IncomingConnection::traffic() const {
 }
 
 Duration PeerAcceptor::IncomingConnection::silence_max() const {
-  return milliseconds(acceptor_.context_.limits.peer_silence_ms) * (hello_.lane == Lane::bulk ? 4 : 1);
+  return net::silence_max(acceptor_.context_.limits, hello_.lane);
 }
 
 void PeerAcceptor::IncomingConnection::run() {
@@ -92,7 +92,7 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
     if (!std::exchange(has_pinged_, true)) review();
     if (!is_admitted()) return;
     if (ping.number > 0) on_used();
-    acceptor_.context_.learn(hello_.from.member, ping);
+    acceptor_.context_.link.on_ping(hello_.from.member, ping);
     return flush();
   }
   refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
@@ -112,22 +112,18 @@ void PeerAcceptor::IncomingConnection::review() {
   if (!is_pending() && !is_admitted()) return;
   const PeerIdentity& caller = hello_.from;
   PeerChannel& urgent = channel(Lane::urgent);
-  const PeerIdentity* const holder = urgent.answering();
-  bool is_other = holder != nullptr && holder->incarnation != caller.incarnation;
-  if (holder != nullptr && !is_other && holder->run_id.is_known()) {
-    if (!has_pinged_) return;
-    is_other = holder->run_id != caller.run_id;
-  }
+  const std::optional<bool> is_other = PeerProcess::is_other(urgent.answering(), caller, has_pinged_);
+  if (!is_other.has_value()) return;
   if (is_admitted()) {
     // If the caller still runs, its next hello settles it.
-    if (is_other) return end();
+    if (*is_other) return end();
     // The caller need not wait for its next ping to learn this.
     if (wants_reversal() && !has_asked_reversal_ && hello_.from.run_id.is_known()) owed_pong_ = owed_pong_.value_or(0);
     return flush();
   }
-  if (!is_other) return welcome();
+  if (!*is_other) return welcome();
   if (!probe_) probe_ = urgent.probe();
-  if (!urgent.has_answered(*probe_)) return;
+  if (!urgent.pings().has_answered(*probe_)) return;
   refuse({RefusalReason::other_run, "member " + raft::describe(caller.member) +
                                         " already runs at its peer URL, so the caller runs on a copy of its data "
                                         "directory; stop the caller, and give each member a directory of its own"});
@@ -162,7 +158,7 @@ void PeerAcceptor::IncomingConnection::on_reversal(const Frame& frame) {
   hello_ = reversal->hello;
   std::optional<Refusal> refusal = acceptor_.judge(hello_);
   if (!refusal) {
-    refusal = judge_reversal(*reversal, acceptor_.peers_.at(hello_.from.member), channel(Lane::urgent).dialed(),
+    refusal = judge_reversal(*reversal, acceptor_.peers_.at(hello_.from.member), channel(Lane::urgent).process(),
                              connection_->is_encrypted());
   }
   if (refusal) return refuse(*refusal);
@@ -180,7 +176,8 @@ void PeerAcceptor::IncomingConnection::on_reversal_refused(const Frame& frame) {
 
 void PeerAcceptor::IncomingConnection::on_inquiry(const Frame& frame) {
   if (!is_inquiry(frame.payload)) return refuse({RefusalReason::not_a_peer, "an inquiry of another protocol"});
-  append_frame(outgoing_, FrameKind::roster, encode(Roster{acceptor_.context_.self, acceptor_.context_.members}));
+  append_frame(outgoing_, FrameKind::roster,
+               encode(Roster{acceptor_.context_.self, acceptor_.context_.directory.members()}));
   leave();
 }
 
@@ -193,7 +190,7 @@ void PeerAcceptor::IncomingConnection::on_message(const Frame& frame) {
   on_used();
   if (holds_alternative<raft::AppendRequest>(message->message) ||
       holds_alternative<raft::AppendReply>(message->message))
-    acceptor_.context_.has_replicated = true;
+    acceptor_.context_.directory.on_replicated();
   ++acceptor_.context_.counts.messages_received;
   acceptor_.context_.ports.inbox.post(*std::move(message));
 }
@@ -227,9 +224,9 @@ void PeerAcceptor::IncomingConnection::leave(State state) {
 void PeerAcceptor::IncomingConnection::flush() {
   if (is_writing_ || connection_ == nullptr) return;
   if (const auto number = std::exchange(owed_pong_, std::nullopt)) {
-    Ping pong = acceptor_.context_.ping(hello_.from.member, *number, urls_index_);
+    Ping pong = acceptor_.context_.link.ping(hello_.from.member, *number, urls_index_);
     pong.wants_reversal = has_asked_reversal_ = wants_reversal();
-    pong.confirms_caller = channel(Lane::urgent).accepted() == hello_.from;
+    pong.confirms_caller = channel(Lane::urgent).process().is_accepted(hello_.from);
     if (hello_.lane == Lane::bulk) acceptor_.context_.health.pad(loop().now(), hello_.from.member, pong);
     append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
@@ -249,7 +246,7 @@ void PeerAcceptor::IncomingConnection::end() {
   state_ = State::ended;
   connection_.reset();
   loop().cancel(*this);
-  acceptor_.clear_soon();
+  acceptor_.review_soon();
 }
 
 }  // namespace metastore::net

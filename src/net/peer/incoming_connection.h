@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "net/peer/peer_acceptor.h"
+#include "net/peer/peer_link.h"
 
 namespace metastore::net {
 
@@ -63,7 +63,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   void leave(State state = State::leaving);
   void flush();
   port::Loop& loop() const { return acceptor_.context_.ports.loop; }
-  PeerChannel& channel(Lane lane) const { return *acceptor_.context_.channels.at({hello_.from.member, lane}); }
+  PeerChannel& channel(Lane lane) const { return *acceptor_.context_.link.channel(hello_.from.member, lane); }
   /// Only a call that began after the caller's own shows that it cannot be dialed.
   bool wants_reversal() const { return channel(hello_.lane).cannot_dial(admitted_at_); }
   /// Null unless the caller is an admitted peer.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/peer/peer_acceptor.h"
+#include "net/peer/peer_link.h"
 
 namespace metastore::net {
 
@@ -31,7 +31,7 @@ void PeerChannel::OutgoingConnection::greet(std::unique_ptr<port::Connection> co
   connection_->set_user(*this);
   state_ = State::greeting;
   context_.ports.loop.run_at(*this, channel_.now() + call_patience(context_.limits));
-  Ping ping = context_.ping(channel_.peer_, 0, std::nullopt);
+  Ping ping = context_.link.ping(channel_.peer_, 0, std::nullopt);
   ping.token = context_.flags.token;
   std::string out;
   append_frame(out, FrameKind::hello, encode(Hello{context_.self, channel_.peer_, channel_.lane_}));
@@ -68,7 +68,7 @@ void PeerChannel::OutgoingConnection::on_frame(const Frame& frame) {
     const Ping pong = decode_ping(frame.payload);
     answering_.run_id = pong.run_id;
     urls_index_ = pong.urls_index;
-    context_.learn(channel_.peer_, pong);
+    context_.link.on_ping(channel_.peer_, pong);
     return channel_.on_pong(*this, pong);
   }
   const auto refusal = frame.kind == FrameKind::refusal ? decode_refusal(frame.payload) : std::nullopt;
@@ -101,7 +101,7 @@ void PeerChannel::OutgoingConnection::refuse(const Refusal& refusal) {
     return end(Ending::refused, refusal.sentence);
   // A peer that has been down learns from the roster which members were added since. Older versions discard it.
   std::string frame;
-  append_frame(frame, FrameKind::roster, encode(Roster{context_.self, context_.members}));
+  append_frame(frame, FrameKind::roster, encode(Roster{context_.self, context_.directory.members()}));
   part(std::move(frame));
 }
 

@@ -38,10 +38,7 @@ void RefusalLog::forget(MemberId from) {
   std::erase_if(logged_, [from](const auto& logged) { return logged.first == from; });
 }
 
-PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {
-  context_.run_checked = this;
-  context_.acceptor = this;
-}
+PeerAcceptor::PeerAcceptor(PeerContext& context) : context_(context) {}
 
 PeerAcceptor::~PeerAcceptor() { context_.ports.loop.cancel(*this); }
 
@@ -130,21 +127,16 @@ void PeerAcceptor::admit(const Hello& hello) {
   }
   if (unused.size() >= unused_max) unused.front()->end();
   refusals_.forget(hello.from.member);
-  if (context_.peer_called == nullptr) return;
-  context_.callers.insert(hello.from.member);
-  context_.ports.loop.run_soon(*context_.peer_called);
+  context_.link.on_called_by(hello.from.member);
 }
 
 void PeerAcceptor::on_introduced(Roster roster) {
   has_seen_roster_ = true;
-  context_.introduction = std::move(roster);
-  if (context_.unknown_called != nullptr) context_.ports.loop.run_soon(*context_.unknown_called);
+  context_.link.on_unknown_caller(std::move(roster));
 }
 
 void PeerAcceptor::on_refused(MemberId from, std::string_view address, const Refusal& refusal) {
-  if (refusal.reason == RefusalReason::unknown_member && context_.unknown_called != nullptr) {
-    context_.ports.loop.run_soon(*context_.unknown_called);
-  }
+  if (refusal.reason == RefusalReason::unknown_member) context_.link.on_unknown_caller(std::nullopt);
   const bool is_invalid = refusal.reason == RefusalReason::damaged || refusal.reason == RefusalReason::not_a_peer;
   // A caller that is accepted and then sends invalid frames is accepted again each time. So its refusals count as those
   // of an unknown caller, which are logged at most once a minute.

@@ -57,6 +57,9 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   void set_peers(const std::vector<Peer>& peers);
   /// Whether `peer` has a connection here that it has used within the last peer_silence_ms.
   bool is_admitted(MemberId peer) const;
+  /// Compares the callers with the runs that the channels know, and destroys ended connections. That happens in a later
+  /// turn, since they may be on the call stack.
+  void review_soon() { context_.ports.loop.run_soon(*this); }
 
  private:
   class IncomingConnection;
@@ -69,9 +72,6 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
   void end_used(const Hello& hello);
   void on_introduced(Roster roster);
   void on_refused(MemberId from, std::string_view address, const Refusal& refusal);
-  /// Ended connections are destroyed in a later turn, since they may be on the call stack.
-  void clear_soon() { context_.ports.loop.run_soon(*this); }
-  /// Also reviews the others.
   void run() override;
 
   PeerContext& context_;

@@ -4,16 +4,11 @@
 #include <utility>
 
 #include "net/peer/outgoing_connection.h"
-#include "net/peer/peer_acceptor.h"
+#include "net/peer/peer_link.h"
 
 namespace metastore::net {
 namespace {
 
-constexpr Duration ping_interval = Duration::milliseconds(500);
-/// Linux shrinks the congestion window of a connection that is idle for a retransmission timeout, which is 200 ms or
-/// more (RFC 2861; decisions: Pings after large messages).
-constexpr Duration warm_ping_interval = Duration::milliseconds(150);
-constexpr Duration warm_time = Duration::seconds(10);
 /// Between connection attempts. It doubles at each failure.
 constexpr Duration backoff_min = Duration::milliseconds(20);
 constexpr Duration backoff_max = Duration::seconds(1);
@@ -46,10 +41,8 @@ std::uint64_t frame_bytes_max(const Limits& limits) {
   return std::max(limits.peer_frame_bytes_max, limits.append_message_bytes_max + 2 * limits.request_bytes_max);
 }
 
-PeerChannel::PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng)
-    : context_(context), peer_(peer.id), lane_(lane), traffic_(context.counts.peers[peer.id]), prng_(prng) {
-  update(peer);
-}
+PeerChannel::PeerChannel(PeerContext& context, MemberId peer, Lane lane, Prng prng)
+    : context_(context), peer_(peer), lane_(lane), traffic_(context.counts.peers[peer]), prng_(prng) {}
 
 PeerChannel::~PeerChannel() { context_.ports.loop.cancel(*this); }
 
@@ -113,7 +106,8 @@ void PeerChannel::queue(Envelope message) {
 
 void PeerChannel::call_soon() {
   // A call that began before the peer was back may be stuck in TCP's backoff.
-  if (call_ != nullptr && call_->state() == OutgoingConnection::State::dialing && now() - called_at_ >= ping_interval)
+  if (call_ != nullptr && call_->state() == OutgoingConnection::State::dialing &&
+      now() - called_at_ >= PingTracker::interval)
     set_call_aside();
   if (call_ != nullptr) return;
   calls_at_ = std::min(calls_at_, std::max(now(), called_at_ + backoff_min));
@@ -121,10 +115,10 @@ void PeerChannel::call_soon() {
 }
 
 std::uint64_t PeerChannel::probe() {
-  probing_ping_ = next_ping_;
+  const std::uint64_t number = pings_.begin_probe();
   owes_ping_ = true;
   flush();
-  return probing_ping_;
+  return number;
 }
 
 PeerQueue PeerChannel::waiting() const {
@@ -143,19 +137,13 @@ void PeerChannel::flush() {
     queue_.pop_front();
     ++context_.counts.messages_sent;
   }
-  if (lane_ == Lane::bulk && has_messages && std::exchange(warm_until_, now() + warm_time) <= now()) ping_later();
+  if (lane_ == Lane::bulk && has_messages && pings_.keep_warm(now())) ping_later();
+  if (has_messages) pings_.on_messages_sent();
   if (owes_ping_ || (lane_ == Lane::bulk && has_messages && queue_.empty())) {
     owes_ping_ = false;
     // Any unanswered ping keeps entries on the bulk connection. On a slow link, they then delay no heartbeat.
-    settling_ping_ = next_ping_++;
-    if (lane_ == Lane::urgent && timed_ping_ <= answered_ping_) {
-      timed_ping_ = settling_ping_;
-      pinged_at_ = now();
-    }
-    append_frame(out.tail(), FrameKind::ping, encode(context_.ping(peer_, settling_ping_, current_->urls_index())));
-  } else if (has_messages) {
-    // No ping behind these messages has been sent yet; the next one will settle them.
-    settling_ping_ = next_ping_;
+    const std::uint64_t number = pings_.on_ping_sent(now());
+    append_frame(out.tail(), FrameKind::ping, encode(context_.link.ping(peer_, number, current_->urls_index())));
   }
   if (out.empty()) return;
   context_.health.on_sent(now(), peer_, lane_, out.size());
@@ -175,15 +163,14 @@ void PeerChannel::arm() {
 }
 
 void PeerChannel::ping_later() {
-  pings_at_ = now() + (now() < warm_until_ ? warm_ping_interval : ping_interval);
+  pings_at_ = pings_.next_ping_at(now());
   arm();
 }
 
 void PeerChannel::run() {
   std::erase_if(connections_, [](const auto& one) { return one->state() == OutgoingConnection::State::ended; });
   if (is_connected() && now() >= pings_at_) {
-    const Duration silence = milliseconds(context_.limits.peer_silence_ms) * (lane_ == Lane::bulk ? 4 : 1);
-    if (now() - current_->heard_at() >= silence) return current_->end(Ending::silent, "no word for too long");
+    if (pings_.is_dead(now(), current_->heard_at())) return current_->end(Ending::silent, "no word for too long");
     owes_ping_ = true;
     flush();
     ping_later();
@@ -236,7 +223,7 @@ void PeerChannel::close_calls(const OutgoingConnection& kept) {
 
 void PeerChannel::back_off() {
   const std::uint64_t doublings = std::min(failures_++, doublings_max);
-  const Duration longest = context_.is_moving && !is_connected() ? moving_backoff_max : backoff_max;
+  const Duration longest = context_.directory.is_moving() && !is_connected() ? moving_backoff_max : backoff_max;
   const Duration pause = std::min(longest, backoff_min * (std::int64_t{1} << doublings));
   calls_at_ = now() + prng_.between(pause / 2, pause);
 }
@@ -261,7 +248,7 @@ void PeerChannel::use(OutgoingConnection& connection) {
   ++context_.counts.connections;
   failed_call_at_.reset();
   is_loss_logged_ = refuses_data_ = false;
-  settling_ping_ = answered_ping_ = next_ping_ - 1;
+  pings_.on_connected();
   ping_later();
   if (lane_ == Lane::urgent && was_connected) {
     log_line(LogLevel::info, "replaced the connection to a peer", {}, current_);
@@ -280,34 +267,28 @@ void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
   if (&connection != current_ && &connection != successor_) on_replacement(connection);
   if (&connection != current_) return;
   const std::optional<PeerAddress>& address = connection.address();
-  if (is_at_url(connection)) {
-    dialed_ = connection.answering();
-  } else if (address && pong.urls_index && !pong.has_replicated) {
+  using enum PeerProcess::Route;
+  if (!process_.accept(connection.answering(), is_at_url(connection) ? url : address ? former_url : reversed, pong))
     return connection.end(Ending::silent, "the process at the peer's former URL may run on a copy");
-  }
-  accepted_ = connection.answering();
-  PeerChannel& other = *context_.channels.at({peer_, lane_ == Lane::bulk ? Lane::urgent : Lane::bulk});
+  PeerChannel& other = *context_.link.channel(peer_, lane_ == Lane::bulk ? Lane::urgent : Lane::bulk);
   if (pong.number == 0 && other.is_connected() && !other.is_at_url(*other.current_) &&
       other.answering()->run_id.is_known() && *other.answering() != connection.answering())
     other.current_->end(Ending::silent, other_process);
   if (address && (address->is_encrypted || !pong.wants_reversal || allows_plain(urls_)))
-    reversal_dialer_.on_pong(pong, *address, accepted_.incarnation);
+    reversal_dialer_.on_pong(pong, *address, connection.answering().incarnation);
   // Versions before 0.6 do not say it, but they send to a run that they neither refuse nor ask for a connection.
   const bool confirms =
-      pong.urls_index ? pong.confirms_caller : !pong.wants_reversal && context_.acceptor->is_admitted(peer_);
-  confirmed_ping_ = confirms ? pong.number : 0;
+      pong.urls_index ? pong.confirms_caller : !pong.wants_reversal && context_.link.acceptor().is_admitted(peer_);
+  const bool is_awaited = pong.number == 0 || pings_.is_probing();
+  const std::optional<Duration> round_trip = pings_.on_pong(now(), pong.number, confirms);
   if (lane_ == Lane::urgent) {
-    for (const auto& [key, channel] : context_.channels) channel->reversal_dialer_.dial_if_confirmed();
+    if (round_trip) traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>(round_trip->nanoseconds()));
+    for (const auto& [key, channel] : context_.link.channels()) channel->reversal_dialer_.dial_if_confirmed();
   }
-  if (pong.number == 0 || !has_answered(probing_ping_)) context_.ports.loop.run_soon(*context_.run_checked);
-  const bool is_timing = answered_ping_ < timed_ping_;
-  answered_ping_ = std::max(answered_ping_, std::min(pong.number, next_ping_ - 1));
-  if (is_timing && answered_ping_ >= timed_ping_) {
-    traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>((now() - pinged_at_).nanoseconds()));
-  }
-  if (successor_ != nullptr && has_answered(draining_ping_)) return use(*successor_);
+  if (is_awaited) context_.link.acceptor().review_soon();
+  if (successor_ != nullptr && pings_.has_answered(draining_ping_)) return use(*successor_);
   // A peer that was down may need the URLs to respond.
-  if (pong.number == 0 && pong.urls_index && *pong.urls_index < context_.applied_urls.index) probe();
+  if (pong.number == 0 && pong.urls_index && context_.directory.has_news_for(*pong.urls_index)) probe();
 }
 
 void PeerChannel::on_replacement(OutgoingConnection& connection) {
@@ -329,8 +310,8 @@ void PeerChannel::on_waiting_process(OutgoingConnection& connection) {
   // The member itself may still run at another address.
   note_failed_call(connection);
   if (lane_ != Lane::urgent) return;
-  context_.ports.inbox.post(
-      RejoinAsked{peer_, connection.answering().data_id, is_connected() || context_.acceptor->is_admitted(peer_)});
+  context_.ports.inbox.post(RejoinAsked{peer_, connection.answering().data_id,
+                                        is_connected() || context_.link.acceptor().is_admitted(peer_)});
 }
 
 void PeerChannel::on_refusal(const OutgoingConnection& connection, const Refusal& refusal) {
@@ -340,7 +321,7 @@ void PeerChannel::on_refusal(const OutgoingConnection& connection, const Refusal
   const RefusalReason reason = refusal.reason;
   // Another program has the peer's address.
   if (reason == not_a_peer || reason == wrong_cluster || reason == wrong_member) note_failed_call(connection);
-  if (reason == other_run) context_.is_second_run = true;
+  if (reason == other_run) context_.directory.on_refused_as_second_run();
   if (lane_ != Lane::urgent || !logged_refusals_.insert(reason).second) return;
   // A member that is still starting or catching up does not know all others yet.
   log_line(reason == unknown_member ? LogLevel::warn : LogLevel::error, "no connection to a peer: refused",
@@ -354,7 +335,7 @@ void PeerChannel::on_refusal(const OutgoingConnection& connection, const Refusal
 
 void PeerChannel::on_data_refused() {
   refuses_data_ = !is_connected();
-  if (context_.contradicted != nullptr) context_.ports.loop.run_soon(*context_.contradicted);
+  context_.link.on_contradicted();
 }
 
 void PeerChannel::on_ended(const OutgoingConnection& connection, Ending ending, std::string_view why) {
@@ -390,9 +371,9 @@ void PeerChannel::on_failure(const OutgoingConnection& connection, Ending ending
     queue_.clear();
     queued_bytes_ = 0;
   }
-  context_.ports.loop.run_soon(*context_.run_checked);
+  context_.link.acceptor().review_soon();
   if (lane_ == Lane::bulk && was_connected && ending == Ending::silent &&
-      context_.channels.at({peer_, Lane::urgent})->is_connected())
+      context_.link.channel(peer_, Lane::urgent)->is_connected())
     log_line(LogLevel::warn, "lost the connection for large messages to a peer; check the MTU", why, &connection);
   if (lane_ != Lane::urgent) return;
   if (was_connected) {

@@ -22,14 +22,14 @@
 #include "core/base/prng.h"
 #include "core/host/port/network.h"
 #include "core/replica/boundary/peer_messages.h"
-#include "net/peer/peer_context.h"
 #include "net/peer/peer_reversal.h"
+#include "net/peer/ping_tracker.h"
 
 namespace metastore::net {
 
 class PeerChannel final : private port::Task {
  public:
-  PeerChannel(PeerContext& context, const Peer& peer, Lane lane, Prng prng);
+  PeerChannel(PeerContext& context, MemberId peer, Lane lane, Prng prng);
   ~PeerChannel();
   PeerChannel(const PeerChannel&) = delete;
   PeerChannel& operator=(const PeerChannel&) = delete;
@@ -39,29 +39,24 @@ class PeerChannel final : private port::Task {
   void flush();
   /// The peer is alive: cuts the backoff short.
   void call_soon();
-  std::uint64_t queued_bytes() const { return queued_bytes_; }
   bool is_connected() const { return current_ != nullptr; }
   /// Whether the peer has answered the last call by refusing this member's data directory.
   bool refuses_data() const { return refuses_data_; }
   /// The run that gets the messages; null without a connection.
   const PeerIdentity* answering() const;
-  /// The last run that has answered a dial.
-  const PeerIdentity& dialed() const { return dialed_; }
-  /// The last run that has got the messages.
-  const PeerIdentity& accepted() const { return accepted_; }
+  const PeerProcess& process() const { return process_; }
+  const PingTracker& pings() const { return pings_; }
   /// Whether it has no connection, and a call has failed that began at `since` or later.
   bool cannot_dial(Instant since) const { return !is_connected() && failed_call_at_ && *failed_call_at_ >= since; }
   /// Uses a connection that the peer has opened for this channel. Requires: !is_connected().
   void take_reversed(std::unique_ptr<port::Connection> connection);
-  /// Pings that run now. Returns a number for has_answered().
+  /// Pings that run now. Returns a number for pings().
   std::uint64_t probe();
-  bool has_answered(std::uint64_t probe) const { return answered_ping_ >= probe; }
-  /// Whether the last pong is no older than the probe, and confirms this run as the member.
-  bool has_confirmed(std::uint64_t probe) const { return is_connected() && confirmed_ping_ >= probe; }
-  /// For metrics.
+  std::uint64_t queued_bytes() const { return queued_bytes_; }
+  /// Counts the queue again, so that an oracle does not depend on queued_bytes().
   PeerQueue waiting() const;
   /// The peer has read everything that was queued, so messages on another connection cannot overtake it.
-  bool is_settled() const { return queue_.empty() && answered_ping_ >= settling_ping_; }
+  bool is_settled() const { return queue_.empty() && pings_.is_settled(); }
   /// Takes the peer's present URLs and data id.
   void update(const Peer& peer);
 
@@ -129,23 +124,15 @@ class PeerChannel final : private port::Task {
   Duration call_time_;                     ///< Of the last call, if it has succeeded.
   std::optional<Instant> failed_call_at_;  ///< Of the last call since the last welcome that did not reach the peer.
   bool refuses_data_ = false;
-  PeerIdentity dialed_;
-  PeerIdentity accepted_;
+  PeerProcess process_;
   ReversalDialer reversal_dialer_{context_, peer_, lane_};
 
   std::deque<Queued> queue_;
   std::uint64_t queued_bytes_ = 0;
-  std::uint64_t next_ping_ = 1;
-  std::uint64_t settling_ping_ = 0;  ///< Its pong proves that the peer has read everything before it.
-  std::uint64_t answered_ping_ = 0;
-  std::uint64_t confirmed_ping_ = 0;
-  std::uint64_t probing_ping_ = 0;
-  std::uint64_t timed_ping_ = 0;  ///< One ping at a time measures the round trip.
+  PingTracker pings_{silence_max(context_.limits, lane_)};
   std::uint64_t draining_ping_ = 0;
   Instant pings_at_;
-  Instant pinged_at_;
   bool owes_ping_ = false;
-  Instant warm_until_;  ///< Until then, pings are more frequent.
 
   std::optional<bool> reported_connected_;   ///< The last report to the replica.
   bool is_loss_logged_ = false;              ///< Since the last welcome.

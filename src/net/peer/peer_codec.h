@@ -48,6 +48,10 @@ bool has_data_id(const PeerIdentity& identity, DataId known);
 /// Each peer gets two connections, so that large messages do not delay urgent ones.
 enum class Lane : std::uint8_t { urgent = 0, bulk = 1 };
 
+constexpr Duration silence_max(const Limits& limits, Lane lane) {
+  return milliseconds(limits.peer_silence_ms) * (lane == Lane::bulk ? 4 : 1);
+}
+
 /// Opens a connection.
 struct Hello {
   PeerIdentity from;
@@ -85,7 +89,7 @@ struct Ping {
   TokenHash token = {};         ///< In the ping behind a hello, from 0.5 on: that of the sender's flags.
   // From 0.6 on.
   std::optional<LogIndex> urls_index = {};  ///< Of the newest URLs that the sender knows.
-  bool has_replicated = false;              ///< See PeerContext.
+  bool has_replicated = false;              ///< See PeerDirectory.
   bool confirms_caller = false;  ///< In a pong: of the caller's member, this run was the last one to get messages.
   CommittedUrls urls = {};       ///< Empty unless the receiver has reported a lower index.
   // From 0.7 on.

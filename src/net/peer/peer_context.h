@@ -4,10 +4,7 @@
 
 #include <array>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "core/base/histogram.h"
@@ -16,23 +13,10 @@
 #include "core/host/port/loop.h"
 #include "net/peer/health_exchange.h"
 #include "net/peer/peer_address.h"
-#include "net/peer/peer_codec.h"
+#include "net/peer/peer_directory.h"
 #include "net/peer/peer_frame.h"
 
 namespace metastore::net {
-
-/// The replica's member table. Its list of peers may also have entries from other sources, which are not passed on.
-class MemberTable {
- public:
-  virtual LogIndex applied_index() const = 0;
-  virtual bool has_member(MemberId id) const = 0;
-  virtual bool has_voter(MemberId id) const = 0;
-  /// None if this member takes no part in the exchange.
-  virtual std::optional<HealthReport> health() const { return std::nullopt; }
-
- protected:
-  ~MemberTable() = default;
-};
 
 /// All of them outlive the link.
 struct PeerPorts {
@@ -82,47 +66,18 @@ struct PeerFlags {
   TokenHash token = {};
 };
 
-class PeerAcceptor;
-class PeerChannel;
+class PeerLink;
 
-/// Shared by all parts of one link.
 struct PeerContext {
-  /// A ping or pong. `known_there`: the urls_index that the receiver has reported.
-  Ping ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there);
-  /// Takes the health report and the URLs in a peer's ping or pong if they are newer.
-  void learn(MemberId from, const Ping& received);
-
-  PeerPorts ports;
-  Limits limits;
-  PeerIdentity self;
+  PeerLink& link;  ///< The parts tell it their events, and find each other through it.
+  const PeerPorts ports;
+  const Limits limits;
+  const PeerIdentity self;
+  const PeerFlags flags;
   FrameBudget budget;
-  PeerCounts counts;
-  /// All members that this one knows, itself included.
-  std::vector<Peer> members;
-  /// From a caller that is unknown here, until the link has learned from it.
-  std::optional<Roster> introduction;
-  /// Runs soon after such a member has connected, and again after it has introduced itself.
-  port::Task* unknown_called = nullptr;
-  /// Peers whose hellos were accepted since `peer_called` has run.
-  std::set<MemberId> callers;
-  port::Task* peer_called = nullptr;
-  std::map<std::pair<MemberId, Lane>, PeerChannel*> channels;
-  /// Runs soon after a channel has learned which run answers, or has lost its connection or a call.
-  port::Task* run_checked = nullptr;
-  PeerAcceptor* acceptor = nullptr;
-  PeerFlags flags;
-  /// May be null. Runs soon after a caller has introduced itself, or a peer has refused this data directory.
-  port::Task* contradicted = nullptr;
-  /// A peer has refused this run, because another run of this member answers.
-  bool is_second_run = false;
-  /// This run has received an append or a reply to one. So the cluster has accepted it as the member, and it stays the
-  /// member when its URLs change.
-  bool has_replicated = false;
-  bool is_moving = false;  ///< Its URLs have changed since then, so peers probably cannot dial it.
-  CommittedUrls applied_urls;
-  CommittedUrls learned_urls;  ///< From a peer. They count while their index is the higher one.
-  port::Task* urls_learned = nullptr;
+  PeerDirectory directory{self.member, flags.urls};
   HealthExchange health = {};
+  PeerCounts counts = {};
 };
 
 }  // namespace metastore::net

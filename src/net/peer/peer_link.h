@@ -1,10 +1,6 @@
 // Sends messages to the other members and receives theirs. It opens two connections to each peer (peer_channel) and
 // accepts theirs (peer_acceptor). Received messages go to the inbox; no decision is made here. Pure: it runs on sockets
 // and in the simulator.
-//
-// A member may move (decisions: Members that move). Pings and pongs report the log index of the newest peer URLs that
-// their sender knows. A side with a newer member table responds with its URLs. So a member that was down during a move
-// finds the leader, without which its own log cannot advance.
 #ifndef METASTORE_NET_PEER_PEER_LINK_H_
 #define METASTORE_NET_PEER_PEER_LINK_H_
 
@@ -38,9 +34,9 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   void set_peers(std::vector<Peer> peers) override;
 
   /// Whether messages of every size reach `peer` now, as far as this member can know.
-  bool is_connected(MemberId peer) const;
+  bool is_connected(MemberId peer) const { return answering(peer) && channel(peer, Lane::bulk)->is_connected(); }
   /// `task` runs soon after either of the next two may have changed. It outlives the link.
-  void on_contradiction(port::Task& task) { context_.contradicted = &task; }
+  void on_contradiction(port::Task& task) { contradicted_ = &task; }
   /// The roster of the last caller that was unknown here.
   const std::optional<Roster>& introduction() const { return introduction_; }
   /// Whether `peer` has answered the last call by refusing this member's data directory.
@@ -54,6 +50,18 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   /// For metrics: what is queued for each peer and lane.
   std::vector<PeerQueue> queues() const;
 
+  // For the parts of the link.
+  using Channels = std::map<std::pair<MemberId, Lane>, std::unique_ptr<PeerChannel>>;
+  const Channels& channels() const { return channels_; }
+  /// Null if `peer` is unknown or removed.
+  PeerChannel* channel(MemberId peer, Lane lane) const;
+  /// Makes a ping or pong. `known_there`: the urls_index that the receiver has reported.
+  Ping ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there);
+  void on_ping(MemberId from, const Ping& received);
+  void on_called_by(MemberId peer);
+  void on_unknown_caller(std::optional<Roster> roster);
+  void on_contradicted();
+
  private:
   /// An unknown member has connected. It may have been added while this member was down, and may lead by now. So the
   /// known peers are asked who belongs to the cluster. They may have left for good by now, so the caller sends its
@@ -61,11 +69,6 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   void run() override;
   void learn(const Roster& roster);
   void connect();
-
-  struct Channels {
-    PeerChannel urgent;
-    PeerChannel bulk;
-  };
 
   /// Ends the backoff of the channels to peers that have called.
   struct CallBack final : port::Task {
@@ -83,14 +86,15 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   CallBack call_back_{*this};
   Reconnect reconnect_{*this};
   PeerContext context_;
-  PeerAcceptor acceptor_;
+  PeerAcceptor acceptor_{context_};
   Prng prng_;
-  std::vector<Peer> replica_peers_;  ///< From the replica.
-  std::vector<Peer> roster_peers_;   ///< From a roster, until the replica knows them.
+  port::Task* contradicted_ = nullptr;
+  std::set<MemberId> callers_;
+  std::optional<Roster> new_introduction_;
   std::optional<Roster> introduction_;
   std::unique_ptr<PeerInquiry> inquiry_;
   Instant asks_again_at_ = Instant::from_nanoseconds(0);
-  std::map<MemberId, std::unique_ptr<Channels>> peers_;
+  Channels channels_;
 };
 
 }  // namespace metastore::net

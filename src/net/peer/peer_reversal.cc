@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "core/mvcc/hash.h"
-#include "net/peer/peer_acceptor.h"
-#include "net/peer/peer_channel.h"
+#include "net/peer/peer_link.h"
 
 namespace metastore::net {
 namespace {
@@ -31,7 +30,7 @@ bool is_plain(const std::string& url) {
 
 bool allows_plain(const std::vector<std::string>& urls) { return std::ranges::any_of(urls, is_plain); }
 
-std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerIdentity& dialed,
+std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerProcess& process,
                                       bool is_encrypted) {
   const auto refusal = [&](std::string_view cause) {
     return Refusal{RefusalReason::other_flags,
@@ -47,8 +46,7 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
         "the caller's --initial-advertise-peer-urls are not " + urls +
         "; start it with those. If it has moved, keep its new --listen-peer-urls, and then run 'member update'");
   }
-  const PeerIdentity& caller = reversal.hello.from;
-  if (dialed.run_id.is_known() && caller.run_id != dialed.run_id && caller.incarnation <= dialed.incarnation) {
+  if (process.is_superseded(reversal.hello.from)) {
     return refusal("a later process has run at its peer URL, so the caller has an older copy of its data; stop it");
   }
   if (!is_encrypted && !allows_plain(registered.urls)) {
@@ -58,7 +56,7 @@ std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& regi
 }
 
 void ReversalDialer::on_pong(const Ping& pong, const PeerAddress& address, Incarnation asker) {
-  const bool is_wanted = pong.wants_reversal && !context_.is_second_run;
+  const bool is_wanted = pong.wants_reversal && !context_.directory.is_second_run();
   if (std::exchange(asker_, asker) != asker || !is_wanted) {
     attempt_.reset();
     dialed_at_.reset();
@@ -76,35 +74,28 @@ void ReversalDialer::on_pong(const Ping& pong, const PeerAddress& address, Incar
   dialed_at_ = now;
   address_ = address;
   const std::uint64_t of_flags = hash_of_urls(context_.flags.urls);
-  if (pong.confirms_caller || newest_urls_hash() == of_flags) return dial(newest_urls_hash());
+  const std::uint64_t newest = hash_of_urls(context_.directory.own_urls());
+  if (pong.confirms_caller || newest == of_flags) return dial(newest);
   // No majority has confirmed this run. A reversal with the URLs of its flags is refused, which both sides log.
   if (!probes_.empty()) return dial(of_flags);
-  for (const auto& [key, channel] : context_.channels) {
+  for (const auto& [key, channel] : context_.link.channels()) {
     if (key.first != peer_ && key.second == Lane::urgent && context_.ports.table->has_voter(key.first))
       probes_[key.first] = channel->probe();
   }
   // With no third voter, nothing was committed without the peer.
-  if (probes_.empty()) dial(newest_urls_hash());
+  if (probes_.empty()) dial(newest);
 }
 
 void ReversalDialer::dial_if_confirmed() {
-  if (probes_.empty() || context_.is_second_run) return;
+  if (probes_.empty() || context_.directory.is_second_run()) return;
   const auto confirmed = std::ranges::count_if(probes_, [this](const auto& probe) {
-    const auto channel = context_.channels.find({probe.first, Lane::urgent});
-    return channel != context_.channels.end() && channel->second->has_confirmed(probe.second);
+    const PeerChannel* channel = context_.link.channel(probe.first, Lane::urgent);
+    return channel != nullptr && channel->is_connected() && channel->pings().has_confirmed(probe.second);
   });
   // This member counts too.
   if (2 * (confirmed + 1) <= std::ssize(probes_) + 1) return;
   probes_.clear();
-  dial(newest_urls_hash());
-}
-
-std::uint64_t ReversalDialer::newest_urls_hash() const {
-  const auto self = std::ranges::find(context_.members, context_.self.member, &Peer::id);
-  const auto applied = context_.applied_urls.members.find(context_.self.member);
-  const bool follows_update = context_.has_replicated && self != context_.members.end() &&
-                              applied != context_.applied_urls.members.end() && applied->second == self->urls;
-  return hash_of_urls(follows_update ? self->urls : context_.flags.urls);
+  dial(hash_of_urls(context_.directory.own_urls()));
 }
 
 void ReversalDialer::dial(std::uint64_t urls_hash) {
@@ -115,7 +106,7 @@ void ReversalDialer::dial(std::uint64_t urls_hash) {
 void ReversalDialer::on_connected(std::unique_ptr<port::Connection> connection) {
   attempt_.reset();
   const Reversal reversal{{context_.self, peer_, lane_}, mvcc::hash_of(context_.flags.name), urls_hash_};
-  context_.acceptor->reverse(std::move(connection), reversal, asker_);
+  context_.link.acceptor().reverse(std::move(connection), reversal, asker_);
 }
 
 }  // namespace metastore::net

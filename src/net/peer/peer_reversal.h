@@ -16,15 +16,15 @@
 #include <vector>
 
 #include "net/peer/peer_context.h"
+#include "net/peer/peer_process.h"
 
 namespace metastore::net {
 
 /// Whether a connection without TLS may be opened to a member with these URLs.
 bool allows_plain(const std::vector<std::string>& urls);
 
-/// Why the caller must not get the messages for `registered`; nothing if it may. `dialed`: the last run of that member
-/// that has answered a dial.
-std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerIdentity& dialed,
+/// Why the caller must not get the messages for `registered`; nothing if it may.
+std::optional<Refusal> judge_reversal(const Reversal& reversal, const Peer& registered, const PeerProcess& process,
                                       bool is_encrypted);
 
 /// In the member that cannot be dialed: opens the connections for one lane of one peer, and gives them to the acceptor.
@@ -38,8 +38,6 @@ class ReversalDialer final : private port::Connector {
   void dial_if_confirmed();
 
  private:
-  /// Of this member's URLs: those of its flags, or those of an update that it has applied.
-  std::uint64_t newest_urls_hash() const;
   void dial(std::uint64_t urls_hash);
   void on_connected(std::unique_ptr<port::Connection> connection) override;
   /// The peer asks again.

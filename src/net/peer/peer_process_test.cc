@@ -1,0 +1,42 @@
+#include "net/peer/peer_process.h"
+
+#include "net/peer/peer_pair_test.h"
+
+namespace metastore::net::peer_process_test {
+namespace {
+
+using enum PeerProcess::Route;
+
+TEST_CASE("a copy with the same incarnation is known only by its run id") {
+  const PeerIdentity holder = identity(2, 5, 70);
+  CHECK(PeerProcess::is_other(nullptr, holder, false) == false);
+  CHECK(PeerProcess::is_other(&holder, identity(2, 6), false) == true);
+  CHECK(!PeerProcess::is_other(&holder, identity(2, 5), false).has_value());
+  CHECK(PeerProcess::is_other(&holder, identity(2, 5, 71), true) == true);
+  CHECK(PeerProcess::is_other(&holder, holder, true) == false);
+  const PeerIdentity without_run_id = identity(2, 5);
+  CHECK(PeerProcess::is_other(&without_run_id, without_run_id, false) == false);
+}
+
+TEST_CASE("a process at a former URL is the member only if it has replicated") {
+  PeerProcess process;
+  const PeerIdentity sender = identity(2, 5, 70);
+  CHECK(!process.accept(sender, former_url, {.urls_index = LogIndex(1)}));
+  CHECK(!process.is_accepted(sender));
+  CHECK(process.accept(sender, former_url, {.urls_index = LogIndex(1), .has_replicated = true}));
+  CHECK(process.is_accepted(sender));
+}
+
+TEST_CASE("only a process at the URL supersedes others") {
+  PeerProcess process;
+  process.accept(identity(2, 5, 70), reversed, {});
+  CHECK(!process.is_superseded(identity(2, 4, 60)));
+  process.accept(identity(2, 5, 70), url, {});
+  CHECK(process.is_superseded(identity(2, 4, 60)));
+  CHECK(process.is_superseded(identity(2, 5, 71)));
+  CHECK(!process.is_superseded(identity(2, 5, 70)));
+  CHECK(!process.is_superseded(identity(2, 6, 80)));
+}
+
+}  // namespace
+}  // namespace metastore::net::peer_process_test
