@@ -17,9 +17,10 @@ void ElectionQuestion::see(const Scene& scene) {
   View& view = views_[scene.trace];
   if (scene.kind == Scene::Kind::end) return see_end(scene, view);
   if (scene.effects != nullptr && scene.effects->send_away && window_.contains(scene.at.wall)) {
-    const bool is_away = *scene.effects->send_away;
-    leaderless_.push_back({scene.at.wall, scene.name, is_away ? "sends_clients_away" : "takes_clients",
-                           is_away ? "cannot serve, and sends its clients away" : "takes clients again"});
+    const std::optional<AwayCause> cause = scene.effects->away_cause;
+    leaderless_.push_back(
+        {scene.at.wall, scene.name, cause ? "sends_clients_away" : "takes_clients",
+         cause ? "cannot serve, and sends its clients away: " + std::string(describe(*cause)) : "takes clients again"});
   }
   timeout_ = scene.replica->config().election_timeout;
   const raft::Raft& raft = scene.replica->raft();
@@ -67,11 +68,10 @@ void ElectionQuestion::see_leader(const Scene& scene, Reign& reign) {
     reign.clues.back().fact.fields.client(line.call->user, line.call->caller);
     reign.clues.back().successor = request.target;
   }
-  for (const LogLine& line : scene.effects->log_lines) {
-    const std::size_t arrow = std::min(line.message.find(" -> step down"), line.message.find(" -> hand over"));
-    if (arrow == std::string_view::npos) continue;
-    add_clue(reign, Cause::stepped_down, scene,
-             scene.name + " stepped down: " + std::string(line.message.substr(0, arrow)));
+  for (const raft::Resignation cause : scene.effects->resignations) {
+    // The inputs above tell more about these two.
+    if (cause != raft::Resignation::stopping && cause != raft::Resignation::requested)
+      add_clue(reign, Cause::stepped_down, scene, scene.name + " stepped down: " + std::string(describe(cause)));
   }
 }
 

@@ -281,7 +281,7 @@ bool Cluster::read(MemberId id, std::uint64_t context) {
 
 bool Cluster::transfer(MemberId from, MemberId to) {
   Output out;
-  const bool has_begun = node(from).raft->transfer_leadership(now, to, out);
+  const bool has_begun = node(from).raft->transfer_leadership(now, to, Resignation::requested, out);
   end_step(node(from), out);
   return has_begun;
 }

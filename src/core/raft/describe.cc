@@ -113,4 +113,17 @@ std::string describe(const Envelope& envelope) {
   return describe(envelope.from) + " > " + describe(envelope.to) + " " + describe(envelope.message);
 }
 
+std::string_view describe(Resignation cause) {
+  constexpr std::string_view texts[] = {"no quorum heard for an election timeout",
+                                        "disk stalled for an election timeout",
+                                        "this process did not run for too long (stopped, paused or starved)",
+                                        "committed configuration without this leader",
+                                        "entries do not reach a healthy quorum",
+                                        "another member reaches more voters",
+                                        "its files are damaged",
+                                        "it was told to stop",
+                                        "a client asked for it"};
+  return texts[static_cast<std::size_t>(cause)];
+}
+
 }  // namespace metastore::raft

@@ -229,9 +229,11 @@ void check_leadership(State& state, Output& out) {
   const bool is_stalled = disk_fails_at(state) <= state.now;
   std::string_view cause = is_stalled ? "disk stalled for an election timeout -> step down"
                                       : "no quorum heard for an election timeout -> step down";
+  out.resignations.push_back(is_stalled ? Resignation::stalled_disk : Resignation::silent_quorum);
   // A member that runs is woken for each heartbeat, however slow its disk is.
   if (state.now - state.leading().heartbeat_at >= state.config.election_timeout / 2) {
     cause = "this process did not run for too long (stopped, paused or starved) -> step down";
+    out.resignations.back() = Resignation::frozen;
   }
   log_line(out, LogLevel::warn, cause, {{"term", state.term}});
   if (is_stalled) hand_over_to_best(state, out);

@@ -256,17 +256,19 @@ void Raft::on_applied(LogIndex index, LogIndex checkpointed, std::uint64_t kept_
   state_->membership.compact(state_->log.compacted());
 }
 
-void Raft::step_down(Instant now, MemberId successor, Output& out) {
+void Raft::step_down(Instant now, MemberId successor, Resignation cause, Output& out) {
   ASSERT(state_->role == Role::leader);
   state_->now = now;
+  out.resignations.push_back(cause);
   send(*state_, successor, TimeoutNow{state_->term}, state_->vote_write, out);
   become_follower(*state_, state_->term, MemberId(), out);
   state_->election_deadline = state_->election_deadline + state_->config.election_timeout * 2;
 }
 
-bool Raft::transfer_leadership(Instant now, MemberId to, Output& out) {
+bool Raft::transfer_leadership(Instant now, MemberId to, Resignation cause, Output& out) {
   state_->now = now;
   if (state_->role != Role::leader || to == state_->config.id || !is_voter(state_->conf(), to)) return false;
+  out.resignations.push_back(cause);
   begin_handover(*state_, to, out);
   return true;
 }

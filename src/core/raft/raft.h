@@ -89,7 +89,8 @@ struct Output {
   std::vector<std::pair<MemberId, LogIndex>> snapshots_wasted;
   std::vector<LogRead> log_reads;  ///< Answered by on_log_read().
   std::vector<LogLine> log_lines;
-  // No decision depends on log_lines.
+  std::vector<Resignation> resignations;
+  // No decision depends on log_lines and resignations.
   METASTORE_FIELDS(log_writes, messages, reads_ready, reads_failed, snapshots_wanted, snapshots_offered,
                    snapshots_wasted, log_reads);
 };
@@ -142,10 +143,10 @@ class Raft {
   /// Starts a leader transfer (thesis 3.10): the leader accepts no proposals, waits until `to` has its whole log, and
   /// tells it to campaign. If there is no new leader after an election timeout, this member continues to lead and
   /// transferee() is 0 again. Returns false if this member does not lead, or `to` is not another voter.
-  bool transfer_leadership(Instant now, MemberId to, Output& out);
+  bool transfer_leadership(Instant now, MemberId to, Resignation cause, Output& out);
   /// Ends this leadership at once. `successor` is told to campaign, although it may lack entries. This member lets the
   /// others campaign first, because it would win with its longer log. Requires: it leads.
-  void step_down(Instant now, MemberId successor, Output& out);
+  void step_down(Instant now, MemberId successor, Resignation cause, Output& out);
   /// The best of `candidates` to lead next, or 0 if there is none. See choose_successor() in handover.h.
   MemberId choose_successor(Instant now, const std::vector<MemberId>& candidates) const;
   void rate(Instant now, MemberId peer, const Rating& rating);

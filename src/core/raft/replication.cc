@@ -67,6 +67,7 @@ void inform_removed(State& state, Output& out) {
 /// A leader steps down once a configuration without it is committed (thesis 4.2.2).
 void leave_if_removed(State& state, Output& out) {
   if (state.membership.index() > state.commit || is_voter(state.conf(), state.config.id)) return;
+  out.resignations.push_back(Resignation::removed);
   log_line(out, LogLevel::info, "committed configuration without this leader -> step down", {{"term", state.term}});
   hand_over_to_best(state, out);
   become_follower(state, state.term, MemberId(), out);

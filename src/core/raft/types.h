@@ -19,6 +19,22 @@ namespace metastore::raft {
 
 enum class EntryType : std::uint8_t { normal = 0, conf_change = 1 };
 
+/// Why a leader gives up its role without having seen a later term.
+enum class Resignation : std::uint8_t {
+  // It steps down.
+  silent_quorum,
+  stalled_disk,
+  frozen,
+  removed,
+  blocked_entries,
+  // It begins a transfer.
+  better_voter,
+  damaged,
+  stopping,
+  requested,
+};
+std::string_view describe(Resignation cause);
+
 struct Entry {
   Term term;
   LogIndex index;

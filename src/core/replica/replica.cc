@@ -251,6 +251,7 @@ void Replica::take_raft_output(Effects& effects) {
   move_to(effects.log_reads, output.log_reads);
   move_to(effects.messages, state_.messages());
   move_to(effects.log_lines, output.log_lines);
+  move_to(effects.resignations, output.resignations);
   for (const raft::ReadReady& ready : output.reads_ready) calls_.reads.confirm(ready.context, ready.index);
   if (!output.reads_ready.empty()) parts_.health.on_read_confirmed();
   output.reads_ready.clear();

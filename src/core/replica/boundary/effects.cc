@@ -44,6 +44,12 @@ std::string describe(const StreamEnd& end) {
 
 }  // namespace
 
+std::string_view describe(AwayCause cause) {
+  constexpr std::string_view texts[] = {"it has no leader", "its link to the leader drops large packets",
+                                        "it applies nothing, although it is behind", "no read is confirmed"};
+  return texts[static_cast<std::size_t>(cause)];
+}
+
 std::string describe(const Effects& effects) {
   std::string lines;
   for (const raft::LogWrite& write : effects.log_writes) lines += "log write " + raft::describe(write) + "\n";

@@ -129,6 +129,10 @@ enum class Corruption : std::uint8_t {
   outvoted,  ///< A majority of the voters agrees on another state (maintenance/outvote_check.h).
 };
 
+/// Why a member sends its clients away.
+enum class AwayCause : std::uint8_t { no_leader, blocked_link, stuck, unconfirmed_reads };
+std::string_view describe(AwayCause cause);
+
 struct Effects {
   std::vector<raft::LogWrite> log_writes;      ///< In order; may be merged. Answered by LogWritten.
   std::vector<raft::LogRead> log_reads;        ///< In any order. Answered by EntriesRead.
@@ -155,9 +159,11 @@ struct Effects {
   /// The member must stop. The store was freed for a snapshot that does not fit either, or that will not come.
   bool lacks_store = false;
   Instant wake_at = Instant::never();  ///< The latest value counts. Answered by Woken.
-  std::vector<LogLine> log_lines;      ///< In order. Not part of the hash.
+  std::vector<LogLine> log_lines;      ///< In order. Not part of the hash, like the causes below.
+  std::vector<raft::Resignation> resignations;
+  std::optional<AwayCause> away_cause;
   bool operator==(const Effects&) const = default;
-  // No decision depends on log_lines.
+  // No decision depends on log_lines, resignations and away_cause.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
                    lacks_store, wake_at, log_reads, send_away, stale_watches);

@@ -146,7 +146,7 @@ bool Health::try_step_down(Instant now, const Followers& followers) {
                                            {"commit-index", raft.commit_index().value()},
                                            {"last-index", raft.last_index().value()},
                                            {"back-off-ms", back_off_.milliseconds()}}});
-  raft.step_down(now, successor, state_.raft_output);
+  raft.step_down(now, successor, raft::Resignation::blocked_entries, state_.raft_output);
   return true;
 }
 
@@ -168,7 +168,7 @@ void Health::try_hand_over(Instant now, const Followers& followers) {
                                           {{"to", raft::describe(successor)},
                                            {"unreached-voters", ids_text(gained)},
                                            {"back-off-ms", back_off_.milliseconds()}}});
-  raft.transfer_leadership(now, successor, state_.raft_output);
+  raft.transfer_leadership(now, successor, raft::Resignation::better_voter, state_.raft_output);
 }
 
 std::vector<MemberId> Health::gained_by(Instant now, MemberId peer, const Followers& followers) const {
@@ -272,13 +272,13 @@ void Health::direct_clients(Instant now, Effects& effects) {
              !state_.is_learner()) {
     effects.send_away = is_away_ = true;
     ++state_.counts.send_aways;
-    const std::string reason = !state_.has_leader()          ? "it has no leader"
-                               : sick_since == blocked_since ? "its link to the leader drops large packets"
-                               : sick_since == stuck_since_  ? "it applies nothing, although it is behind"
-                                                             : "no read is confirmed";
+    effects.away_cause = !state_.has_leader()          ? AwayCause::no_leader
+                         : sick_since == blocked_since ? AwayCause::blocked_link
+                         : sick_since == stuck_since_  ? AwayCause::stuck
+                                                       : AwayCause::unconfirmed_reads;
     effects.log_lines.push_back({LogLevel::warn,
                                  "this member cannot serve; sending its clients away",
-                                 {{"reason", reason},
+                                 {{"reason", std::string(describe(*effects.away_cause))},
                                   {"for-ms", (now - sick_since).milliseconds()},
                                   disk_field(now, state_.raft),
                                   {"applied-index", applied_.value()},

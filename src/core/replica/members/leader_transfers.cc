@@ -19,7 +19,7 @@ void LeaderTransfers::begin(Instant now, const kv::MoveLeaderRequest& request, R
                             Effects& effects) {
   if (!state_.is_leader()) return calls_.refuse(id, ErrorCode::not_leader, effects);
   if (request.target == state_.config.member) return effects.replies.push_back({id, Bytes()});
-  if (!state_.raft.transfer_leadership(now, request.target, state_.raft_output)) {
+  if (!state_.raft.transfer_leadership(now, request.target, raft::Resignation::requested, state_.raft_output)) {
     return calls_.refuse(id, ErrorCode::bad_leader_transferee, effects);
   }
   transfers_.push_back({calls_.waiting.add(id, Waiting::For::read, now, deadline), request.target});
@@ -48,7 +48,8 @@ std::vector<raft::PeerStatus> LeaderTransfers::reachable_voters(Instant now) con
 void LeaderTransfers::begin_to_best_voter(Instant now) {
   const std::vector<raft::PeerStatus> voters = reachable_voters(now);
   if (voters.empty() || state_.raft.transferee() != MemberId()) return;
-  state_.raft.transfer_leadership(now, best_of(state_.raft, now, voters), state_.raft_output);
+  state_.raft.transfer_leadership(now, best_of(state_.raft, now, voters), raft::Resignation::damaged,
+                                  state_.raft_output);
 }
 
 void LeaderTransfers::resign(Instant now) {
@@ -62,7 +63,8 @@ void LeaderTransfers::resign(Instant now) {
   std::erase_if(voters, [](const raft::PeerStatus& peer) { return peer.match_index == LogIndex() || peer.is_probed; });
   if (voters.empty()) return;
   resigned_in_ = raft.term();
-  raft.transfer_leadership(now, tried_.emplace_back(best_of(raft, now, voters)), state_.raft_output);
+  raft.transfer_leadership(now, tried_.emplace_back(best_of(raft, now, voters)), raft::Resignation::stopping,
+                           state_.raft_output);
 }
 
 }  // namespace metastore

@@ -16,7 +16,7 @@ class LeaderTransfers {
   LeaderTransfers(ReplicaState& state, Calls& calls) : state_(state), calls_(calls) {}
 
   void begin(Instant now, const kv::MoveLeaderRequest& request, RequestId id, Instant deadline, Effects& effects);
-  /// If this member leads, transfers leadership to the best reachable voter.
+  /// If this damaged member leads, transfers leadership to the best reachable voter.
   void begin_to_best_voter(Instant now);
   /// The same for a member that stops, once in each term that it leads. It may be elected during its shutdown, for
   /// example by a leader that stops too. It tries each voter only once, so that two such members do not take turns.

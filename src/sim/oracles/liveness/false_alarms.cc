@@ -37,9 +37,9 @@ std::string_view FalseAlarmOracle::check_leader(const Replica& replica, bool ste
 std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects& effects) {
   const Duration timeout = std::max(replica.config().election_timeout, Duration::seconds(1));
   std::string_view wrong;
-  for (const LogLine& line : effects.log_lines) {
-    const bool steps_down = line.message.starts_with("entries do not reach");
-    if (steps_down || line.message.ends_with("-> hand over")) wrong = check_leader(replica, steps_down, timeout);
+  for (const raft::Resignation cause : effects.resignations) {
+    const bool steps_down = cause == raft::Resignation::blocked_entries;
+    if (steps_down || cause == raft::Resignation::better_voter) wrong = check_leader(replica, steps_down, timeout);
   }
   for (const MemberId id : std::exchange(reporters_, {})) heard_at_[id] = now_;
   const LogIndex applied = replica.progress().applied;
@@ -55,6 +55,11 @@ std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects
   if (effects.send_away == true && now_ < std::min({applied_at_, led_at_, read_at_}) + timeout * 5 &&
       !loses_large_messages(timeout))
     return "sends its clients away, although it makes progress";
+  if ((effects.away_cause == AwayCause::no_leader && replica.raft().leader() != MemberId()) ||
+      (effects.away_cause == AwayCause::stuck && now_ < applied_at_ + timeout * 5) ||
+      (effects.away_cause == AwayCause::unconfirmed_reads && now_ < read_at_ + timeout * 5) ||
+      effects.away_cause.has_value() != (effects.send_away == true))
+    return "sends its clients away for a wrong cause";
   return wrong;
 }
 

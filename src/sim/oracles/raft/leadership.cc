@@ -10,9 +10,7 @@ void LeadershipOracle::on_input(const Input& input, const Allegiance& before) {
   const Event& event = input.event;
   cause_ = !leads() && now_ >= leader_heard_at_ + terms_.election_timeout ? Cause::silence : Cause::none;
   is_report_ = holds_alternative<PeerReported>(event);
-  if (is_report_ && leads()) {
-    cause_ = Cause::other;
-  } else if (const auto* envelope = get_if<Envelope>(&event)) {
+  if (const auto* envelope = get_if<Envelope>(&event)) {
     if (hear(*envelope)) cause_ = Cause::other;
   } else if (holds_alternative<Woken>(event)) {
     if (leads()) cause_ = cause_to_step_down(before.voters);
@@ -68,7 +66,8 @@ void LeadershipOracle::see(const Allegiance& current) {
   if (current.leader != last_.leader || current.term != last_.term) {
     if (leads()) {
       const bool is_removed = std::ranges::count(current.voters, terms_.self) == 0;
-      if (cause_ == Cause::none && !is_removed) wrong_ = "steps down without a cause";
+      if (is_report_) owed_ = raft::Resignation::blocked_entries;
+      if (cause_ == Cause::none && !is_removed && !is_report_) wrong_ = "steps down without a cause";
       has_left_for_silence_ = cause_ == Cause::silence;
       may_name_successor_ = true;
     } else if (last_.leader != MemberId() && cause_ == Cause::none) {
@@ -77,8 +76,10 @@ void LeadershipOracle::see(const Allegiance& current) {
     led_since_ = now_;
     sent_at_.clear();
   }
-  if (current.is_transferring && !last_.is_transferring && !is_leaving_ && transfers_asked_.empty() && !is_report_)
-    wrong_ = "transfers leadership without a request";
+  if (current.is_transferring && !last_.is_transferring) {
+    if (is_report_) owed_ = raft::Resignation::better_voter;
+    if (!is_report_ && !is_leaving_ && transfers_asked_.empty()) wrong_ = "transfers leadership without a request";
+  }
   may_name_successor_ = may_name_successor_ || current.is_transferring;
   last_ = {current.term, current.leader, current.is_transferring};
 }
@@ -105,6 +106,8 @@ void LeadershipOracle::check_messages(const Effects& effects, std::span<const Me
 
 std::string_view LeadershipOracle::on_turn(const Effects& effects, const Allegiance& after) {
   see(after);
+  if (const auto owed = std::exchange(owed_, {}); owed && std::ranges::count(effects.resignations, *owed) == 0)
+    wrong_ = "resigns at a health report, and gives no cause for that";
   for (const raft::LogWrite& write : effects.log_writes) unwritten_.emplace_back(write.id, now_);
   for (const Reply& reply : effects.replies) transfers_asked_.erase(reply.id);
   check_messages(effects, after.voters);

@@ -67,9 +67,10 @@ class LeadershipOracle {
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
   std::set<RequestId> transfers_asked_;
   bool is_leaving_ = false;  ///< It stops, or its files are damaged.
-  bool is_report_ = false;   ///< The last input. liveness/no-false-alarm checks what follows from it.
+  bool is_report_ = false;   ///< The last input.
   bool has_left_for_silence_ = false;
   // Of this turn.
+  std::optional<raft::Resignation> owed_;  ///< The effects must have it, so that liveness/no-false-alarm checks it.
   bool may_name_successor_ = false;
   bool has_heartbeat_ = false;
   std::string_view wrong_;
