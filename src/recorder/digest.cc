@@ -89,14 +89,11 @@ struct Digest {
   void put(const std::vector<raft::LogRead>* reads) {
     for (const raft::LogRead& read : *reads) write_value(*this, read);
   }
-  void put(const std::optional<mvcc::RevisionPair>* lost_record) {
-    if (lost_record->has_value()) write_value(*this, **lost_record);
-  }
-  void put(const std::optional<bool>* change) {
-    if (change->has_value()) write_value(*this, **change);
-  }
-  void put(const std::optional<LogLoss>* loss) {
-    if (loss->has_value()) write_value(*this, **loss);
+  template <typename T>
+    requires(std::is_same_v<T, mvcc::RevisionPair> || std::is_same_v<T, bool> || std::is_same_v<T, LogLoss> ||
+             std::is_same_v<T, HealthReports>)
+  void put(const std::optional<T>* effect) {
+    if (effect->has_value()) write_value(*this, **effect);
   }
 
   std::uint64_t sum = 1;

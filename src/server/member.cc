@@ -389,14 +389,6 @@ std::string LocalMember::members() const { return members_json(replica().members
 
 bool LocalMember::is_learner() const { return replica().status().is_learner; }
 
-std::optional<HealthReport> LocalMember::health() const {
-  if (!replica().config().avoids_sick_members) return std::nullopt;
-  HealthReport report = replica().health().report(ports_.loop.now());
-  // Without --auto-rejoin, the replica does not learn of damage.
-  if (scrub_ != nullptr && scrub_->finding()) report.can_lead = false;
-  return report;
-}
-
 bool LocalMember::awaits_peers() const {
   const Instant now = ports_.loop.now();
   const auto is_down = [&](MemberId voter) {

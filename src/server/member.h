@@ -113,7 +113,6 @@ class LocalMember final : private port::MemberFacts {
     LogIndex applied_index() const override { return member.replica().progress().applied; }
     bool has_member(MemberId id) const override { return find(id) != nullptr; }
     bool has_voter(MemberId id) const override { return has_member(id) && !find(id)->is_learner; }
-    std::optional<HealthReport> health() const override { return member.health(); }
     const LocalMember& member;
   };
 
@@ -130,7 +129,6 @@ class LocalMember final : private port::MemberFacts {
   bool has_leader() const override;
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
-  std::optional<HealthReport> health() const;
   bool has_started() const override { return gateway_.serves_since() != Instant::never(); }
   bool sends_clients_away() const override { return replica().health().sends_clients_away(); }
   bool awaits_peers() const override;

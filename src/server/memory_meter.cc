@@ -11,7 +11,6 @@ constexpr Duration measure_interval = Duration::milliseconds(10);
 }  // namespace
 
 void MemoryMeter::measure(Instant now, std::vector<Input>& inputs) {
-  of_.link.take_reports(inputs);
   const Memory& memory = of_.host.replica().memory();
   const auto report = [&](Use use, std::uint64_t bytes) {
     if (memory.is_outdated(use, bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});

@@ -22,7 +22,7 @@ class MemoryMeter final : public port::Meter {
     Host& host;
     api::Gateway& gateway;
     const api::LockService& locks;
-    net::PeerLink& link;
+    const net::PeerLink& link;
     const std::unique_ptr<archive::Archiver>& archiver;  ///< May be null, like the process.
     const port::Process* process;
   };

@@ -154,6 +154,7 @@ void Scrub::end_pass() {
   if (limits_.scrub_interval_ms > 0) ports_.loop.run_at(timer_, ports_.loop.now() + interval_of(limits_));
   if (std::exchange(checks_values_, false)) return ports_.log.log({{LogLevel::info, "checked all values on disk", {}}});
   ++passes_;
+  if (finding_.has_value() == status_.ok()) ports_.jobs.inbox.post(ScrubEnded{!status_.ok()});
   finding_ = status_ ? std::nullopt : std::optional(status_.error());
   if (!finding_) return ports_.log.log({{LogLevel::info, "the scrub found no damage", {}}});
   ports_.log.log({{LogLevel::error, "the scrub found that a restart may fail", {{"error", finding_->message()}}}});

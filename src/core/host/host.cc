@@ -49,6 +49,13 @@ void Host::post(Event event) {
   if (replica_ != nullptr) loop_.run_soon(*this);
 }
 
+void Host::post_for_next_turn(Event event) {
+  // A member without a deadline may have no next turn.
+  constexpr std::size_t waiting_max = 256;
+  if (inbox_.size() >= waiting_max) return post(std::move(event));
+  inbox_.push_back({Instant(), std::move(event)});
+}
+
 void Host::storage_failed(const port::StorageError& error) {
   if (failed_) return;
   failed_ = true;
@@ -103,6 +110,7 @@ void Host::execute(Effects effects) {
   if (!effects.image_steps.empty()) executors_->checkpoints.stage(std::move(effects.image_steps));
   if (effects.defragment) executors_->checkpoints.defragment();
   if (effects.peers) executors_->peers.set_peers(std::move(*effects.peers));
+  if (effects.reports) executors_->peers.set_reports(*effects.reports);
   if (!effects.messages.empty()) executors_->peers.send(std::move(effects.messages));
   if (effects.serve) {
     executors_->clients.serve();

@@ -46,6 +46,7 @@ class Host final : public port::Inbox, private port::Task {
   void record_with(port::Recorder& recorder) { recorder_ = &recorder; }
   void archive_with(port::AppliedSink& archive);
   void post(Event event) override;
+  void post_for_next_turn(Event event) override;
   void storage_failed(const port::StorageError& error) override;
 
   /// Requires: started.

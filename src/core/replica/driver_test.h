@@ -83,6 +83,7 @@ struct Driver {
     for (PasswordCheck& check : effects.password_checks) password_checks.push_back(std::move(check));
     for (mvcc::Fetch& fetch : effects.fetches) fetches.push_back(std::move(fetch));
     if (effects.lost_record) lost_record = effects.lost_record;
+    reports = effects.reports.value_or(reports);
     serves = serves || effects.serve;
     has_stale_watches = effects.stale_watches.value_or(has_stale_watches);
     is_corrupt = is_corrupt || effects.stop_as_corrupt != Corruption::none;
@@ -289,6 +290,7 @@ struct Driver {
   std::optional<mvcc::RevisionPair> lost_record;
   int defragmentations = 0;  ///< How many were requested.
   bool serves = false;
+  HealthReports reports;
   bool has_stale_watches = false;
   bool is_corrupt = false;
   std::uint64_t expected = 0;  ///< The size of the message that received() is reading.

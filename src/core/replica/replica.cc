@@ -84,6 +84,8 @@ void Replica::step(const Input& input, Effects& effects) {
         state_.raft.on_peer_unreachable(now, event.peer, state_.raft_output);
       },
       [&](const PeerReported& event) { parts_.health.on_report(now, event); },
+      [&](const LinkChanged& event) { parts_.health.on_link(event); },
+      [&](const ScrubEnded& event) { parts_.health.on_scrub(event); },
       [&](const Expelled&) { parts_.peers.on_expelled(now); },
       [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
@@ -427,6 +429,7 @@ bool Replica::can_be_saved() const {
 std::optional<std::vector<Event>> Replica::change_host() {
   if (!parts_.snapshots.is_idle() || !parts_.backups.is_idle()) return std::nullopt;
   parts_.peers.on_replaced();
+  parts_.health.on_new_host();
   state_.holds.repeat_fetches();
   std::vector<Event> owed;
   if (const auto write = state_.raft.unfinished_write()) owed.emplace_back(LogWritten{*write});

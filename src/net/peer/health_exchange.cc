@@ -22,7 +22,10 @@ void HealthExchange::on_ping(Instant now, MemberId from, const Ping& ping) {
   Link& link = links_[from];
   if (ping.padding > 0) link.probed_until = now + probe_interval + evidence_time;
   if (link.run == ping.run_id && ping.report_number <= link.report_number) return;
+  const LinkChanged before{from, link.is_blocked_here, link.is_probed};
   check_connections(now, ping, link);
+  link.is_probed = now < link.probed_until;
+  if (const LinkChanged after{from, link.is_blocked_here, link.is_probed}; after != before) inbox_.post(after);
   link.run = ping.run_id;
   link.report_number = ping.report_number;
   link.reported_at = now;
@@ -31,8 +34,7 @@ void HealthExchange::on_ping(Instant now, MemberId from, const Ping& ping) {
 
   if (now < link.next_input_at) return;
   link.next_input_at = now + input_interval;
-  PeerReported& input = waiting_[from] = {from, now, ping.report};
-  input.report.is_blocked = link.is_blocked();
+  inbox_.post_for_next_turn(PeerReported{from, now, ping.report});
 }
 
 bool HealthExchange::wants_probes(Instant now) const {
@@ -50,19 +52,15 @@ void HealthExchange::check_connections(Instant now, const Ping& ping, Link& link
   if (link.urgent.has_lost_message(now) || link.bulk.has_lost_message(now)) wants_probes_until_ = now + probing_time;
 }
 
-void HealthExchange::attach(Instant now, MemberId to, std::optional<HealthReport> report, Ping& ping) {
-  if (!report) return;
+void HealthExchange::attach(Instant now, MemberId to, Ping& ping) {
+  if (!reports_) return;
   const Link& link = links_[to];
   // A member without clients sends no large messages, so only probes show whether the fault lasts.
-  if (!report->serves && link.is_blocked() && now < probes_until_) wants_probes_until_ = now + probing_time;
+  if (!reports_->common.serves && link.is_blocked() && now < probes_until_) wants_probes_until_ = now + probing_time;
   ping.report_number = ++sent_;
   ping.is_receiving = now < link.receives_until;
   ping.wants_probes = wants_probes(now);
-  ping.report = *std::move(report);
-  ping.report.is_blocked = link.is_blocked_here;
-  for (const auto& [id, other] : links_) {
-    if (now < other.probed_until && other.is_fresh(now) && !other.is_blocked()) ping.report.probed.push_back(id);
-  }
+  ping.report = reports_->to(to);
 }
 
 void HealthExchange::pad(Instant now, MemberId to, Ping& pong) {
@@ -71,10 +69,6 @@ void HealthExchange::pad(Instant now, MemberId to, Ping& pong) {
   if (now >= probes_until_ || now < link.next_probe_at || link.report_number == 0 || pong.number == 0) return;
   link.next_probe_at = now + probe_interval;
   pong.padding = probe_bytes;
-}
-
-void HealthExchange::take(std::vector<Input>& inputs) {
-  while (!waiting_.empty()) inputs.push_back({{}, std::move(waiting_.extract(waiting_.begin()).mapped())});
 }
 
 }  // namespace metastore::net

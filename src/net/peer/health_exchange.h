@@ -1,6 +1,5 @@
-// Carries health reports in pings and pongs, and adds what only the peer link can see. Two members have four
-// connections, so a report gets through while some of them are blocked. The newest report of each peer waits here for
-// the replica's next turn.
+// Carries the replica's health reports in pings and pongs, and tells the replica what only the peer link can see. Two
+// members have four connections, so a report gets through while some of them are blocked.
 //
 // With a wrong MTU, small packets arrive, but a large one is lost and blocks its connection. A member whose connection
 // falls silent after a large message cannot tell which end is at fault. So it asks for probes: while a link is blocked,
@@ -12,15 +11,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <vector>
 
-#include "core/replica/boundary/input.h"
+#include "core/host/port/executors.h"
 #include "net/peer/peer_codec.h"
 
 namespace metastore::net {
 
 class HealthExchange {
  public:
+  explicit HealthExchange(port::Inbox& inbox) : inbox_(inbox) {}
+
+  void set_reports(const HealthReports& reports) { reports_ = reports; }
   void on_sent(Instant now, MemberId to, Lane lane, std::uint64_t bytes) {
     if (bytes > small_packet_bytes) links_[to].connection(lane).sent_large_at = now;
   }
@@ -30,10 +31,9 @@ class HealthExchange {
   void on_part(Instant now, MemberId from) { links_[from].receives_until = now + evidence_time; }
   void on_ping(Instant now, MemberId from, const Ping& ping);
 
-  void attach(Instant now, MemberId to, std::optional<HealthReport> report, Ping& ping);
+  void attach(Instant now, MemberId to, Ping& ping);
   /// Makes a pong a probe, if one is due.
   void pad(Instant now, MemberId to, Ping& pong);
-  void take(std::vector<Input>& inputs);
 
  private:
   /// Three pings.
@@ -64,6 +64,7 @@ class HealthExchange {
     bool is_blocked_there = false;
 
     bool is_blocked_here = false;
+    bool is_probed = false;
     Instant receives_until;
     Instant probed_until;
     Instant next_probe_at;
@@ -73,11 +74,12 @@ class HealthExchange {
   bool wants_probes(Instant now) const;
   void check_connections(Instant now, const Ping& ping, Link& link);
 
+  port::Inbox& inbox_;
+  std::optional<HealthReports> reports_;  ///< None if this member takes no part.
   std::uint64_t sent_ = 0;
   Instant wants_probes_until_;
   Instant probes_until_;
   std::map<MemberId, Link> links_;
-  std::map<MemberId, PeerReported> waiting_;
 };
 
 }  // namespace metastore::net

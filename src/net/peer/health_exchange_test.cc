@@ -6,10 +6,11 @@ namespace metastore::net::health_exchange_test {
 namespace {
 
 /// A member that has just sent a large message to its only peer.
-struct Sender {
+struct Sender : port::Inbox {
   enum class Way : std::uint8_t { open, narrow, blocked };
 
   Sender() {
+    exchange.set_reports({});
     probe_bytes_in(2, Way::open);
     exchange.on_sent(now, peer, Lane::urgent, 12'000);
   }
@@ -25,30 +26,35 @@ struct Sender {
       received.padding = sent.wants_probes ? 1 : 0;
       exchange.on_ping(now, peer, received);
       sent = {.number = 1, .run_id = {}};
-      exchange.attach(now, peer, HealthReport(), sent);
+      exchange.attach(now, peer, sent);
       exchange.pad(now, peer, sent);
       bytes += sent.padding;
     }
     return bytes;
   }
 
+  void post(Event event) override { link = get_as<LinkChanged>(event); }
+  void post_for_next_turn(Event event) override { CHECK(get_as<PeerReported>(event).report == received.report); }
+  void storage_failed(const port::StorageError&) override { UNREACHABLE(); }
+
   const MemberId peer{2};
   Instant now = Instant() + Duration::seconds(100);
-  HealthExchange exchange;
+  HealthExchange exchange{*this};
+  LinkChanged link;
   Ping received;
   Ping sent;
 };
 
 TEST_CASE_FIXTURE(Sender, "a message that is still arriving causes no probe") {
   CHECK(probe_bytes_in(20, Way::narrow) == 0);
-  CHECK(!sent.report.is_blocked);
+  CHECK(!link.is_blocked);
 }
 
 TEST_CASE_FIXTURE(Sender, "probes take little of a link, and end with the fault") {
   CHECK(probe_bytes_in(19, Way::blocked) == 50'000);
-  CHECK(sent.report.is_blocked);
+  CHECK(link.is_blocked);
   CHECK(probe_bytes_in(20, Way::open) == 0);
-  CHECK(!sent.report.is_blocked);
+  CHECK(!link.is_blocked);
 }
 
 }  // namespace

@@ -76,7 +76,7 @@ struct PeerContext {
   const PeerFlags flags;
   FrameBudget budget;
   PeerDirectory directory{self.member, flags.urls};
-  HealthExchange health = {};
+  HealthExchange health{ports.inbox};
   PeerCounts counts = {};
 };
 

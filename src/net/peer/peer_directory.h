@@ -16,8 +16,6 @@ class MemberTable {
   virtual LogIndex applied_index() const = 0;
   virtual bool has_member(MemberId id) const = 0;
   virtual bool has_voter(MemberId id) const = 0;
-  /// None if this member takes no part in the exchange.
-  virtual std::optional<HealthReport> health() const { return std::nullopt; }
 
  protected:
   ~MemberTable() = default;

@@ -39,8 +39,7 @@ PeerChannel* PeerLink::channel(MemberId peer, Lane lane) const {
 Ping PeerLink::ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there) {
   Ping made{.number = number, .run_id = self().run_id};
   context_.directory.attach(known_there, made);
-  if (known_there && context_.ports.table != nullptr)
-    context_.health.attach(context_.ports.loop.now(), to, context_.ports.table->health(), made);
+  if (known_there) context_.health.attach(context_.ports.loop.now(), to, made);
   return made;
 }
 

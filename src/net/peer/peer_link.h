@@ -32,6 +32,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   PeerAcceptor& acceptor() { return acceptor_; }
   void send(std::vector<Envelope> messages) override;
   void set_peers(std::vector<Peer> peers) override;
+  void set_reports(const HealthReports& reports) override { context_.health.set_reports(reports); }
 
   /// Whether messages of every size reach `peer` now, as far as this member can know.
   bool is_connected(MemberId peer) const { return answering(peer) && channel(peer, Lane::bulk)->is_connected(); }
@@ -41,7 +42,6 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   const std::optional<Roster>& introduction() const { return introduction_; }
   /// Whether `peer` has answered the last call by refusing this member's data directory.
   bool is_refused_by(MemberId peer) const;
-  void take_reports(std::vector<Input>& inputs) { context_.health.take(inputs); }
   std::uint64_t held_bytes() const;
   /// See PeerChannel::answering().
   const PeerIdentity* answering(MemberId peer) const;

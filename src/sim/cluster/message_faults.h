@@ -48,6 +48,7 @@ class MessageFaults final : public port::PeerExecutor {
 
   void send(std::vector<Envelope> messages) override;
   void set_peers(std::vector<Peer> peers) override;
+  void set_reports(const HealthReports& reports) override { link_->set_reports(reports); }
   /// The peer is found at `url`, whatever the member table says.
   void redirect(MemberId peer, std::string url) { urls_[peer] = std::move(url); }
 

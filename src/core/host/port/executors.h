@@ -21,6 +21,8 @@ class Inbox {
  public:
   virtual ~Inbox() = default;
   virtual void post(Event event) = 0;
+  /// The event causes no turn of its own.
+  virtual void post_for_next_turn(Event event) { post(std::move(event)); }
   /// Takes a ClientRequest or a StreamOpened, with the credentials of its caller.
   virtual void post_call(Event event, const Credentials&) { post(std::move(event)); }
   /// Storage cannot be trusted any more. The member stops now, and no further event is stepped (law 4).
@@ -90,6 +92,7 @@ class PeerExecutor {
   /// Replaces the list of peers. Messages that wait for a removed peer are dropped. This member is in the list too, for
   /// peers that do not know its URLs yet.
   virtual void set_peers(std::vector<Peer> peers) = 0;
+  virtual void set_reports(const HealthReports&) {}
 };
 
 /// Sees every input before it is stepped, and the effects of each turn before they are executed.
@@ -100,7 +103,7 @@ class Observer {
   virtual void on_effects(const Effects& effects) = 0;
 };
 
-/// Adds the inputs that cause no turn of their own: memory, and the health of peers. It is asked before each turn.
+/// Adds the inputs about memory. It is asked before each turn.
 class Meter {
  public:
   virtual void measure(Instant now, std::vector<Input>& inputs) = 0;

@@ -66,7 +66,7 @@ struct Config {
   bool is_redacted = false;   ///< In a replay with other values: hashes of the original state cannot match.
   /// In a replay of a version before 0.6: watch events copy their values, and no progress follows a failed txn.
   bool is_before_0_6 = false;
-  bool is_before_0_8 = false;  ///< Likewise: watch events come with the store's revision in their header.
+  bool is_before_0_8 = false;  ///< Likewise: watch headers have the store's revision, and reports are no effect.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.
   std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.

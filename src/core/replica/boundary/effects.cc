@@ -50,6 +50,15 @@ std::string_view describe(AwayCause cause) {
   return texts[static_cast<std::size_t>(cause)];
 }
 
+std::string describe(const HealthReport& report) {
+  return std::string(report.serves ? "serves" : "does not serve") + ", has applied " +
+         std::to_string(report.applied.value()) + ", and reaches " + std::to_string(report.reached.size()) +
+         (report.can_lead   ? ""
+          : report.can_vote ? "; cannot lead"
+                            : "; cannot vote") +
+         (report.is_blocked ? "; a connection is blocked" : "");
+}
+
 std::string describe(const Effects& effects) {
   std::string lines;
   for (const raft::LogWrite& write : effects.log_writes) lines += "log write " + raft::describe(write) + "\n";
@@ -77,6 +86,10 @@ std::string describe(const Effects& effects) {
   if (effects.peers.has_value()) {
     lines += "peers: " + std::to_string(effects.peers->size()) + "\n";
     for (const Peer& peer : *effects.peers) lines += describe(peer) + "\n";
+  }
+  if (effects.reports) {
+    lines += "report: " + describe(effects.reports->common) + "\n";
+    for (const MemberId id : effects.reports->blocked) lines += "report a blocked link to " + raft::describe(id) + "\n";
   }
   if (effects.serve) lines += "serve\n";
   if (effects.send_away) lines += *effects.send_away ? "send clients away\n" : "take clients again\n";

@@ -19,6 +19,7 @@
 #include "core/base/variant.h"
 #include "core/mvcc/holds.h"
 #include "core/raft/types.h"
+#include "core/replica/boundary/health_report.h"
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/stored/checkpoint.h"
 #include "core/watch/bundle.h"
@@ -147,6 +148,7 @@ struct Effects {
   bool defragment = false;                     ///< Rewrite the file after the checkpoint. Answered by Defragmented.
   std::vector<mvcc::Fetch> fetches;            ///< In any order. Answered by Fetched.
   std::optional<std::vector<Peer>> peers;      ///< All members. The latest list replaces the earlier ones.
+  std::optional<HealthReports> reports;        ///< Pings repeat the latest ones.
   bool serve = false;                          ///< The member is ready: accept clients. Emitted once.
   std::optional<bool> send_away;               ///< Send the clients to other members, or take them again.
   std::optional<bool> stale_watches;           ///< Meanwhile: whether its watches get no events, and must end.
@@ -166,7 +168,7 @@ struct Effects {
   // No decision depends on log_lines, resignations and away_cause.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
-                   lacks_store, wake_at, log_reads, send_away, stale_watches);
+                   lacks_store, wake_at, log_reads, send_away, stale_watches, reports);
 };
 
 std::string describe(const Effects& effects);

@@ -3,6 +3,8 @@
 #ifndef METASTORE_CORE_REPLICA_BOUNDARY_HEALTH_REPORT_H_
 #define METASTORE_CORE_REPLICA_BOUNDARY_HEALTH_REPORT_H_
 
+#include <algorithm>
+#include <string>
 #include <vector>
 
 #include "core/base/fields.h"
@@ -19,11 +21,25 @@ struct HealthReport {
   bool can_lead = false;  ///< It is also undamaged, and has not stepped down recently.
   LogIndex applied;
   std::vector<MemberId> reached;  ///< The peers that it is connected to and has reports from.
-  // The peer link sets these (net/peer/health_exchange.h).
-  bool is_blocked = false;       ///< Between sender and receiver, reports arrive, but a connection carries nothing.
-  std::vector<MemberId> probed;  ///< After the loss of a large message: the peers whose large packets arrive here.
+  bool is_blocked = false;        ///< Between sender and receiver, reports arrive, but a connection carries nothing.
+  std::vector<MemberId> probed;   ///< After the loss of a large message: the peers whose large packets arrive here.
   bool operator==(const HealthReport&) const = default;
   METASTORE_FIELDS(serves, can_vote, can_lead, applied, reached, is_blocked, probed);
+};
+std::string describe(const HealthReport& report);
+
+/// A member's reports to all peers. They differ only in `is_blocked`.
+struct HealthReports {
+  HealthReport to(MemberId peer) const {
+    HealthReport one = common;
+    one.is_blocked = std::ranges::count(blocked, peer) > 0;
+    return one;
+  }
+
+  HealthReport common;
+  std::vector<MemberId> blocked;
+  bool operator==(const HealthReports&) const = default;
+  METASTORE_FIELDS(common, blocked);
 };
 
 }  // namespace metastore

@@ -52,11 +52,13 @@ struct EventDescriber {
 
   std::string operator()(const PeerLost& event) { return "peer " + raft::describe(event.peer) + " lost"; }
   std::string operator()(const PeerReported& event) {
-    const HealthReport& report = event.report;
-    return "peer " + raft::describe(event.peer) + (report.serves ? " serves" : " does not serve") + ", has applied " +
-           std::to_string(report.applied.value()) + ", and reaches " + std::to_string(report.reached.size()) +
-           (report.is_blocked ? "; a connection is blocked" : "");
+    return "peer " + raft::describe(event.peer) + " " + describe(event.report);
   }
+  std::string operator()(const LinkChanged& event) {
+    return "link to " + raft::describe(event.peer) + (event.is_blocked ? " blocked" : " open") +
+           (event.is_probed ? ", probed" : "");
+  }
+  std::string operator()(const ScrubEnded& event) { return event.has_finding ? "scrub failed" : "scrub passed"; }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }
   std::string operator()(const ImageStaged& event) {

@@ -61,6 +61,22 @@ struct PeerReported {
   METASTORE_FIELDS(peer, at, report);
 };
 
+/// What this member's connections show about the link to a peer has changed (net/peer/health_exchange.h).
+struct LinkChanged {
+  MemberId peer;
+  bool is_blocked = false;  ///< The peer's reports arrive, but a connection to it carries nothing.
+  bool is_probed = false;   ///< Its large packets have arrived lately.
+  bool operator==(const LinkChanged&) const = default;
+  METASTORE_FIELDS(peer, is_blocked, is_probed);
+};
+
+/// A pass of the scrub has had another result than the one before.
+struct ScrubEnded {
+  bool has_finding = false;
+  bool operator==(const ScrubEnded&) const = default;
+  METASTORE_FIELDS(has_finding);
+};
+
 /// A peer reports that this member has been removed from the cluster.
 struct Expelled {
   MemberId by;
@@ -248,7 +264,7 @@ using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, Batc
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
                       RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead,
-                      PeerReported>;
+                      PeerReported, LinkChanged, ScrubEnded>;
 
 struct Input {
   Instant now;

@@ -47,9 +47,19 @@ bool Health::is_reported_down(Instant now, MemberId member) const {
   return has_any;
 }
 
-HealthReport Health::report(Instant now) const {
+void Health::on_new_host() {
+  links_.clear();
+  reported_.reset();
+  reports_at_ = Instant();
+}
+
+void Health::report(Instant now, Effects& effects) {
+  if (!state_.config.avoids_sick_members || now < reports_at_) return;
+  // Under load, turns are far more frequent than pings.
+  reports_at_ = now + Duration::milliseconds(50);
   const raft::Raft& raft = state_.raft;
-  HealthReport made{.applied = state_.applied_index};
+  HealthReports all{.common = {.applied = state_.applied_index}};
+  HealthReport& made = all.common;
   // No read is confirmed before the leader has committed an entry of its term.
   const bool is_current = made.applied >= raft.compacted_index() && raft.mark_at(made.applied).term == raft.term();
   made.serves = publication_.serves() && !is_stopping_ && !is_away_ && !state_.is_learner() && state_.has_leader() &&
@@ -57,14 +67,21 @@ HealthReport Health::report(Instant now) const {
   const bool is_untested = now < probed_until_ && now >= synced_at_ + timeout() * 3;
   made.can_vote = !is_stopping_ && !is_untested && raft.disk_busy_since() > now - timeout();
   const bool is_damaged = replacements_.is_damaged() || state_.applier->alarms().is_raised(kv::AlarmType::corrupt);
-  made.can_lead = made.can_vote && !is_damaged && now >= std::max(declines_until_, backs_off_until_);
+  made.can_lead = made.can_vote && !is_damaged && !has_finding_ && now >= std::max(declines_until_, backs_off_until_);
   for (const auto& [id, peer] : peers_) {
     if (is_fresh(now, peer.at) && changes_.is_connected(id, now)) made.reached.push_back(id);
   }
-  return made;
+  for (const auto& [id, link] : links_) {
+    if (link.is_blocked) all.blocked.push_back(id);
+    if (link.is_probed && !link.is_blocked && has_report(now, id) && !peers_.at(id).report.is_blocked)
+      made.probed.push_back(id);
+  }
+  if (all != reported_) effects.reports = reported_ = std::move(all);
 }
 
-void Health::on_report(Instant now, const PeerReported& event) {
+void Health::on_report(Instant now, PeerReported event) {
+  // A link is blocked if either end says so.
+  event.report.is_blocked |= links_[event.peer].is_blocked;
   // Evidence does not span a silence, such as a pause of this process.
   std::erase_if(peers_, [&](const auto& peer) { return !is_fresh(event.at, peer.second.at); });
   if (event.report.serves) {
@@ -204,13 +221,14 @@ void Health::back_off(Instant now) {
 }
 
 void Health::run(Instant now, Effects& effects) {
-  if (peers_.empty()) return;
+  if (peers_.empty()) return report(now, effects);
   track_leadership(now);
   track_service(now);
   track_lost_writes(now);
   direct_clients(now, effects);
   end_failed_streams(now, effects);
   warn(now, effects);
+  report(now, effects);
 }
 
 void Health::track_leadership(Instant now) {

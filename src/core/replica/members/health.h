@@ -35,9 +35,11 @@ class Health {
          const Replacements& replacements)
       : state_(state), calls_(calls), changes_(changes), publication_(publication), replacements_(replacements) {}
 
-  HealthReport report(Instant now) const;
   /// Applies the rules for leaders.
-  void on_report(Instant now, const PeerReported& event);
+  void on_report(Instant now, PeerReported event);
+  void on_link(const LinkChanged& event) { links_[event.peer] = event; }
+  void on_scrub(const ScrubEnded& event) { has_finding_ = event.has_finding; }
+  void on_new_host();
   void on_read_confirmed() { read_waits_since_ = Instant::never(); }
   void on_log_written(Instant now) { synced_at_ = now; }
   /// A client's write of so many bytes is proposed, or applied.
@@ -50,7 +52,7 @@ class Health {
   /// The peer's process has probably exited. That the next one does not serve at once is no sickness.
   void on_unreachable(MemberId peer) { histories_.erase(peer); }
   void on_stopping() { is_stopping_ = true; }
-  /// Applies the rule for clients, at the end of a turn.
+  /// Applies the rule for clients and reports, at the end of a turn.
   void run(Instant now, Effects& effects);
 
   bool sends_clients_away() const { return is_away_; }
@@ -94,6 +96,8 @@ class Health {
   /// The voters that `peer` reaches and this leader does not. Empty if the reverse is true for any voter.
   std::vector<MemberId> gained_by(Instant now, MemberId peer, const Followers& followers) const;
 
+  void report(Instant now, Effects& effects);
+
   // The three rules.
   bool try_step_down(Instant now, const Followers& followers);
   void direct_clients(Instant now, Effects& effects);
@@ -123,6 +127,10 @@ class Health {
   const Replacements& replacements_;
   std::map<MemberId, Reporter> peers_;
   std::map<MemberId, History> histories_;
+  std::map<MemberId, LinkChanged> links_;
+  std::optional<HealthReports> reported_;
+  Instant reports_at_ = state_.config.is_before_0_8 ? Instant::never() : Instant();
+  bool has_finding_ = false;
   bool is_stopping_ = false;
   Instant probed_until_;  ///< Links are probed, so a leader may step down on the word of this member.
   Instant synced_at_;
@@ -154,8 +162,8 @@ class Health {
   METASTORE_FIELDS(peers_, is_stopping_, serving_, served_since_, applied_, stuck_since_, read_waits_since_,
                    leaderless_since_, is_away_, led_, leads_since_, commit_, uncommitted_since_, declines_until_,
                    backs_off_until_, back_off_, has_warned_of_disk_, has_warned_of_staying_, histories_, probed_until_,
-                   synced_at_, peers_applied_, left_out_at_, large_write_, loses_writes_, is_stale_,
-                   checks_streams_at_);
+                   synced_at_, peers_applied_, left_out_at_, large_write_, loses_writes_, is_stale_, checks_streams_at_,
+                   links_, reported_, reports_at_, has_finding_);
 };
 
 }  // namespace metastore

@@ -35,11 +35,8 @@ struct ReportingCluster : testing::Cluster {
   }
 
   void deliver(std::uint64_t from, std::uint64_t to) {
-    HealthReport report = at(from).replica.health().report(now());
-    report.is_blocked = is_blocked(from, to);
-    for (const std::uint64_t other : up()) {
-      if (is_probing && other != from && !is_blocked(from, other)) report.probed.emplace_back(other);
-    }
+    post(to, LinkChanged{MemberId(from), is_blocked(from, to), is_probing});
+    HealthReport report = at(from).reports.to(MemberId(to));
     if (to == sick) report.applied = report.applied.plus(lag);
     post(to, PeerReported{MemberId(from), now(), report});
   }
@@ -157,6 +154,8 @@ TEST_CASE("only a second lost write sends clients away, until a probe passes") {
     cluster.blocked.clear();
     cluster.pass(1);
     CHECK_FALSE(cluster.is_away());
+    // The leader reports the passed probe once it has the follower's report.
+    cluster.pass(1);
   }
 }
 
@@ -203,6 +202,20 @@ TEST_CASE("a successor is not the member that was just sick, unless there is no 
     cluster.pass(3);
     CHECK(cluster.successor_at_stop() == cluster.sick);
   }
+}
+
+TEST_CASE_FIXTURE(ReportingCluster, "a report shows what the scrub and the link have found") {
+  CHECK(at(sick).reports.common.can_lead);
+  post(sick, ScrubEnded{true});
+  blocked = {{sick, third}};
+  is_probing = true;
+  pass(1);
+  CHECK(!at(sick).reports.common.can_lead);
+  CHECK(at(sick).reports.blocked == std::vector{MemberId(third)});
+  CHECK(at(sick).reports.common.probed == std::vector{MemberId(first_leader)});
+  post(sick, ScrubEnded{false});
+  pass(1);
+  CHECK(at(sick).reports.common.can_lead);
 }
 
 }  // namespace

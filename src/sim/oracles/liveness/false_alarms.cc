@@ -7,12 +7,13 @@ namespace metastore::sim {
 
 void FalseAlarmOracle::on_input(const Input& input) {
   now_ = input.now;
+  if (const auto* link = get_if<LinkChanged>(&input.event)) is_blocked_here_[link->peer] = link->is_blocked;
   const auto* reported = get_if<PeerReported>(&input.event);
   if (reported == nullptr) return;
   if (reported->report.serves) peer_served_at_ = std::max(peer_served_at_, reported->at);
   reporters_.push_back(reported->peer);
   blocked_since_.try_emplace(reported->peer, now_);
-  if (!reported->report.is_blocked) blocked_since_.erase(reported->peer);
+  if (!reported->report.is_blocked && !is_blocked_here_[reported->peer]) blocked_since_.erase(reported->peer);
 }
 
 bool FalseAlarmOracle::loses_large_messages(Duration timeout) const {

@@ -36,6 +36,7 @@ class FalseAlarmOracle {
   Instant acted_at_;
   std::map<MemberId, Instant> heard_at_;
   std::map<MemberId, Instant> blocked_since_;
+  std::map<MemberId, bool> is_blocked_here_;
   std::vector<MemberId> reporters_;  ///< Of this turn.
   LogIndex applied_;
   LogIndex commit_;
