@@ -44,6 +44,7 @@ CATCHES_UP = "a member that lost an acknowledged entry never catches up"
 COPY_VOTES = "a copy never votes"
 CUT_OFF = "an update cuts no member off"
 LEFT_BEHIND = "a process that was left behind never returns"
+LEADS_TWICE = "no member leads twice"
 
 FOUR_MEMBERS: Constants = {"HAS_NEWCOMER": False, "MEMBERS": 4, "ENTRIES": 2}
 
@@ -150,12 +151,13 @@ CASES = [
         "LEARNS_ONLY_NEWER": "a peer never returns to an older URL",
         "REVERSAL_NEEDS_TLS": "no plain connection opens",
     }),
-    Case("handover", "lasting faults", {}, {"VOTERS": 5}, {
-        "KEEPS_ALL_VOTERS": "a handover serves more members",
-        "GAINS_A_VOTER": "a handover serves more members",
-        "NEEDS_DISKS": "the successor can be elected",
-        "NEEDS_CONTACT": "the successor can be elected",
-        "BACKS_OFF": "leadership comes to rest",
+    Case("handover", "lasting faults", {}, {"VOTERS": 6}, {
+        "KEEPS_ALL_VOTERS": LEADS_TWICE,
+        "GAINS_A_VOTER": LEADS_TWICE,
+        "NEEDS_BLOCKED_LINKS": LEADS_TWICE,
+        "NEEDS_A_QUORUM": LEADS_TWICE,
+        "NEEDS_PROBES": LEADS_TWICE,
+        "ONE_KIND_OF_FAULT": LEADS_TWICE,
     }),
     Case("initial_root", "changing leaders", {}, {"ENTRIES": 12}, {
         "AWAITS_ITS_LOG": "the set-up follows no client",

@@ -1,77 +1,65 @@
 -- A leader hands over to a better-connected voter, or steps down because it cannot replicate (members/health.h). Links
--- and disks may be broken in any way, and stay so. Neither rule may cost the cluster its leader or a member its
--- service, and leadership must come to rest. The model has no time, so a back-off never ends.
+-- are cut or lose large packets, and stay so. Each rule looks at one step only, but together they must bring leadership
+-- to rest. The model has no back-off, because a back-off ends, and so can only slow a cycle down.
 
 const
   -- Bounds
-  VOTERS: 4;
+  VOTERS: 5;
   -- Rules
-  KEEPS_ALL_VOTERS: true;  -- The successor reaches each voter that the leader reaches.
-  GAINS_A_VOTER: true;     -- And one more.
-  NEEDS_DISKS: true;       -- Of the quorum without the leader.
-  NEEDS_CONTACT: true;     -- Within that quorum.
-  BACKS_OFF: true;         -- A member that has acted does not act again, and is not chosen.
+  KEEPS_ALL_VOTERS: true;    -- The successor reaches each voter that the leader reaches.
+  GAINS_A_VOTER: true;       -- And one more.
+  NEEDS_BLOCKED_LINKS: true; -- A leader steps down only for voters that lose its large packets.
+  NEEDS_A_QUORUM: true;      -- They are a quorum.
+  NEEDS_PROBES: true;        -- They exchange large packets with the successor.
+  -- Assumptions
+  ONE_KIND_OF_FAULT: true;   -- With both kinds at once, each rule can undo the other.
 
 type
   Voter: 1..VOTERS;
+  Link: enum { OPEN, BLOCKED, CUT };
 
 var
-  is_cut: array [Voter] of array [Voter] of boolean;
-  hangs: array [Voter] of boolean;
-  has_acted: array [Voter] of boolean;
+  link: array [Voter] of array [Voter] of Link;
+  has_led: array [Voter] of boolean;
   leader: Voter;
-  changes: 0..VOTERS;
 
-function reached(one: Voter): 0..VOTERS;
-var count: 0..VOTERS;
+function may_break(kind: Link): boolean;
 begin
-  count := 0;
-  for other: Voter do if !is_cut[one][other] then count := count + 1; end; end;
-  return count;
+  return !has_led[1] & kind != OPEN & (!ONE_KIND_OF_FAULT |
+    forall one: Voter do forall other: Voter do link[one][other] = OPEN | link[one][other] = kind end end);
 end;
 
-function has_quorum(one: Voter; needs_disks: boolean; needs_contact: boolean): boolean;
+function would_vote(one: Voter): boolean;
+begin return one != leader & (link[leader][one] = BLOCKED | !NEEDS_BLOCKED_LINKS & link[leader][one] = OPEN); end;
+
+-- The code also demands probes between these voters, so it acts in fewer cases.
+function has_electors(candidate: Voter): boolean;
 var count: 0..VOTERS;
 begin
   count := 0;
-  for other: Voter do
-    if other != leader & !(needs_disks & hangs[other]) & !(needs_contact & is_cut[one][other]) then
-      count := count + 1;
-    end;
+  for one: Voter do
+    if would_vote(one) & (link[candidate][one] = OPEN | !NEEDS_PROBES) then count := count + 1; end;
   end;
-  return count * 2 > VOTERS;
+  return count * 2 > VOTERS | !NEEDS_A_QUORUM;
 end;
-
-function may_follow(one: Voter): boolean;
-begin return one != leader & !is_cut[leader][one] & !hangs[one] & !(BACKS_OFF & has_acted[one]); end;
 
 procedure pass_to(one: Voter);
-begin has_acted[leader] := true; leader := one; changes := changes + 1; end;
+begin has_led[leader] := true; leader := one; end;
 
 startstate "all is well"
-begin clear is_cut; clear hangs; clear has_acted; leader := 1; changes := 0; end;
+begin clear link; clear has_led; leader := 1; end;
 
 ruleset one: Voter do
-  rule "hang a disk" changes = 0 ==> begin hangs[one] := true; end;
-
-  ruleset other: Voter do
-    rule "cut a link" changes = 0 & one < other ==> begin is_cut[one][other] := true; is_cut[other][one] := true; end;
+  ruleset other: Voter; kind: Link do
+    rule "break a link" one < other & may_break(kind) ==> begin link[one][other] := kind; link[other][one] := kind; end;
   end;
 
-  rule "hand over" may_follow(one) &
-    (!KEEPS_ALL_VOTERS | forall other: Voter do is_cut[one][other] -> is_cut[leader][other] end) &
-    (!GAINS_A_VOTER | exists other: Voter do is_cut[leader][other] & !is_cut[one][other] end) ==>
-  begin
-    assert reached(one) > reached(leader) "a handover serves more members";
-    pass_to(one);
-  end;
+  rule "hand over" one != leader & link[leader][one] != CUT &
+    (!KEEPS_ALL_VOTERS | forall other: Voter do link[one][other] = CUT -> link[leader][other] = CUT end) &
+    (!GAINS_A_VOTER | exists other: Voter do link[leader][other] = CUT & link[one][other] != CUT end) ==>
+  begin pass_to(one); end;
 
-  -- Any leader may fail to replicate. Its own log is longer, so it refuses its vote.
-  rule "step down" may_follow(one) & has_quorum(one, NEEDS_DISKS, NEEDS_CONTACT) ==>
-  begin
-    assert has_quorum(one, true, true) "the successor can be elected";
-    pass_to(one);
-  end;
+  rule "step down" would_vote(one) & has_electors(one) ==> begin pass_to(one); end;
 end;
 
-invariant "leadership comes to rest" changes < VOTERS;
+invariant "no member leads twice" !has_led[leader];

@@ -8,7 +8,7 @@
 //
 // A rule acts only when its evidence has held for five election timeouts, and only if there is a better place. No
 // rule affects safety: the first and the third begin ordinary elections. Each election prolongs all leases, so a member
-// that has caused one backs off. Meanwhile it causes no other, and is not chosen. tests/model/handover.m shows that
+// that has caused one backs off. Meanwhile it causes no other, and is not chosen. tests/model/handover.m shows when
 // leadership comes to rest. The reports also rate each peer, for every choice of a successor (raft/handover.h).
 #ifndef METASTORE_CORE_REPLICA_MEMBERS_HEALTH_H_
 #define METASTORE_CORE_REPLICA_MEMBERS_HEALTH_H_
