@@ -16,6 +16,8 @@ namespace {
 constexpr int exports_a_history = 2;
 constexpr int times_a_history = 8;
 
+using Keys = std::map<std::string, KeyValue>;
+
 Keys model_keys_at(const Model& model, std::int64_t revision) {
   Keys keys;
   for (const Model::Change& change : model.changes()) {

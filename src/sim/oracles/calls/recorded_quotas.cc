@@ -71,9 +71,10 @@ void RecordedQuotaOracle::count(Usage& usage, const std::optional<KeyValue>& kv,
 QuotaModel::Usage RecordedQuotaOracle::usage_of(const std::string& prefix) {
   if (const auto known = usages_.find(prefix); known != usages_.end()) return known->second;
   Usage usage;
-  const Keys& keys = state_.model().keys();
-  for (auto at = keys.lower_bound(prefix); at != keys.end() && at->first.starts_with(prefix); ++at)
-    count(usage, at->second, 1);
+  state_.model().keys().visit({prefix, all_keys().end}, KeyHistory::latest, [&](const auto& key, const auto& kv) {
+    if (key.starts_with(prefix)) count(usage, kv.with(key), 1);
+    return key.starts_with(prefix);
+  });
   return usage.keys > 0 ? usages_[prefix] = usage : usage;
 }
 

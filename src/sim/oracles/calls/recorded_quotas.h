@@ -31,7 +31,7 @@ class RecordedQuotaOracle final : private QuotaModel {
   std::int64_t revision() const override { return state_.revision(); }
   bool is_readable(std::int64_t at) const override { return at >= state_.compacted() && at <= revision(); }
   bool holds(const Comparison& comparison) const override;
-  bool has_key(const std::string& key) const override { return state_.model().keys().contains(key); }
+  bool has_key(const std::string& key) const override { return state_.model().find(key, revision()).has_value(); }
   bool has_lease(std::int64_t id) const override { return state_.lease(id) != nullptr; }
   Usage usage_of(const std::string& prefix) override;
 

@@ -248,7 +248,7 @@ class SerializabilityCheck {
         if (written == kvs.end() || (!put->keeps_value && put->value != written->value)) continue;
       }
       model_.apply(unknown_[i]->request);
-      if (model_.has_changed() && !model_.is_refused() && is_equal(model_.keys(), survey->second)) {
+      if (model_.has_changed() && !model_.is_refused() && model_.has_exactly(survey->second.kvs)) {
         change.writes.push_back(i);
       }
       model_.undo();
@@ -300,7 +300,8 @@ class SerializabilityCheck {
   std::optional<std::int64_t> find_ended_lease(const Survey& survey) const {
     auto kv = survey.kvs.begin();
     std::optional<std::int64_t> lease;
-    for (const auto& [key, expected] : model_.keys()) {
+    const Response all = model_.read({all_keys()});
+    for (const KeyValue& expected : get_as<GetReply>(all.reply).kvs) {
       if (kv != survey.kvs.end() && *kv == expected) {
         ++kv;
       } else if (expected.lease == 0 || (lease && *lease != expected.lease)) {
@@ -316,14 +317,9 @@ class SerializabilityCheck {
 
   std::optional<Violation> check_survey(std::int64_t revision) const {
     const auto survey = history_.surveys().find(revision);
-    if (survey == history_.surveys().end() || is_equal(model_.keys(), survey->second)) return std::nullopt;
+    if (survey == history_.surveys().end() || model_.has_exactly(survey->second.kvs)) return std::nullopt;
     return Violation{Oracle::strictly_serializable, survey->second.invoked,
                      "a survey of revision " + std::to_string(revision) + " does not show what was written"};
-  }
-
-  static bool is_equal(const Keys& keys, const Survey& survey) {
-    return std::equal(keys.begin(), keys.end(), survey.kvs.begin(), survey.kvs.end(),
-                      [](const auto& entry, const KeyValue& kv) { return entry.second == kv; });
   }
 
   /// No operation may be ordered before one that had returned before it was sent.

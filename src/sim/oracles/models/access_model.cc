@@ -155,9 +155,9 @@ AccessModel::AccessModel(const auth::Accounts& accounts, const auth::Tokens& tok
 
 bool AccessModel::permits(const std::string& user, const KeyRange& range, int access) const {
   std::vector<KeyRange> granted;
-  for (const auto& [role, grants] : roles_) {
-    if (!users_.find(user)->second.contains(role)) continue;
-    for (const auto& [keys, kind] : grants) {
+  for (const std::string& role : users_.at(user)) {
+    if (!roles_.contains(role)) continue;
+    for (const auto& [keys, kind] : roles_.at(role)) {
       if (kind == access || kind == authpb::Permission::READWRITE) granted.push_back({keys.first, keys.second});
     }
   }

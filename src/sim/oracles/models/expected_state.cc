@@ -118,9 +118,10 @@ port::StorageStatus ExpectedState::adopt(const Replica& replica, const explain::
     leases_[id.value()] = {ttl_seconds, noted_seconds};
   });
   write_lease_log();
-  for (const auto& [key, kv] : model_.keys()) {
+  model_.keys().visit(all_keys(), KeyHistory::latest, [this](const std::string& key, const auto& kv) {
     if (leases_.contains(kv.lease)) leases_[kv.lease].keys.insert(key);
-  }
+    return true;
+  });
   adopt_access(replica, at.event);
   applied_ = replica.status().applied_index;
   return Done{};

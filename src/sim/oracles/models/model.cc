@@ -1,7 +1,6 @@
 #include "sim/oracles/models/model.h"
 
 #include <algorithm>
-#include <limits>
 #include <tuple>
 #include <utility>
 
@@ -9,47 +8,45 @@
 
 namespace metastore::sim {
 
+struct ListedVersion {
+  const std::string* key;
+  const KeyHistory::Version* kv;
+};
+
 namespace {
 
-/// The part of a sorted map that is inside a range.
-template <typename Map>
-auto span(Map& map, const KeyRange& range) {
-  const auto begin = map.lower_bound(range.begin);
-  if (range.end.empty()) return std::pair(begin, map.upper_bound(range.begin));
-  if (range.end == all_keys().end) return std::pair(begin, map.end());
-  return std::pair(begin, range.end <= range.begin ? begin : map.lower_bound(range.end));
-}
+constexpr std::int64_t latest = KeyHistory::latest;
 
 /// A total order: among equal values the smaller key comes first, in descending order as well.
-bool precedes(const Get& get, const KeyValue& a, const KeyValue& b) {
+bool precedes(const Get& get, const ListedVersion& a, const ListedVersion& b) {
   std::strong_ordering order = std::strong_ordering::equal;
   switch (get.sorted_by) {
     case SortBy::key:
-      order = a.key <=> b.key;
+      order = *a.key <=> *b.key;
       break;
     case SortBy::version:
-      order = a.version <=> b.version;
+      order = a.kv->version <=> b.kv->version;
       break;
     case SortBy::creation:
-      order = a.create_revision <=> b.create_revision;
+      order = a.kv->create_revision <=> b.kv->create_revision;
       break;
     case SortBy::modification:
-      order = a.mod_revision <=> b.mod_revision;
+      order = a.kv->revision <=> b.kv->revision;
       break;
     case SortBy::value:
-      order = a.value <=> b.value;
+      order = a.kv->value <=> b.kv->value;
       break;
   }
-  if (order == 0) return a.key < b.key;
+  if (order == 0) return *a.key < *b.key;
   return get.is_descending ? order > 0 : order < 0;
 }
 
 }  // namespace
 
-/// Executes one request on the current state. It remembers the former contents of all keys that it changes.
+/// Executes one request on the current state.
 class Model::Evaluation {
  public:
-  explicit Evaluation(Model& model) : model_(model), keys_(model.keys_) {}
+  explicit Evaluation(Model& model) : model_(model) {}
 
   Response answer(const Request& request) {
     Response response;
@@ -67,90 +64,84 @@ class Model::Evaluation {
       ASSERT(holds_alternative<Compact>(request));
       response.reply = CompactReply{};
     }
-    response.revision = model_.revision_ + (touched_.empty() ? 0 : 1);
+    response.revision = model_.revision_ + (model_.has_changed() ? 1 : 0);
     return response;
   }
 
-  Former& touched() { return touched_; }
-  bool is_refused() const { return is_refused_; }
-
   static GetReply get_from(const Model& model, const Get& get) {
+    const std::int64_t revision = get.revision <= 0 ? latest : get.revision;
     GetReply reply;
-    const bool is_in_key_order = get.lacks_order || (get.sorted_by == SortBy::key && !get.is_descending);
-    const bool takes_first = is_in_key_order && get.limit > 0 && !has_bounds(get);
-    const auto counts_and_wants = [&] { return (reply.count++ <= get.limit || !takes_first) && !get.is_count_only; };
-    if (get.revision <= 0) {
-      const auto [begin, end] = span(model.keys_, get.keys);
-      for (auto at = begin; at != end; ++at) {
-        if (counts_and_wants()) reply.kvs.push_back(at->second);
-      }
-    } else {
-      const auto [begin, end] = span(model.past_, get.keys);
-      for (auto at = begin; at != end; ++at) {
-        const Past* const past = version_at(at->second, get.revision);
-        if (past != nullptr && counts_and_wants()) reply.kvs.push_back(past->with(at->first));
-      }
+    // The count includes the keys outside of the bounds.
+    reply.count = model.keys_.count(get.keys, revision);
+    if (get.is_count_only) return reply;
+    const auto is_out = [](std::int64_t number, std::int64_t least, std::int64_t most) {
+      return (least != 0 && number < least) || (most != 0 && number > most);
+    };
+    const bool is_by_key = get.sorted_by == SortBy::key;
+    const bool takes_first = get.limit > 0 && (is_by_key || (get.lacks_order && !has_bounds(get)));
+    std::vector<ListedVersion> listed;
+    const auto add = [&](const std::string& key, const Version& kv) {
+      if (!is_out(kv.create_revision, get.create_revision_min, get.create_revision_max) &&
+          !is_out(kv.revision, get.mod_revision_min, get.mod_revision_max))
+        listed.push_back({&key, &kv});
+      return !takes_first || std::ssize(listed) <= get.limit;
+    };
+    model.keys_.visit(get.keys, revision, add, is_by_key && get.is_descending);
+    reply.more = get.limit > 0 && std::ssize(listed) > get.limit;
+    const auto end = reply.more ? listed.begin() + get.limit : listed.end();
+    if (!is_by_key) {
+      // A total order, because keys are unique.
+      std::partial_sort(listed.begin(), end, listed.end(), [&](const ListedVersion& a, const ListedVersion& b) {
+        if (get.sorted_by == SortBy::value) model.count_guess(a.kv->value, b.kv->value);
+        return precedes(get, a, b);
+      });
     }
-    // The count still includes all keys.
-    std::erase_if(reply.kvs, [&get](const KeyValue& kv) {
-      const auto is_out = [](std::int64_t revision, std::int64_t least, std::int64_t most) {
-        return (least != 0 && revision < least) || (most != 0 && revision > most);
-      };
-      return is_out(kv.create_revision, get.create_revision_min, get.create_revision_max) ||
-             is_out(kv.mod_revision, get.mod_revision_min, get.mod_revision_max);
-    });
-    // A total order, because keys are unique.
-    std::sort(reply.kvs.begin(), reply.kvs.end(), [&](const KeyValue& a, const KeyValue& b) {
-      if (get.sorted_by == SortBy::value) model.count_guess(a.value, b.value);
-      return precedes(get, a, b);
-    });
-    if (get.limit > 0 && reply.kvs.size() > static_cast<std::size_t>(get.limit)) {
-      reply.kvs.resize(static_cast<std::size_t>(get.limit));
-      reply.more = true;
-    }
-    if (get.is_keys_only) {
-      for (KeyValue& kv : reply.kvs) kv.value.clear();
+    for (auto one = listed.begin(); one != end; ++one) {
+      reply.kvs.push_back(one->kv->with(*one->key));
+      if (get.is_keys_only) reply.kvs.back().value.clear();
     }
     return reply;
   }
 
-  static const Past* version_at(const std::vector<Past>& versions, std::int64_t revision) {
-    const auto later = std::ranges::upper_bound(versions, revision, {}, &Past::revision);
-    return later == versions.begin() || std::prev(later)->is_deleted() ? nullptr : &*std::prev(later);
-  }
-
   static bool held_at(const Model& model, const Comparison& comparison, std::int64_t revision) {
-    const std::vector<KeyValue> kvs = get_from(model, {.keys = comparison.keys, .revision = revision}).kvs;
-    if (kvs.empty()) return holds_without_keys(model, comparison);
-    return std::ranges::all_of(kvs, [&](const KeyValue& kv) { return holds(model, comparison, kv); });
+    bool has_keys = false;
+    const bool holds_for_all = model.keys_.visit(comparison.keys, revision, [&](const auto&, const Version& kv) {
+      has_keys = true;
+      return holds(model, comparison, kv);
+    });
+    return has_keys ? holds_for_all : comparison.target != CompareTarget::value && holds(model, comparison, Version());
   }
 
  private:
+  /// Of two changes of a key in one request, only the last one stays.
+  void write(const std::string& key, Version version) {
+    const bool is_first = model_.touched_.insert(key).second;
+    version.revision = model_.revision_ + 1;
+    model_.keys_.edit(key, [&](KeyHistory::Versions& versions) {
+      (is_first ? versions.emplace_back() : versions.back()) = std::move(version);
+    });
+  }
+
   GetReply run(const Get& get) const { return get_from(model_, get); }
   PutReply run(const Put& put) {
     PutReply reply;
-    KeyValue& kv = keys_[put.key];
-    touched_.try_emplace(put.key, kv);
+    KeyValue kv = model_.find(put.key, latest).value_or(KeyValue());
     if (kv.version > 0 && put.wants_previous) reply.previous = kv;
-    is_refused_ = is_refused_ || (kv.version == 0 && (put.keeps_value || put.keeps_lease));
-    kv.key = put.key;
+    if (kv.version == 0 && (put.keeps_value || put.keeps_lease)) model_.is_refused_ = true;
     if (!put.keeps_value) kv.value = put.value;
     if (!put.keeps_lease) kv.lease = put.lease;
-    kv.mod_revision = model_.revision_ + 1;
-    if (kv.version == 0) kv.create_revision = kv.mod_revision;
-    ++kv.version;
+    if (kv.version++ == 0) kv.create_revision = model_.revision_ + 1;
+    write(put.key, Version::of(kv));
     return reply;
   }
 
   DeleteReply run(const Delete& remove) {
     DeleteReply reply;
-    const auto [begin, end] = span(keys_, remove.keys);
-    for (auto at = begin; at != end; ++at) {
+    for (KeyValue& kv : run(Get{remove.keys}).kvs) {
       ++reply.deleted;
-      if (remove.wants_previous) reply.previous.push_back(at->second);
-      touched_.try_emplace(at->first, at->second);
+      write(kv.key, {});
+      if (remove.wants_previous) reply.previous.push_back(std::move(kv));
     }
-    keys_.erase(begin, end);
     return reply;
   }
 
@@ -177,8 +168,9 @@ class Model::Evaluation {
   }
 
   void decide(const Txn& txn) {
-    decisions_.push_back(std::all_of(txn.comparisons.begin(), txn.comparisons.end(),
-                                     [this](const Comparison& comparison) { return holds(comparison); }));
+    decisions_.push_back(
+        std::all_of(txn.comparisons.begin(), txn.comparisons.end(),
+                    [this](const Comparison& comparison) { return held_at(model_, comparison, latest); }));
     for (const auto* actions : {&txn.success, &txn.failure}) {
       for (const TxnOp& action : *actions) {
         if (const auto* nested = get_if<std::vector<Txn>>(&action)) decide(nested->front());
@@ -196,17 +188,7 @@ class Model::Evaluation {
     return count;
   }
 
-  bool holds(const Comparison& comparison) const {
-    const auto [begin, end] = span(keys_, comparison.keys);
-    if (begin == end) return holds_without_keys(model_, comparison);
-    return std::all_of(begin, end, [&](const auto& entry) { return holds(model_, comparison, entry.second); });
-  }
-
-  static bool holds_without_keys(const Model& model, const Comparison& comparison) {
-    return comparison.target != CompareTarget::value && holds(model, comparison, KeyValue());
-  }
-
-  static bool holds(const Model& model, const Comparison& comparison, const KeyValue& kv) {
+  static bool holds(const Model& model, const Comparison& comparison, const Version& kv) {
     std::strong_ordering order = std::strong_ordering::equal;
     switch (comparison.target) {
       case CompareTarget::version:
@@ -216,7 +198,7 @@ class Model::Evaluation {
         order = kv.create_revision <=> comparison.number;
         break;
       case CompareTarget::mod:
-        order = kv.mod_revision <=> comparison.number;
+        order = kv.revision <=> comparison.number;
         break;
       case CompareTarget::value:
         order = kv.value <=> comparison.value;
@@ -240,24 +222,16 @@ class Model::Evaluation {
     UNREACHABLE();
   }
 
-  const Model& model_;
-  Keys& keys_;
-  Former touched_;
-  bool is_refused_ = false;
+  Model& model_;
   std::vector<bool> decisions_;
   std::size_t next_decision_ = 0;
 };
 
 Response Model::apply(const Request& request) {
-  Evaluation evaluation(*this);
-  Response response = evaluation.answer(request);
-  former_ = std::move(evaluation.touched());
-  is_refused_ = evaluation.is_refused();
+  touched_.clear();
+  is_refused_ = false;
+  Response response = Evaluation(*this).answer(request);
   if (has_changed()) ++revision_;
-  for (const auto& [key, former] : former_) {
-    const auto found = keys_.find(key);
-    past_[key].push_back(found == keys_.end() ? Past{revision_} : Past::of(found->second));
-  }
   return response;
 }
 
@@ -267,31 +241,30 @@ void Model::count_guess(const std::string& a, const std::string& b) const {
 }
 
 void Model::forget(std::string_view key, std::int64_t revision) {
-  const auto found = past_.find(key);
-  if (found == past_.end()) return;
-  std::vector<Past>& versions = found->second;
-  auto kept = std::ranges::upper_bound(versions, revision, {}, &Past::revision);
-  if (kept != versions.begin() && !std::prev(kept)->is_deleted()) --kept;
-  if (kept == versions.begin()) return;
-  versions.erase(versions.begin(), kept);
-  versions.shrink_to_fit();
-  if (versions.empty()) past_.erase(found);
+  keys_.edit(key, [revision](KeyHistory::Versions& versions) {
+    auto kept = std::ranges::upper_bound(versions, revision, {}, &Version::revision);
+    if (kept != versions.begin() && !std::prev(kept)->is_deleted()) --kept;
+    if (kept == versions.begin()) return;
+    versions.erase(versions.begin(), kept);
+    versions.shrink_to_fit();
+  });
 }
 
 void Model::undo() {
   if (has_changed()) --revision_;
-  for (auto& [key, former] : former_) {
-    const auto versions = past_.find(key);
-    versions->second.pop_back();
-    if (versions->second.empty()) past_.erase(versions);
-    if (former.version == 0) {
-      keys_.erase(key);
-    } else {
-      keys_[key] = std::move(former);
-    }
-  }
-  former_.clear();
+  for (const std::string& key : std::exchange(touched_, {}))
+    keys_.edit(key, [](auto& versions) { versions.pop_back(); });
   is_refused_ = false;
+}
+
+bool Model::has_exactly(const std::vector<KeyValue>& kvs) const {
+  auto next = kvs.begin();
+  const auto is_next = [&](const std::string& key, const Version& own) {
+    const KeyValue& kv = *next++;
+    return std::tie(key, own.revision, own.version, own.create_revision, own.lease, own.value) ==
+           std::tie(kv.key, kv.mod_revision, kv.version, kv.create_revision, kv.lease, kv.value);
+  };
+  return keys_.count(all_keys(), latest) == std::ssize(kvs) && keys_.visit(all_keys(), latest, is_next);
 }
 
 Response Model::read(const Get& get) const { return {revision_, Evaluation::get_from(*this, get)}; }
@@ -314,75 +287,59 @@ Response Model::read_at(const Request& request, std::int64_t revision) const {
 void Model::restore(const Change& change) {
   const KeyValue& kv = change.kv;
   revision_ = std::max(revision_, kv.mod_revision);
-  past_[kv.key].push_back(change.is_delete ? Past{kv.mod_revision} : Past::of(kv));
-  if (change.is_delete) {
-    keys_.erase(kv.key);
-  } else {
-    keys_[kv.key] = kv;
-  }
+  keys_.edit(kv.key, [&](auto& all) { all.push_back(change.is_delete ? Version{kv.mod_revision} : Version::of(kv)); });
 }
 
 std::vector<Model::Change> Model::last_changes() const {
   std::vector<Change> changes;
-  for (const auto& [key, former] : former_) {
-    const auto found = keys_.find(key);
-    changes.push_back(found == keys_.end() ? Change{true, {.key = key, .value = {}, .mod_revision = revision_}}
-                                           : Change{false, found->second});
+  for (const std::string& key : touched_) {
+    const Version& last = keys_.find(key)->versions.back();
+    changes.push_back({last.is_deleted(), last.with(key)});
   }
   return changes;
 }
 
 std::optional<KeyValue> Model::find(std::string_view key, std::int64_t revision) const {
-  const auto found = past_.find(key);
-  const Past* const past = found == past_.end() ? nullptr : Evaluation::version_at(found->second, revision);
-  return past == nullptr ? std::nullopt : std::optional(past->with(found->first));
+  const KeyHistory::Key* const found = keys_.find(key);
+  const Version* const version = found == nullptr ? nullptr : found->at(revision);
+  return version == nullptr ? std::nullopt : std::optional(version->with(found->name));
 }
 
 const std::string* Model::key_of(const Change& change) const {
-  const auto found = past_.find(change.kv.key);
-  if (found == past_.end()) return nullptr;
-  const auto later = std::ranges::upper_bound(found->second, change.kv.mod_revision, {}, &Past::revision);
-  return later != found->second.begin() && std::prev(later)->with(found->first) == change.kv ? &found->first : nullptr;
+  const KeyHistory::Key* const key = keys_.find(change.kv.key);
+  if (key == nullptr) return nullptr;
+  const auto later = std::ranges::upper_bound(key->versions, change.kv.mod_revision, {}, &Version::revision);
+  return later != key->versions.begin() && std::prev(later)->with(key->name) == change.kv ? &key->name : nullptr;
 }
 
 bool Model::end_lease(std::int64_t lease) {
   const std::int64_t revision = revision_ + 1;
-  for (auto at = keys_.begin(); at != keys_.end();) {
-    if (at->second.lease != lease) {
-      ++at;
-      continue;
-    }
-    revision_ = revision;
-    past_[at->first].push_back({revision});
-    at = keys_.erase(at);
-  }
+  for (const std::string& key : keys_of(lease, latest)) restore({true, {key, "", 0, revision}});
   return revision_ == revision;
 }
 
 std::int64_t Model::gone_after(std::string_view key, std::int64_t revision) const {
-  const auto found = past_.find(key);
-  if (found == past_.end()) return 0;
-  const auto gone = std::find_if(found->second.begin(), found->second.end(), [revision](const Past& past) {
-    return past.is_deleted() && past.revision > revision;
-  });
-  return gone == found->second.end() ? std::numeric_limits<std::int64_t>::max() : gone->revision;
+  const KeyHistory::Key* const found = keys_.find(key);
+  if (found == nullptr) return 0;
+  for (const Version& one : found->versions) {
+    if (one.is_deleted() && one.revision > revision) return one.revision;
+  }
+  return latest;
 }
 
 std::vector<std::string> Model::keys_of(std::int64_t lease, std::int64_t revision) const {
   std::vector<std::string> keys;
-  for (const auto& entry : past_) {
-    const Past* const kv = Evaluation::version_at(entry.second, revision);
-    if (kv != nullptr && kv->lease == lease) keys.push_back(entry.first);
-  }
+  keys_.visit(all_keys(), revision, [&](const std::string& key, const Version& kv) {
+    if (kv.lease == lease) keys.push_back(key);
+    return true;
+  });
   return keys;
 }
 
 std::vector<Model::Change> Model::changes() const {
   std::vector<Change> changes;
-  for (const auto& [key, versions] : past_) {
-    for (const Past& past : versions) {
-      changes.push_back({past.is_deleted(), past.with(key)});
-    }
+  for (const KeyHistory::Key* key : keys_.all()) {
+    for (const Version& one : key->versions) changes.push_back({one.is_deleted(), one.with(key->name)});
   }
   // A total order, because a key changes once in a revision.
   std::sort(changes.begin(), changes.end(), [](const Change& a, const Change& b) {

@@ -1,4 +1,4 @@
-// A reference model of a key-value store with revisions, written as plainly as possible: a map of keys, all former
+// A reference model of a key-value store with revisions, written as plainly as possible: sorted keys, all
 // versions of each, and one counter. It is written from the description of etcd's behavior (etcd: Revisions, Ranges,
 // Transactions) and shares no code with the core.
 // It knows neither errors nor compaction: the oracle uses it only for requests that succeeded.
@@ -6,15 +6,13 @@
 #define METASTORE_SIM_ORACLES_MODELS_MODEL_H_
 
 #include <cstdint>
-#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "sim/history/operation.h"
+#include "sim/oracles/models/key_history.h"
 
 namespace metastore::sim {
-
-using Keys = std::map<std::string, KeyValue, std::less<>>;
 
 /// A digest keeps so many bytes of a value (abridged.h). All digests are longer, so none equals a short value.
 inline constexpr std::size_t kept_value_bytes = 50;
@@ -41,12 +39,14 @@ class Model {
   std::int64_t revision() const { return revision_; }
   /// All changes so far, by revision, then by key.
   std::vector<Change> changes() const;
-  const Keys& keys() const { return keys_; }
+  const KeyHistory& keys() const { return keys_; }
+  /// Whether these are all its present keys, in order.
+  bool has_exactly(const std::vector<KeyValue>& kvs) const;
 
   /// Returns the response to the request. Its changes become the next revision.
   Response apply(const Request& request);
   /// Whether the last applied request changed anything.
-  bool has_changed() const { return !former_.empty(); }
+  bool has_changed() const { return !touched_.empty(); }
   /// Its changes, by key.
   std::vector<Change> last_changes() const;
   /// Whether the last applied request should have been refused, because it keeps the value or lease of a missing key.
@@ -69,27 +69,15 @@ class Model {
 
  private:
   class Evaluation;
-  using Former = std::map<std::string, KeyValue>;  ///< Version 0 means that the key did not exist.
-  struct Past {
-    static Past of(const KeyValue& kv) { return {kv.mod_revision, kv.version, kv.create_revision, kv.lease, kv.value}; }
-    KeyValue with(const std::string& key) const { return {key, value, create_revision, revision, version, lease}; }
-    bool is_deleted() const { return version == 0; }
-
-    std::int64_t revision = 0;
-    std::int64_t version = 0;
-    std::int64_t create_revision = 0;
-    std::int64_t lease = 0;
-    std::string value = {};
-  };
+  using Version = KeyHistory::Version;
 
   void count_guess(const std::string& a, const std::string& b) const;
 
   std::int64_t revision_ = 1;
-  Keys keys_;
-  Former former_;  ///< The keys that the last applied request changed, as they were before.
+  KeyHistory keys_;
+  std::set<std::string> touched_;  ///< The keys that the last applied request changed.
   bool is_refused_ = false;
   mutable std::uint64_t guesses_ = 0;
-  std::map<std::string, std::vector<Past>, std::less<>> past_;
 };
 
 }  // namespace metastore::sim

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/prng.h"
+
 namespace metastore::sim::model_test {
 namespace {
 
@@ -84,16 +86,41 @@ TEST_CASE("a comparison of a range must hold for all of its keys, or for a missi
 TEST_CASE("a put keeps the existing value or lease, and is refused if the key does not exist") {
   Model model = three_keys();
   model.apply(Put{.key = "c", .value = "9", .keeps_lease = true});
-  CHECK(model.keys().find("c")->second.lease == 7);
-  CHECK(model.keys().find("c")->second.value == "9");
+  CHECK(model.find("c", model.revision())->lease == 7);
+  CHECK(model.find("c", model.revision())->value == "9");
   model.apply(Put{.key = "c", .keeps_value = true});
-  CHECK(model.keys().find("c")->second.lease == 0);
-  CHECK(model.keys().find("c")->second.value == "9");
+  CHECK(model.find("c", model.revision())->lease == 0);
+  CHECK(model.find("c", model.revision())->value == "9");
   CHECK_FALSE(model.is_refused());
   model.apply(Put{.key = "x", .keeps_value = true});
   CHECK(model.is_refused());
   model.undo();
   CHECK_FALSE(model.is_refused());
+}
+
+TEST_CASE("the model lists and counts each range of each revision as a plain set does") {
+  Prng prng(1, "model");
+  const auto draw_key = [&prng] { return std::to_string(prng.below(200)); };
+  Model model;
+  std::vector<std::set<std::string>> keys_at(2);
+  for (int i = 0; i < 2'000; ++i) {
+    std::set<std::string> keys = keys_at.back();
+    const std::string key = draw_key();
+    const bool puts = keys.erase(key) == 0 && keys.insert(key).second;
+    model.apply(puts ? Request(Put{key, "v"}) : Delete{{key, ""}});
+    if (prng.chance(1, 5)) {
+      model.undo();
+    } else {
+      keys_at.push_back(keys);
+    }
+    model.forget(draw_key(), model.revision() - 50);
+    const Get get{.keys = {draw_key(), draw_key()}, .revision = std::max<std::int64_t>(1, model.revision() - i % 50)};
+    keys = keys_at.at(static_cast<std::size_t>(get.revision));
+    std::erase_if(keys, [&](const std::string& one) { return !get.keys.contains(one); });
+    const Response response = model.read(get);
+    REQUIRE(get_as<GetReply>(response.reply).count == std::ssize(keys));
+    REQUIRE(std::ranges::equal(keys, get_as<GetReply>(response.reply).kvs, {}, {}, &KeyValue::key));
+  }
 }
 
 }  // namespace
