@@ -39,7 +39,7 @@ void Playback::seek(WallTime time) {
   for (; unopened_.size() > 1; unopened_.pop_front()) {
     // The replay reports a damaged head when it gets there.
     const auto next = read_head(directory_.files(), unopened_[1]);
-    if (!next || next.value().wall_now > time) return;
+    if (!next || (next.value().wall_now > time && unopened_[1] > mode_.from_file)) return;
     earlier_.push_back(unopened_.front());
   }
 }

@@ -24,6 +24,7 @@ struct PlaybackMode {
   bool follows = false;      ///< It reads on as the member writes, and skips the files of other builds.
   WallTime from = {};        ///< It begins at the last usable anchor up to this time, if there is one.
   Redaction* redaction = nullptr;
+  std::uint64_t from_file = 0;  ///< Like `from`, by the number of a file.
 };
 
 class Playback {
@@ -63,6 +64,8 @@ class Playback {
   /// The number of the turn's first input. Inputs are numbered from 1 through the whole trace.
   std::uint64_t first_event() const { return events_ - turn_.inputs.size() + 1; }
   std::uint64_t events() const { return events_; }
+  /// The number of the turn in its run.
+  std::uint64_t run_turns() const { return run_turns_; }
   /// The member's clock at the last anchor or turn, and its wall clock.
   Instant now() const { return now_; }
   WallTime wall_now() const { return {head_.wall_now.unix_nanoseconds + (now_ - head_.now).nanoseconds()}; }

@@ -74,7 +74,9 @@ void Recorder::end_turn(Effects& effects) {
   if (replica_.can_be_saved()) return take_anchor(now);
   if (is_recording_ && file_bytes_ > bytes_max_ / 2 + anchor_bytes_) {
     run();
-    drop("the file is full, and no anchor can be taken yet; raise --trace-size", Duration());
+    drop(bytes_max_ < wanted_bytes_ ? "the file is full, and no anchor can be taken yet; free space on its disk"
+                                    : "the file is full, and no anchor can be taken yet; raise --trace-size",
+         Duration());
   }
 }
 

@@ -70,10 +70,13 @@ class SilentBugs(unittest.TestCase):
         run(ROOT / "dev", "demo", status=0)
         self.assertIn("FAIL O5", (demo.FOLDER / "run.html").read_text())
         self.check_lost_event(demo.FOLDER / "trace")
-        # A restart of the checker counts the violation only once.
+        # A restart of the checker counts the violation only once, and repeats an interrupted copy.
+        kept = demo.FOLDER / "kept-violation"
+        kept.rename(kept.with_suffix(".partial-abcdef"))
         with Checker(SHARED / "metastore-sim", "trace", demo.FOLDER) as checker:
             checker.finish()
         self.assertEqual(checker.metric('violations_total{oracle="watch/no-missed-event"'), 1)
+        self.assertEqual([kept], list(demo.FOLDER.glob("kept-violation*")))
 
     @mock.patch.dict(os.environ, METASTORE_MUTANT=LOST_EVENT)
     def test_a_lost_event_with_the_memory_engine(self) -> None:

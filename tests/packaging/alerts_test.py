@@ -49,6 +49,7 @@ CASES = [
                     'metastore_health_actions_total,action="hand_over"': "0x4 1x25"}, [5, 15], [4, 25]),
     ("GuaranteeViolated", {'metastore_checker_violations_total,oracle="kv/members-agree"': "0 1 0"}, [1], [0, 2]),
     ("CheckerStopped", {"metastore_checker_updated_timestamp_seconds": "0+60x9 540x19 1800"}, [20], [9, 19, 30]),
+    ("CheckerStopped", {"metastore_checker_covered_timestamp_seconds": "0+60x9 540x19 1800"}, [25], [9, 24, 30]),
     ("CheckerStopped", {"metastore_checker_lag_seconds": "1x9 700x9 0"}, [15], [14, 20]),
     ("CheckerStopped", {"metastore_checker_skipped_seconds_total": "5x9 5+60x19 1145x19"}, [25], [9, 45]),
 ]

@@ -92,11 +92,12 @@ groups:
       - alert: MetaStoreCheckerStopped
         expr: >-
           time() - metastore_checker_updated_timestamp_seconds{job!=""} > 300
+          or time() - metastore_checker_covered_timestamp_seconds{job!=""} > 600
           or metastore_checker_lag_seconds{job!=""} > 600
           or rate(metastore_checker_skipped_seconds_total{job!=""}[10m]) > 0.5
           or metastore_checker_checked_timestamp_seconds{job!=""} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The checker on {{ $labels.instance }} has stopped, lags, or skips most of the trace."
+          summary: "The checker on {{ $labels.instance }} checks little or nothing of what its member does."
           runbook_url: docs/operating/incidents.md#the-checker-has-stopped

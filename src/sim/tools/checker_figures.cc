@@ -25,10 +25,16 @@ std::string violations_of(std::size_t oracle) {
 }  // namespace
 
 CheckerFigures::CheckerFigures(std::string_view text)
-    : position_{sample_in(text, "position_timestamp_seconds")},
+    : last_{static_cast<std::uint64_t>(sample_in(text, "trace_file{")),
+            {sample_in(text, "trace_file_timestamp")},
+            static_cast<std::uint64_t>(sample_in(text, "trace_turn"))},
+      covered_until_{sample_in(text, "covered_timestamp_seconds")},
+      position_{sample_in(text, "position_timestamp_seconds")},
       checked_until_{sample_in(text, "checked_timestamp_seconds")},
       checked_(Duration::nanoseconds(sample_in(text, "checked_seconds_total"))),
       skipped_(Duration::nanoseconds(sample_in(text, "skipped_seconds_total"))) {
+  // The files of 0.7 lack it.
+  if (covered_until_ == WallTime()) covered_until_ = checked_until_;
   for (std::size_t i = 0; i < std::size(oracle_table); ++i)
     violations_[static_cast<Oracle>(i)] = static_cast<std::uint64_t>(sample_in(text, violations_of(i)));
 }
@@ -39,9 +45,15 @@ Duration CheckerFigures::pass_until(WallTime time) {
                               : Duration::nanoseconds(position_.unix_nanoseconds - before.unix_nanoseconds);
 }
 
-void CheckerFigures::check_until(WallTime time) {
-  checked_ = checked_ + pass_until(time);
-  checked_until_ = std::max(checked_until_, time);
+void CheckerFigures::on_turn(const TracePosition& turn, WallTime time, bool is_checked) {
+  Duration& total = is_checked ? checked_ : skipped_;
+  total = total + pass_until(time);
+  last_ = turn;
+  position_ = time;
+  if (!is_checked) return;
+  // The time of a turn follows a step of the clock only at the next anchor.
+  covered_until_ = time < checked_until_ ? time : std::max(covered_until_, time);
+  checked_until_ = time;
 }
 
 std::uint64_t CheckerFigures::violations() const {
@@ -63,11 +75,20 @@ std::string CheckerFigures::text(std::string_view member, WallTime now, Duration
     text += "metastore_checker_" + name + "{" + label + std::to_string(nanoseconds / billion) + "." +
             std::to_string(billion + nanoseconds % billion).substr(1) + "\n";
   };
+  const auto number = [&](const std::string& name, const char* help, std::uint64_t value) {
+    describe(name, help);
+    text += "metastore_checker_" + name + "{" + label + std::to_string(value) + "\n";
+  };
   describe("violations_total", "Violations of the guarantees.");
   for (const auto& [oracle, count] : violations_)
     text +=
         "metastore_checker_" + violations_of(static_cast<std::size_t>(oracle)) + label + std::to_string(count) + "\n";
   seconds("checked_timestamp_seconds", "Time of the newest turn that was checked.", checked_until_.unix_nanoseconds);
+  seconds("covered_timestamp_seconds", "The same, or the present while the member is idle.",
+          covered_until_.unix_nanoseconds);
+  number("trace_file", "Number of the trace file with the last turn that was read.", last_.file);
+  seconds("trace_file_timestamp_seconds", "When that file began.", last_.file_began.unix_nanoseconds);
+  number("trace_turn", "Number of that turn in its run.", last_.turn);
   seconds("position_timestamp_seconds", "Time up to which all was checked or skipped.", position_.unix_nanoseconds);
   seconds("checked_seconds_total", "Time of the member that was checked.", checked_.nanoseconds());
   seconds("skipped_seconds_total", "Time of the member that was not checked.", skipped_.nanoseconds());

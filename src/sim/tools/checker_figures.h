@@ -5,19 +5,35 @@
 
 #include <map>
 #include <string>
+#include <tuple>
 
 #include "core/base/time.h"
 #include "sim/oracles/table.h"
 
 namespace metastore::sim {
 
+/// A turn of a trace. Times cannot order turns, because the wall clock may step.
+struct TracePosition {
+  std::uint64_t file = 0;
+  WallTime file_began = {};  ///< Tells the file from one with the same number in a later ring.
+  std::uint64_t turn = 0;
+};
+
 class CheckerFigures {
  public:
   /// Takes what it knows of a former text(), and ignores the rest.
   explicit CheckerFigures(std::string_view text = {});
 
-  /// The time since the last of these three calls was checked, was not checked, or the member did not run.
-  void check_until(WallTime time);
+  /// Requires: is_new(turn). The time since the position counts as checked or as skipped.
+  void on_turn(const TracePosition& turn, WallTime time, bool is_checked);
+  bool is_new(const TracePosition& turn) const {
+    return std::tie(turn.file, turn.turn) > std::tie(last_.file, last_.turn);
+  }
+  const TracePosition& last_turn() const { return last_; }
+  void forget_last_turn() { last_ = {}; }
+  /// The member has done nothing since its last turn, which was checked.
+  void on_idle(WallTime now) { covered_until_ = now; }
+  /// The time since the position was not checked, or the member did not run.
   void skip_until(WallTime time) { skipped_ = skipped_ + pass_until(time); }
   Duration pass_until(WallTime time);
   void count(Oracle violated) { ++violations_[violated]; }
@@ -30,6 +46,8 @@ class CheckerFigures {
 
  private:
   std::map<Oracle, std::uint64_t> violations_;
+  TracePosition last_;
+  WallTime covered_until_;
   WallTime position_;
   WallTime checked_until_;
   Duration checked_;

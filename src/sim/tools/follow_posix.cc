@@ -1,6 +1,7 @@
 // `replay --follow`: checks a running member for as long as it runs. It only reads the member's files: it takes no lock
 // and sends no signal.
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -58,7 +59,12 @@ class Follower {
     std::ostringstream former;
     former << std::ifstream(options_.metrics_path).rdbuf();
     figures_ = CheckerFigures(former.str());
-    reported_until_ = std::min(figures_.checked_until(), began_);
+    for (const auto& entry : std::filesystem::directory_iterator(options_.keep_path, error)) {
+      if (!entry.path().filename().string().starts_with("kept-violation.partial-")) continue;
+      owes_copy_ = true;
+      std::filesystem::remove_all(entry, error);
+      if (error) return print_error("cannot remove " + entry.path().string() + ": " + error.message());
+    }
     if (!publish()) return 2;
     while (is_asked_to_stop == 0 && !has_build_changed_) {
       if (replayer_ != nullptr || open()) take(replayer_->next());
@@ -77,8 +83,13 @@ class Follower {
   bool open() {
     const auto directory = TraceDirectory::open(path_, TraceDirectory::User::observer);
     if (directory) {
+      const auto head = recorder::read_head(directory.value().files(), figures_.last_turn().file);
+      if (!head || head.value().wall_now != figures_.last_turn().file_began) figures_.forget_last_turn();
       replayer_ = Replayer::open(path_, options_, stdout,
-                                 {recorder::PlaybackMode::Values::on_disk, true, true, figures_.position()});
+                                 {.values = recorder::PlaybackMode::Values::on_disk,
+                                  .may_be_live = true,
+                                  .follows = true,
+                                  .from_file = figures_.last_turn().file});
     } else if (std::exchange(last_obstacle_, directory.error().message()) != directory.error().message()) {
       say("waiting for a trace: " + last_obstacle_);
     }
@@ -97,7 +108,7 @@ class Follower {
     // Other data may have other states at the same log index.
     if (head.data_id != head_.data_id) cluster_.emplace();
     head_ = head;
-    if (found == anchor || found == skipped) advance(head.wall_now);
+    if ((found == anchor || found == skipped) && playback.number() > figures_.last_turn().file) advance(head.wall_now);
     if (found == anchor) phase_ = Phase::checked;
     if (found == note && playback.text() == "stop") phase_ = Phase::stopped;
     const bool ends_run = found == note && playback.text() != "signal" && playback.text() != "corrupt";
@@ -105,7 +116,6 @@ class Follower {
       phase_ = Phase::skipped;
     if (found == end) {
       checked_ = checked_ + replayer_->checked();
-      reported_until_ = figures_.checked_until();
       replayer_.reset();
     }
     if (found == waiting || found == end) wait();
@@ -115,8 +125,23 @@ class Follower {
     phase_ == Phase::stopped ? void(figures_.pass_until(time)) : figures_.skip_until(time);
   }
 
+  /// At the end of the trace. A member that has stopped recording oversleeps, or still writes to its log.
+  bool is_member_idle(WallTime now) const {
+    constexpr Duration margin = Duration::seconds(5);
+    if (phase_ != Phase::checked || !replayer_->is_checking() || now - turn_seen_at_ - margin > sleep_) return false;
+    // The path may be a --trace-dir, which has no log.
+    std::error_code error;
+    for (const auto& entry : std::filesystem::directory_iterator(path_ + "/member/wal", error)) {
+      struct stat status{};
+      if (entry.path().extension() != ".wal" || ::stat(entry.path().c_str(), &status) != 0) continue;
+      if (WallTime{status.st_mtime * 1'000'000'000} - turn_seen_at_ > margin) return false;
+    }
+    return true;
+  }
+
   void wait() {
     lag_ = Duration();
+    if (const WallTime now = tools::wall_clock(); is_member_idle(now)) figures_.on_idle(now);
     // The margin leaves room for an anchor that is being written.
     if (phase_ == Phase::skipped && figures_.position() != WallTime())
       advance(tools::wall_clock() - Duration::seconds(5));
@@ -127,32 +152,36 @@ class Follower {
 
   void step() {
     const WallTime at = replayer_->wall_now();
-    lag_ = tools::wall_clock() - at;
-    // The member has failed in this turn, and so would this process.
-    if (!replayer_->playback().turn().is_finished) return on_violation(Oracle::no_failed_assertion, at);
+    const recorder::Playback& playback = replayer_->playback();
+    const TracePosition turn{playback.number(), playback.head().wall_now, playback.run_turns()};
+    const bool is_new = figures_.is_new(turn);
+    const WallTime now = tools::wall_clock();
+    lag_ = now - at;
+    turn_seen_at_ = is_new ? now : at;
     const bool was_checking = replayer_->is_checking();
-    replayer_->step();
-    const std::optional<Oracle> violated = violated_in(*replayer_);
-    was_checking && (violated || replayer_->is_checking()) ? figures_.check_until(at) : figures_.skip_until(at);
-    if (violated) on_violation(*violated, at);
-    // The member's clock may step back later.
-    if (at > reported_until_) reported_until_ = {};
+    // If the member has failed in this turn, so would this process.
+    std::optional<Oracle> violated = Oracle::no_failed_assertion;
+    if (playback.turn().is_finished) {
+      sleep_ = replayer_->step().wake_at - playback.now();
+      violated = violated_in(*replayer_);
+    }
+    if (is_new) figures_.on_turn(turn, at, violated || (was_checking && replayer_->is_checking()));
+    if (violated) on_violation(*violated, is_new);
   }
 
-  void on_violation(Oracle oracle, WallTime at) {
-    figures_.check_until(at);
-    if (at > reported_until_) {
-      const bool is_failure = oracle == Oracle::no_failed_assertion;
+  void on_violation(Oracle oracle, bool is_new) {
+    const bool is_failure = oracle == Oracle::no_failed_assertion;
+    if (is_new) {
       replayer_->say_result(is_failure ? replayer_->with_place(ResultLine("ASSERTION"))
                                        : replayer_->with_name(replayer_->placed_verdict()));
       figures_.count(oracle);
       has_found_ = true;
       publish();
-      // A member that fails keeps its trace itself.
-      if (!is_failure) keep(oracle);
     } else {
       say("that was reported before, and is not counted again");
     }
+    // A member that fails keeps its trace itself.
+    if (!is_failure && (is_new || std::exchange(owes_copy_, false))) keep(oracle);
     replayer_->resume_checking();
     cluster_.emplace();
   }
@@ -218,11 +247,13 @@ class Follower {
   recorder::TraceHead head_;
   Phase phase_ = Phase::skipped;
   CheckerFigures figures_;
-  WallTime reported_until_;  ///< A replay that is repeated finds the violations up to this time again.
+  WallTime turn_seen_at_;
+  Duration sleep_;  ///< The longest time from the last turn to the next.
   Duration lag_;
   std::chrono::steady_clock::time_point publishes_at_;
   std::string last_obstacle_;
   bool can_publish_ = true;
+  bool owes_copy_ = false;  ///< The former process was killed while it kept a trace.
   bool has_found_ = false;
   bool has_build_changed_ = false;
 };
